@@ -124,7 +124,7 @@ class RegexThreads:
     @property
     def is_spent(self) -> bool:
         """Whether this turn of the event loop has had its share of long searches."""
-        return self._compared > COMPARED_CHARS
+        return get_ident() == self.event_loop and self._is_in_turn() and self._compared > COMPARED_CHARS
 
     def _is_in_turn(self) -> bool:
         """Whether an event loop runs here. Then :meth:`_end_turn` is called when this turn of it is over."""
@@ -133,7 +133,7 @@ class RegexThreads:
         except RuntimeError:
             return False
         if self._turn_of is not loop:
-            self._turn_of = loop
+            self._turn_of, self._compared = loop, 0
             loop.call_soon(self._end_turn)
         return True
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from contextlib import closing
 from functools import partial
 from threading import get_ident
 
@@ -66,3 +68,18 @@ def test_who_does_not_ask_again_keeps_no_others_waiting(monkeypatch: pytest.Monk
         assert await turns_until_all_are_answered(questions, [1], clock) == STEPS + 1
 
     run_virtual(main)
+
+
+def test_an_event_loop_that_ends_in_a_busy_turn_takes_nothing_from_the_next() -> None:
+    async def spend() -> None:
+        asyncio.get_running_loop().stop()
+        assert not searches.is_spent
+        assert not searches.may_compare(1 << 40)
+        assert searches.is_spent
+
+    for _ in range(2):
+        with closing(asyncio.new_event_loop()) as loop:
+            task = loop.create_task(spend())
+            loop.run_forever()
+        task.result()
+        assert not searches.is_spent
