@@ -40,7 +40,10 @@ async def dial(
     """
     infos = await addresses(host, port)
     async with asyncio.timeout(CONNECT_S):
-        sock = await aiohappyeyeballs.start_connection(infos, happy_eyeballs_delay=_NEXT_ADDRESS_S)
+        try:
+            sock = await aiohappyeyeballs.start_connection(infos, happy_eyeballs_delay=_NEXT_ADDRESS_S)
+        except OSError as error:
+            raise error.with_traceback(None) from None  # which holds the error itself, in a circle
     try:
         _watch(sock)
     except BaseException:

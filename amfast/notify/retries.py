@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from typing import Final
+from typing import Final, cast
 
 from amfast._ext.delivery import PlainDelivery, Telling, answer_s
 from amfast.model.events import Delivered, NotNotified
@@ -56,8 +56,9 @@ class RetryingDelivery(PlainDelivery):
         error: NotifyError | None = None
         news, nflog = telling.news, self.context.nflog
         try:
-            if telling.request is None and (turn := self.breaker.turn()) is not None:
-                await turn
+            if telling.request is None:
+                if (turn := self.breaker.turn()) is not None:
+                    await turn
                 if nflog.is_newer(news.key, news.entry):
                     return False
             while (error := await self._attempt(telling)) is not None:
@@ -93,13 +94,14 @@ class RetryingDelivery(PlainDelivery):
         worked = False
         try:
             ANSWER_S.set(answer_s(telling.flush, telling.started_us))
-            if request is None or not isinstance(self.integration, PromptIntegration):
+            if request is None:
                 await self.integration.notify(notification)
             else:
-                await self.integration.notify(notification, request)
+                await cast("PromptIntegration", self.integration).notify(notification, request)
             worked = True
         except NotifyError as error:
-            return error.with_traceback(None)  # which may hold the error itself, in a circle
+            error.__cause__ = error.__context__ = None
+            return error.with_traceback(None)  # all of which may hold the error itself, in a circle
         finally:
             self._end_attempt(telling, worked)
         return None

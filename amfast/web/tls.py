@@ -76,12 +76,13 @@ class TlsListener:
         """Shake hands. What becomes of the connection then is its own business."""
         loop = asyncio.get_running_loop()
         is_handed_over = False
+        connection = TlsConnection(self, accepted, address)
         try:
             async with asyncio.timeout(HANDSHAKE_TIMEOUT_S):
                 first = await _first_byte(accepted)
             if first == _HANDSHAKE:
                 await loop.connect_accepted_socket(
-                    lambda: TlsConnection(self, accepted, address),
+                    lambda: connection,
                     accepted,
                     ssl=self._settings.context(),
                     ssl_handshake_timeout=HANDSHAKE_TIMEOUT_S,
@@ -96,6 +97,7 @@ class TlsListener:
         finally:
             if not is_handed_over:
                 accepted.close()
+                connection.abandon()
 
     def takes(self, connection: ssl.SSLObject) -> bool:
         """Whether the certificate of a client has one of the names that are let in, if there are any."""
@@ -113,23 +115,60 @@ class TlsListener:
         return self._context
 
 
+class _Gone(asyncio.Transport):
+    """Stands for a transport that has been closed, for an answer that is still under way."""
+
+    def __init__(self) -> None:
+        super().__init__({})
+
+    def is_closing(self) -> bool:
+        return True
+
+    def can_write_eof(self) -> bool:
+        return False
+
+    def get_write_buffer_size(self) -> int:
+        return 0
+
+    def write(self, data: bytes | bytearray | memoryview) -> None:
+        """Nobody reads it."""
+
+    def abort(self) -> None:
+        """It is over already."""
+
+
+_GONE: Final = _Gone()
+
+
 class TlsConnection(Connection):
     """A connection after its handshake."""
 
-    __slots__ = ("_accepted", "_address", "_listener")
+    __slots__ = ("_accepted", "_address", "_is_made", "_listener")
 
     def __init__(self, listener: TlsListener, accepted: socket.socket, address: Any) -> None:  # noqa: ANN401
         super().__init__(listener.context)
         self._listener = listener
         self._accepted = accepted
         self._address = address
+        self._is_made = False
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._is_made = True
         super().connection_made(transport)
         if not self._listener.takes(transport.get_extra_info("ssl_object")):
             self._listener.tell(_WRONG_NAME, self._address)
             self._deaf = True
             self.abort()
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        super().connection_lost(exc)
+        # uvloop's transport refers back to us for ever, and holds a buffer of 256 KiB.
+        self._transport = _GONE
+
+    def abandon(self) -> None:
+        """Hear that the handshake has failed, after which nobody calls :meth:`connection_lost`."""
+        if not self._is_made:
+            del self._parser  # it refers back to us
 
     def _end(self) -> None:
         """Close without waiting for the last word of the other side, which may not listen until it asks again."""
