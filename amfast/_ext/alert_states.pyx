@@ -16,10 +16,12 @@ from amfast._ext.instant cimport is_before, is_unset
 from amfast._ext.listing cimport PORTION_EFFORT, Listing
 from amfast._ext.slots cimport NOTHING
 from amfast._ext.table cimport Row
-from amfast._ext.turns cimport begin_turn
 from amfast._ext.xxh64 cimport xxh64_with
 
+from amfast._ext.large import large_list
+
 cdef enum:
+    SPOTS_A_SLICE = 2000  # that are let go of: each may be the last to refer to groups that have ended
     ROW_EFFORT = 2
     BLOCK_ROWS = 32  # whose memory is waited for side by side
 
@@ -42,9 +44,12 @@ cdef class AlertStates:
         """See the stub."""
         cdef uint32_t end
         if self.listing is not listing:
+            if len(self.spots) > SPOTS_A_SLICE:
+                self.listing = None
+                del self.spots[len(self.spots) - SPOTS_A_SLICE:]
+                return False
             self._begin(listing)
         end = min(self.table.rows_size, self.room)  # if more came meanwhile than there is room for, the next look sees them
-        begin_turn(&listing.turns)
         listing._refresh()
         self.begin_turn(listing)
         while self.size < end:
@@ -72,7 +77,7 @@ cdef class AlertStates:
         self.listing = listing
         self.size = 0
         self.round += 1
-        self.spots = []
+        self.spots = large_list(())
         if self.by_place != NULL:
             memset(self.by_place, 0, self.by_place_size * sizeof(uint32_t))
         self.severities = [""]

@@ -220,7 +220,6 @@ cdef class Listing:
     # What is true of an alert now
 
     cdef int _begin_portion(self) except -1:
-        begin_turn(&self.turns)
         # The first one also has to find its way, as into memory that nobody has looked at for a minute.
         self.portion_bytes = PORTION_BYTES if self.has_begun else PORTION_BYTES // 2
         self._refresh()
@@ -228,9 +227,10 @@ cdef class Listing:
         return 0
 
     cdef int _refresh(self) except -1:
-        """Know what may have changed since the event loop went on."""
+        """Begin a turn, and know what may have changed since the event loop went on."""
         cdef Condition test
         cdef TextSearch word
+        begin_turn(&self.turns)
         for test in self.tests:
             verdicts_refresh(&test.verdicts, self.table.pool)
         for word in self.words:

@@ -6,7 +6,7 @@ group. Going from group to group would have to wait for the memory of each alert
 """
 
 cimport cython
-from libc.stdint cimport int32_t, uint8_t, uint32_t
+from libc.stdint cimport int32_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport calloc, free, malloc, realloc
 from libc.string cimport memset
 
@@ -24,13 +24,13 @@ from amfast._ext.instant cimport Instant, is_before, total_ns
 from amfast._ext.listing cimport ACTIVE, INHIBITED, MUTED, PORTION_EFFORT, SILENCED, STATES, Listing
 from amfast._ext.pieces cimport put, put_pairs
 from amfast._ext.pool cimport WORD_BYTES, Pool
-from amfast._ext.slots cimport NOTHING
+from amfast._ext.sections cimport Sections, section_of, sections_free, sections_init
+from amfast._ext.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next
 from amfast._ext.table cimport Form, Row, StoredAlert, Table, notes_of
-from amfast._ext.turns cimport begin_turn
 
 cdef enum:
     HEARD = 1 << 16  # more than any rank: an active alert tells more than a muted one, however bad that is
-    GROUP_EFFORT = 10  # of all that is done for one, in rows
+    GROUP_EFFORT = 25  # of all that is done for one, in rows
     ROW_EFFORT = 2
     ROWS_AN_EFFORT = 8  # that are counted
     NOT_TAKEN = 1  # by the matchers
@@ -46,12 +46,21 @@ cdef struct Tally:
     Found heard
     Found quiet
 
+cdef struct GroupTally:
+    void* members  # only compared; the states of the alerts hold them
+    bint is_wanted  # by the filter
+    Tally tally
+
 cdef struct Spot:
     # Alerts that are in the same groups.
     bint is_known
     bint is_wanted  # by the filter, in any of them
     bint is_muted  # in all that are wanted
     Tally tally
+
+
+cdef inline uint32_t tag_of(Members group) noexcept:
+    return <uint32_t>((<uint64_t><size_t><void*>group * 0x9E3779B97F4A7C15ULL) >> 32)
 
 
 cdef inline void note(Found* found, int32_t severity, Instant* starts, const int32_t* ranks) noexcept:
@@ -166,8 +175,8 @@ cdef class Summary:
     cdef Spot* spots
     cdef uint32_t spots_size
     cdef uint32_t added_to  # spot
-    cdef dict groups  # the number of the tally of each, None for those that are not wanted
-    cdef Tally* tallies
+    cdef Sections by_group  # the number of the tally of each
+    cdef GroupTally* tallies
     cdef uint32_t tallies_size, tallies_room
     cdef uint32_t at  # the next member of the group under way
     cdef _Shared labels, notes
@@ -180,7 +189,7 @@ cdef class Summary:
         self.states = states
         self.takes = takes
         self.passing = Passing() if passing is None else passing
-        self.groups = {}
+        sections_init(&self.by_group)
         self.spots_size = <uint32_t>len(states.spots)
         self.spots = <Spot*>calloc(self.spots_size + 1, sizeof(Spot))
         if self.spots == NULL:
@@ -189,11 +198,11 @@ cdef class Summary:
     def __dealloc__(self):
         free(self.spots)
         free(self.tallies)
+        sections_free(&self.by_group)
 
     def begin(self):
         """See the stub."""
         cdef Listing listing = self.listing
-        begin_turn(&listing.turns)
         listing._refresh()
         self.states.begin_turn(listing)
         return self._count_rows() and self._add_up()
@@ -250,31 +259,46 @@ cdef class Summary:
         cdef Members group
         spot.is_known = spot.is_muted = True
         for group in groups:
-            if self._number_of(group) is not None:
+            if self._is_wanted(group):
                 spot.is_wanted = True
                 spot.is_muted = spot.is_muted and bool(group.muted_by)
         self.listing.effort += GROUP_EFFORT
         return 0
 
-    cdef object _number_of(self, Members group):
-        """The number of the tally of a group, None if the filter leaves it out."""
-        cdef uint32_t room = self.tallies_room * 2 + 64
+    cdef GroupTally* _find(self, Members group) noexcept:
+        cdef uint32_t tag = tag_of(group)
+        cdef Slots* slots = section_of(&self.by_group, tag)
+        cdef uint32_t at = slots_home(slots, tag)
+        while slots.at[at].id != NOTHING:
+            if slots.at[at].tag == tag and self.tallies[slots.at[at].id].members == <void*>group:
+                return &self.tallies[slots.at[at].id]
+            at = slots_next(slots, at)
+        return NULL
+
+    cdef Tally* _tally_of(self, Members group) noexcept:
+        """NULL if the filter leaves the group out, or all its alerts."""
+        cdef GroupTally* found = self._find(group)
+        return &found.tally if found != NULL and found.is_wanted else NULL
+
+    cdef bint _is_wanted(self, Members group) except -1:
+        """Whether the filter takes a group. It has a tally after this."""
+        cdef uint32_t room = self.tallies_room * 2 + 64, tag = tag_of(group)
+        cdef GroupTally* found = self._find(group)
         cdef void* grown
-        if group in self.groups:
-            return self.groups[group]
-        number = None
-        if self.takes(group):
-            if self.tallies_size == self.tallies_room:
-                grown = realloc(self.tallies, room * sizeof(Tally))
-                if grown == NULL:
-                    raise MemoryError
-                self.tallies = <Tally*>grown
-                self.tallies_room = room
-            memset(&self.tallies[self.tallies_size], 0, sizeof(Tally))
-            number = self.tallies_size
-            self.tallies_size += 1
-        self.groups[group] = number
-        return number
+        if found != NULL:
+            return found.is_wanted
+        if self.tallies_size == self.tallies_room:
+            grown = realloc(self.tallies, room * sizeof(GroupTally))
+            if grown == NULL:
+                raise MemoryError
+            self.tallies = <GroupTally*>grown
+            self.tallies_room = room
+        found = &self.tallies[self.tallies_size]
+        memset(found, 0, sizeof(GroupTally))
+        found.members, found.is_wanted = <void*>group, self.takes(group)
+        slots_add(section_of(&self.by_group, tag), tag, self.tallies_size)
+        self.tallies_size += 1
+        return found.is_wanted
 
     cdef bint _add_up(self) except -1:
         """Add what was counted to the groups; false when there is more."""
@@ -291,10 +315,9 @@ cdef class Summary:
                 continue
             self.listing.effort += GROUP_EFFORT
             for group in <tuple>self.states.spots[self.added_to - 1]:
-                number = self.groups[group]
-                if number is None:
+                tally = self._tally_of(group)
+                if tally == NULL:
                     continue
-                tally = &self.tallies[<uint32_t>number]
                 is_muted = bool(group.muted_by)
                 for state in range(STATES):
                     tally.counts[MUTED if is_muted and state == ACTIVE else state] += spot.tally.counts[state]
@@ -304,12 +327,10 @@ cdef class Summary:
 
     def of_group(self, Members group not None):
         """See the stub."""
-        cdef Tally* tally
+        cdef Tally* tally = self._tally_of(group)
         cdef Found* found
-        number = self.groups.get(group)
-        if number is None:
+        if tally == NULL:
             return ()
-        tally = &self.tallies[<uint32_t>number]
         found = &tally.heard if tally.heard.severity else &tally.quiet
         if found.severity == 0:
             return ()

@@ -10,7 +10,6 @@ from amfast._ext.grouping cimport Members
 from amfast._ext.instant cimport Instant, is_before
 from amfast._ext.listing cimport ACTIVE, PORTION_EFFORT, Listing
 from amfast._ext.table cimport Row, Table
-from amfast._ext.turns cimport begin_turn
 
 cdef enum:
     HEARD = 1 << 16  # more than any rank: an active alert comes before all muted ones, however bad those are
@@ -75,7 +74,6 @@ cdef class WorstAlerts:
     cdef int _begin(self) except -1:
         """Know what may have changed since the event loop went on."""
         cdef Listing listing = self.listing
-        begin_turn(&listing.turns)
         listing._refresh()
         self.states.begin_turn(listing)
         if listing.muted_by != self.group.muted_by:
