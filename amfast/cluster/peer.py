@@ -37,6 +37,7 @@ from amfast.cluster.transport import Sockets
 from amfast.cluster.ulid import new_ulid
 from amfast.model.clock import Clock, Timer
 from amfast.model.errors import AmfastError
+from amfast.model.gate import Gate
 from amfast.model.metric import Family
 from amfast.model.slices import Slices
 from amfast.model.tasks import Tasks
@@ -97,7 +98,7 @@ class Peer:
         self._sending_oversize: set[str] = set()
         self._timer: Timer | None = None
         self._armed_us = 0
-        self._settled = asyncio.Event()
+        self._settled = Gate()
         self._left = asyncio.Event()
         self._leaving = False
         self._closed = False

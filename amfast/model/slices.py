@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Awaitable, Callable, Generator, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Sequence
 from functools import partial
+from itertools import islice
 from typing import Any, Final, Protocol, TypeVar, cast
 
 from amfast._ext.large import LargeDict
 from amfast.model.clock import Clock
+from amfast.model.gate import Gate
 from amfast.model.tasks import attempt, tell
 
 T = TypeVar("T")
@@ -31,7 +33,7 @@ class Slices:
         self._clock = clock
         self.in_thread = in_thread
         self._work: deque[Iterator[None]] = deque()
-        self._is_done = asyncio.Event()
+        self._is_done = Gate()
         self.on_work: Callable[[], object] | None = None
         """Called when there is work, to have somebody call :meth:`run`. While it is None, nobody does, and all work is
         done at once."""
@@ -99,7 +101,16 @@ def batches(items: Sequence[T], size: int) -> Iterator[Sequence[T]]:
     return (items[start : start + size] for start in range(0, len(items), size))
 
 
-def emptying(things: LargeDict[Any, Any] | dict[Any, Any] | list[Any]) -> Iterator[None]:
+def portions(items: Iterable[T], size: int) -> Iterator[list[T]]:
+    """The same of what can only be gone through."""
+    left = iter(items)
+    while some := list(islice(left, size)):
+        yield some
+
+
+def emptying(
+    things: LargeDict[Any, Any] | dict[Any, Any] | list[Any] | deque[Any],
+) -> Generator[None, None, None]:
     """Let go of many things, a slice at each step. To drop them all at once takes a while, too."""
     if isinstance(things, LargeDict):
         for part in things.parts:

@@ -5,12 +5,12 @@ A silence mutes nothing until it is read, which may take half a second. So flush
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from typing import Final
 
 from amfast._ext.silence_records import SilenceRecord
+from amfast.model.gate import Gate
 from amfast.model.matcher import Matcher, MatchType
 from amfast.model.matcher_conditions import Condition, conditions
 from amfast.model.regex import CompileBudget, may_be_large
@@ -36,7 +36,7 @@ class LargeSilences:
         self._get = get
         self._take = take
         self._unread: dict[str, None] = {}
-        self._are_read = asyncio.Event()
+        self._are_read = Gate()
         self.on_unread: Callable[[], object] | None = None
         """Called when there is something to read, to have somebody run :meth:`read_all`. While it is None, nobody
         does, and a silence is read at once."""

@@ -12,7 +12,6 @@ import logging
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import field
 from functools import partial
-from itertools import islice
 from pathlib import Path
 from typing import BinaryIO, Final
 
@@ -21,7 +20,7 @@ from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.flush import GroupName
 from amfast.model.metric import Family, Kind, Summary, Value, single
-from amfast.model.slices import RunInThread
+from amfast.model.slices import RunInThread, portions
 from amfast.storage.atomic_files import NewFile, open_if_there, remove_leftovers, set_aside
 from amfast.storage.disk import MACHINE, Disk, in_time
 from amfast.storage.frames import CONTENT_BYTES_MAX, frame, frames_of
@@ -305,7 +304,7 @@ def _pause_of(item: object) -> tuple[int, int]:
 
 
 def _list_frames(kind: bytes, rows: Iterator[object]) -> Iterator[bytes]:
-    while some := list(islice(rows, GROUPS_A_SLICE)):
+    for some in portions(rows, GROUPS_A_SLICE):
         yield from _frames_of(kind, some)
 
 

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from amfast.model.dataclass import dataclass
+from amfast.model.gate import Gate
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.slices import RunInThread
 from amfast.storage.atomic_files import read_all, size_of, sync_folder, write_all, write_atomically
@@ -59,16 +60,11 @@ class _Batch:
         self.records: list[bytes] = []
         self.bytes = 0
         self._on_failure = on_failure
-        self._waiters: list[asyncio.Future[None]] = []
-        self._is_open = True
+        self._ended = Gate()
         self._deadline = asyncio.get_running_loop().call_later(WAIT_MAX_S, self._give_up)
 
     def settled(self) -> Awaitable[None] | None:
-        if not self._is_open:
-            return None
-        waiter = asyncio.get_running_loop().create_future()
-        self._waiters.append(waiter)
-        return waiter
+        return None if self._ended.is_set() else self._ended.wait()
 
     def _give_up(self) -> None:
         self._on_failure(TimeoutError(f"a write has taken more than {WAIT_MAX_S:g} s"))
@@ -76,11 +72,8 @@ class _Batch:
 
     def end(self) -> None:
         """Let all waiting tasks go on."""
-        self._is_open = False
         self._deadline.cancel()
-        for waiter in self._waiters:
-            if not waiter.done():
-                waiter.set_result(None)
+        self._ended.set()
 
 
 class Journal:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import selectors
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Sized
+from itertools import pairwise
 from typing import Any, TypeVar
 from weakref import WeakSet
 
@@ -22,10 +23,13 @@ class _JumpingSelector(selectors.DefaultSelector):
     def __init__(self) -> None:
         super().__init__()
         self.now_s = START_S
+        self.on_turn: Callable[[], object] | None = None
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         if timeout is None:
             raise RuntimeError("virtual time: everything waits and no timer is set")
+        if self.on_turn is not None:
+            self.on_turn()
         self.now_s += max(timeout, 0.0)
         return super().select(0)
 
@@ -84,6 +88,16 @@ class VirtualClock:
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
+
+
+async def most_in_a_turn(things: Sized, work: Awaitable[object]) -> int:
+    """The most that were added to some things in one turn of the event loop, while the work was done."""
+    selector = asyncio.get_running_loop()._jumping
+    sizes = [len(things)]
+    selector.on_turn = lambda: sizes.append(len(things))
+    await work
+    selector.on_turn = None
+    return max(after - before for before, after in pairwise([*sizes, len(things)]))
 
 
 def run_virtual(main: Callable[[VirtualClock], Coroutine[Any, Any, T]]) -> T:
