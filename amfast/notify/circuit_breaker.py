@@ -15,6 +15,7 @@ from typing import Final
 
 from amfast._ext.attempts import PlainBreaker, PlainBreakers
 from amfast.model.clock import Clock, Timer
+from amfast.model.gate import at_once
 
 FREE: Final = 100
 """Attempts that may begin after the last one that worked, before the breaker trips."""
@@ -22,8 +23,6 @@ SPACING_US: Final = 5_000
 """Between two attempts at tripped breakers."""
 UNDER_WAY_MAX: Final = 2_000
 """Attempts of the whole node, each with a connection, beyond which none begins at a tripped breaker."""
-CALLS_A_TURN: Final = 50
-"""Attempts at breakers that have not tripped, which begin at once before the event loop may go on."""
 
 
 class CircuitBreakers(PlainBreakers):
@@ -70,7 +69,7 @@ class CircuitBreakers(PlainBreakers):
 
     def _turn(self) -> None:
         self._timer = None
-        left = CALLS_A_TURN
+        left = at_once((self._clock.monotonic_us() - self._timer_us) / 1e6)
         for breaker in list(self.waited_at):
             left -= breaker.let_in(min(breaker.room, left))
             if not breaker.is_waited_at:
@@ -80,7 +79,7 @@ class CircuitBreakers(PlainBreakers):
         if tripped is not None:
             self._next_us = now_us + SPACING_US
             del self.waited_at[tripped]
-            tripped.let_in(1)
+            tripped.probe()
             if tripped.is_waited_at:
                 self.waited_at[tripped] = None
         if any(breaker.room > 0 for breaker in self.waited_at):
@@ -95,11 +94,16 @@ class CircuitBreaker(PlainBreaker):
     def __init__(self, breakers: CircuitBreakers) -> None:
         super().__init__(breakers, FREE, deque())
         self._line: deque[asyncio.Future[None]]
+        self._is_too_long = False
+        """Whether the first in line was given up since the last probe."""
 
     @property
     def is_waited_at(self) -> bool:
         while self._line and self._line[0].done():  # given up
             self._line.popleft()
+            self._is_too_long = True
+        while self._line and self._line[-1].done():  # cut off
+            self._line.pop()
         return bool(self._line)
 
     def turn(self) -> Awaitable[object] | None:
@@ -110,6 +114,15 @@ class CircuitBreaker(PlainBreaker):
         self._line.append(mine)
         self._breakers.wait_at(self)
         return mine
+
+    def probe(self) -> None:
+        """Let one begin, to see whether the receiver is back.
+
+        In a line that is longer than a flush may take, that is the last: the first would not live to hear the answer.
+        """
+        if self.is_waited_at:
+            (self._line.pop() if self._is_too_long else self._line.popleft()).set_result(None)
+        self._is_too_long = False
 
     def let_in(self, count: int) -> int:
         """Let some of those that wait begin; returns how many did."""

@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
+from amfast.model.gate import FEW
 from amfast.notify.circuit_breaker import (
-    CALLS_A_TURN,
     FREE,
     SPACING_US,
     UNDER_WAY_MAX,
@@ -129,7 +129,7 @@ def test_the_first_attempt_that_works_lets_in_all_that_wait_some_at_a_time(
         await clock.sleep(1.6)
         assert all(task.done() for task in tasks)
         assert len(receiver.done_s) == 2000
-        assert max(at_once) == CALLS_A_TURN
+        assert max(at_once) == FEW
 
     run_virtual(main)
 
@@ -250,5 +250,22 @@ def test_those_in_line_are_let_in_however_many_come_after_them() -> None:
             tasks += told(receiver, 1)
         assert len(receiver.done_s) > 11 * FREE
         await ended(*tasks)
+
+    run_virtual(main)
+
+
+def test_a_receiver_is_found_to_be_back_though_the_line_is_longer_than_a_flush_may_take() -> None:
+    """The first in such a line is always about to be given up, and cannot wait for an answer."""
+
+    async def main(clock: VirtualClock) -> None:
+        receiver = Receiver(clock, CircuitBreakers(clock), takes_s=0.1)
+        tasks = []
+        while clock.elapsed_s < 10:
+            receiver.works = clock.elapsed_s > 8
+            tasks += told(receiver, 1)
+            clock.call_later(2, tasks[-1].cancel)
+            await clock.sleep(SPACING_US / 3e6)
+        await ended(*tasks)
+        assert min(receiver.done_s, default=99) < 8.5
 
     run_virtual(main)
