@@ -86,7 +86,7 @@ class _Formatter(logging.Formatter):
     def _fields(self, record: logging.LogRecord) -> dict[str, object]:
         fields: dict[str, object] = {
             "level": _LEVEL_NAMES.get(record.levelno, "ERROR"),
-            "source": f"{PurePath(record.pathname).name}:{record.lineno}",
+            "source": f"{record.filename}:{record.lineno}",
             "msg": record.getMessage(),
         }
         attrs: Mapping[str, object] = getattr(record, "attrs", {})

@@ -11,7 +11,7 @@ from libc.string cimport memcmp, memcpy, memmove, memset
 from amfast._ext.instant cimport Instant, instant_of, is_before, is_unset
 from amfast._ext.numbers cimport is_roomy, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take
 from amfast._ext.pool cimport Pair, compare_bytes, free_pairs, numbers_of, room_for_pairs
-from amfast._ext.sections cimport section_of, sections_fit, sections_free, sections_init
+from amfast._ext.sections cimport section_of, sections_clear, sections_fit, sections_free, sections_init
 from amfast._ext.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove, slots_resize
 from amfast._ext.table cimport STORED, Row, StoredAlert, Table
 
@@ -49,9 +49,9 @@ cdef class Places(Router):
     def begin(self, names):
         cdef uint32_t i, number
         cdef bytes name
+        sections_clear(&self.by_pairs)
         for i in range(self.places_size):
-            if self.places[i].groups != NULL and self.places[i].is_alive:
-                self._kill(i)
+            self.places[i].is_alive = False  # each goes with its last row
         self.unplaced = []
         if self.relevant is not None:
             for number in self.relevant:

@@ -1,6 +1,6 @@
 """Containers of a million things that do not hold up the event loop."""
 
-from collections.abc import Hashable, Iterable
+from collections.abc import Hashable, Iterable, Iterator
 from types import GenericAlias
 from typing import Generic, TypeVar, final
 
@@ -14,11 +14,15 @@ class LargeDict(Generic[_K, _V]):
 
     def __class_getitem__(cls, item: object, /) -> GenericAlias: ...
     def get(self, key: _K) -> _V | None: ...
+    def __getitem__(self, key: _K, /) -> _V: ...
     def __setitem__(self, key: _K, value: _V, /) -> None: ...
     def pop(self, key: _K) -> _V | None:
         """Take out a thing, if it is there."""
 
     def __contains__(self, key: object, /) -> bool: ...
+    def __iter__(self) -> Iterator[_K]:
+        """The keys. It may change meanwhile: each that stays comes once, and others may or may not."""
+
     def __len__(self) -> int: ...
     @property
     def parts(self) -> tuple[dict[_K, _V], ...]:

@@ -1,6 +1,7 @@
 # cython: freethreading_compatible=True
 """Containers of a million things that do not hold up the event loop."""
 
+from itertools import chain
 from types import GenericAlias
 
 cimport cython
@@ -12,7 +13,7 @@ cdef extern from "Python.h":
     void PyObject_GC_UnTrack(void* thing)
 
 cdef enum:
-    WHOLE_MAX = 8192  # things that are kept in one dict, which doubles within half a millisecond
+    WHOLE_MAX = 1024  # things that are kept in one dict, which is taken apart within a millisecond
     PART_BITS = 8
 cdef uint64_t SPREAD = 0x9E3779B97F4A7C15  # within a part, Python goes by the low bits of a hash
 
@@ -20,9 +21,6 @@ cdef uint64_t SPREAD = 0x9E3779B97F4A7C15  # within a part, Python goes by the l
 @cython.final
 cdef class LargeDict:
     """See the stub."""
-
-    cdef list _parts
-    cdef Py_ssize_t _count
 
     def __cinit__(self):
         self._parts = [{}]
@@ -34,9 +32,12 @@ cdef class LargeDict:
             return <dict>self._parts[0]
         return <dict>self._parts[(<uint64_t>PyObject_Hash(key) * SPREAD) >> (64 - PART_BITS)]
 
-    def get(self, key):
+    cpdef get(self, key):
         cdef PyObject* found = PyDict_GetItemWithError(self._part(key), key)
         return None if found == NULL else <object>found
+
+    def __getitem__(self, key):
+        return self._part(key)[key]
 
     def __setitem__(self, key, value):
         cdef dict part = self._part(key)
@@ -57,6 +58,9 @@ cdef class LargeDict:
 
     def __contains__(self, key):
         return key in self._part(key)
+
+    def __iter__(self):
+        return chain.from_iterable(map(list, self._parts))
 
     def __len__(self):
         return self._count

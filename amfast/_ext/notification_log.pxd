@@ -1,3 +1,5 @@
+from amfast._ext.large cimport LargeDict
+
 cpdef enum:
     LOGGED_INTERVALS = 2
     MET_NS = 2000000000
@@ -12,7 +14,8 @@ cdef class Logged:
 cdef class PlainLog:
     cdef public object find, on_change, pending_resolved, persistence
     cdef public set _met
-    cdef public dict _logged, _left_out, _ahead_since_us
+    cdef public LargeDict _logged
+    cdef public dict _left_out, _ahead_since_us
     cdef object _now_ns, _monotonic_us
     cdef readonly object _retention_ns
 

@@ -3,6 +3,7 @@ from typing import Any, Final, TypeAlias, final
 
 from typing_extensions import disjoint_base
 
+from amfast._ext.large import LargeDict
 from amfast._ext.pb import EntryFields
 
 LOGGED_INTERVALS: Final[int]
@@ -25,7 +26,7 @@ class Logged:
 
     def copy(self) -> Logged: ...
 
-def without_known(data: bytes, known: dict[_Key, Logged]) -> bytes:
+def without_known(data: bytes, known: LargeDict[_Key, Logged]) -> bytes:
     """The delimited records of entries but for those that are stored under their keys, byte by byte."""
 
 @disjoint_base
@@ -43,7 +44,7 @@ class PlainLog:
     """Ends that are owed, by key."""
     persistence: Any
     """Has everything that is stored on disk soon."""
-    _logged: dict[_Key, Logged]
+    _logged: LargeDict[_Key, Logged]
     _left_out: dict[_Key, frozenset[int]]
     """Of entries that came since this node last asked: what the one before had as firing and they do not name."""
     _ahead_since_us: dict[_Key, int]

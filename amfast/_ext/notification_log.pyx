@@ -49,7 +49,7 @@ cdef class PlainLog:
     def __init__(self, now_ns, monotonic_us, retention_ns, pending_resolved, persistence):
         self._now_ns, self._monotonic_us, self._retention_ns = now_ns, monotonic_us, retention_ns
         self.pending_resolved, self.persistence = pending_resolved, persistence
-        self._logged, self._left_out, self._ahead_since_us, self._met = {}, {}, {}, set()
+        self._logged, self._left_out, self._ahead_since_us, self._met = LargeDict(), {}, {}, set()
 
     cpdef peek(self, key):
         logged = self._logged.get(key)
@@ -146,7 +146,7 @@ cdef tuple _names_in(Reader receiver):
     return None if receiver.at < receiver.end else (name, integration, idx)
 
 
-def without_known(bytes data not None, dict known not None):
+def without_known(bytes data not None, LargeDict known not None):
     cdef Reader reader = reader_of(data), record, receiver
     cdef Reader last = reader_of(b"")
     cdef const unsigned char* start

@@ -5,7 +5,7 @@ from libc.stdint cimport uint32_t
 from libc.stdlib cimport free
 from libc.string cimport memset
 
-from amfast._ext.slots cimport Slots, slots_fit, slots_resize
+from amfast._ext.slots cimport Slot, Slots, slots_fit, slots_resize
 
 cdef enum:
     SECTIONS = 64
@@ -32,6 +32,13 @@ cdef inline void sections_free(Sections* sections) noexcept:
     cdef int i
     for i in range(SECTIONS):
         free(sections.all[i].at)
+
+
+cdef inline void sections_clear(Sections* sections) noexcept:
+    cdef int i
+    for i in range(SECTIONS):
+        memset(sections.all[i].at, 0xFF, sections.all[i].size * sizeof(Slot))
+        sections.all[i].used = 0
 
 
 cdef inline int sections_fit(Sections* sections) except -1:

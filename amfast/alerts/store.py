@@ -23,9 +23,11 @@ from amfast.model.timestamp import NS
 
 ROWS_A_SLICE = 20_000
 """Rows that are looked at before the event loop gets its turn: about a millisecond."""
-SAVED_A_SLICE = 1_500
-"""Rows that are written or read before the event loop gets its turn: two milliseconds."""
-NEW_A_SLICE = 50
+SAVED_A_SLICE = 500
+"""Rows that are written or read before the event loop gets its turn: a millisecond or two."""
+SWEPT_A_SLICE = 500
+"""Rows that are let go of in that time. Each may be the last to refer to a group."""
+NEW_A_SLICE = 25
 """New alerts, each of which takes some dozen microseconds."""
 PART_BYTES = 100_000
 """Of a body that is read before the event loop gets its turn: a millisecond or two, unless one alert has more."""
@@ -254,7 +256,7 @@ class AlertStore(Posting):
             await self._clock.sleep(0)
         start = -1
         while start:
-            start = self.table.sweep(max(start, 0), ROWS_A_SLICE)
+            start = self.table.sweep(max(start, 0), SWEPT_A_SLICE)
             self._give_back()
             await self._clock.sleep(0)
         for _ in self.table.fit():

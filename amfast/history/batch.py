@@ -38,5 +38,5 @@ class Changes(NamedTuple):
 Notifications = list[tuple[int, Delivered]]
 """Each with its time, the earliest first. There are so many that they have no rows of their own."""
 
-Batch = Sequence[Row | Changes | Notifications]
+Batch = list[Row | Changes | Notifications]
 """Everything stands in the order in which it happened."""

@@ -26,7 +26,7 @@ from amfast.model.history_query import HistoryQuery, NoHistory
 from amfast.model.json_text import encode_in_parts
 from amfast.model.metric import Family, Kind, single
 from amfast.model.silence import Silence
-from amfast.model.slices import in_turns
+from amfast.model.slices import emptying, in_turns
 
 if TYPE_CHECKING:
     from amfast._ext.changes import Changes as Finder
@@ -233,6 +233,8 @@ class History(EventQueue):
         if self._is_failing:
             self._is_failing = False
             self._log.warning("The history is written again", extra={"attrs": {"lost": self._lost}})
+        for some in (events, batch, rare, notified):
+            await in_turns(emptying(some), self._clock)
         return is_all
 
     async def _patiently(self, writing: Awaitable[Written]) -> Written:

@@ -547,7 +547,7 @@ class Silences:
         for some in batches(large_list(self._by_id.values()), SCANNED_A_SLICE):
             over += [one.id for one in some if one.expires_at_ns <= now_ns]
             yield
-        gone = self._expiry.look(over)
+        gone = yield from self._expiry.look(over)
         if gone:
             self._slices.do(self._forget(gone))
         return len(gone)

@@ -18,7 +18,7 @@ from amfast.model.expiry import Expiry
 from amfast.model.metric import Family, Histogram, single
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.persistence import NoPersistence, Persistence
-from amfast.model.slices import batches, completed
+from amfast.model.slices import batches, completed, emptying, portions
 from amfast.notify.pending_resolved import Key, PendingResolved
 
 PORTION_BYTES: Final = 64 << 10
@@ -140,7 +140,7 @@ class NotificationLog(PlainLog):
 
     def marshalling(self) -> Iterator[bytes]:
         """Give the parts of what :meth:`marshal` does, a slice at each step."""
-        for keys in batches(large_list(self._logged), ENTRIES_A_SLICE):
+        for keys in portions(self._logged, ENTRIES_A_SLICE):
             yield b"".join([logged.record for logged in map(self._logged.get, keys) if logged is not None])
 
     def merge(self, data: bytes) -> int:
@@ -152,13 +152,14 @@ class NotificationLog(PlainLog):
 
     def merging(self, data: bytes | memoryview) -> Iterator[None]:
         """Do as :meth:`merge` does, a slice at each step."""
-        entries: list[EntryFields] = []
+        entries: list[EntryFields] = large_list(())
         for portion in in_portions(data, PORTION_BYTES, of_entries=True):
             entries += decode_entries(without_known(portion, self._logged))
             yield
         for some in batches(entries, ENTRIES_A_SLICE):
             self._take(some)
             yield
+        yield from emptying(entries)
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
         """Take over those that are newer; returns how many."""
@@ -208,26 +209,28 @@ class NotificationLog(PlainLog):
     def collecting(self) -> Generator[None, None, int]:
         """Do as :meth:`collect_garbage` does, a slice at each step."""
         now_ns = self._clock.now_ns()
-        self.pending_resolved.collect_garbage()
-        over: list[Key] = []
-        for keys in batches(large_list(self._logged), ENTRIES_A_SLICE):
+        yield from self.pending_resolved.collecting()
+        over: list[Key] = large_list(())
+        for keys in portions(self._logged, ENTRIES_A_SLICE):
             for key in keys:
                 logged = self._logged.get(key)
                 if logged is not None and logged.entry.expires_at_ns <= now_ns:
                     over.append(key)
             yield
-        gone = self._expiry.look(over)
-        for keys in batches(gone, ENTRIES_A_SLICE):
+        gone = yield from self._expiry.look(over)
+        for keys in portions(gone, ENTRIES_A_SLICE):
             for key in keys:
                 logged = self._logged.get(key)
                 if logged is None or logged.entry.expires_at_ns > now_ns:
                     continue  # it was written anew meanwhile
-                del self._logged[key]
+                self._logged.pop(key)
                 self._ahead_since_us.pop(key, None)
                 self.looked(key)
                 self._met.discard(key[0])
             yield
-        return len(gone)
+        count = len(gone)
+        yield from emptying(gone)
+        return count
 
     def metrics(self) -> Iterator[Family]:
         yield single("alertmanager_nflog_queries_total", "counter", "Look-ups in the log.", self.find.calls)

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import Final, TypeAlias
 
+from amfast._ext.large import LargeDict
 from amfast.model.clock import Clock
+from amfast.model.slices import portions
 
 KEPT_US: Final = 86_400 * 1_000_000
 """After the time at which the group should have been flushed again: it is gone, or goes another way since a reload."""
+A_SLICE: Final = 500
 _NOTHING: frozenset[int] = frozenset()
 Key: TypeAlias = tuple[bytes, str, str, int]
 """Group, receiver, integration and its number, as the log has them."""
@@ -23,7 +26,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
     def __init__(self, clock: Clock) -> None:
         super().__init__()
         self._clock = clock
-        self._until_us: dict[Key, int] = {}
+        self._until_us: LargeDict[Key, int] = LargeDict()
 
     def of(self, key: Key) -> frozenset[int]:
         return self.get(key, _NOTHING)
@@ -32,25 +35,30 @@ class PendingResolved(dict[Key, frozenset[int]]):
         """Owe the ends of these and no others; ``next_us`` is when the group is flushed next."""
         if not hashes:
             self.pop(key, None)
-            self._until_us.pop(key, None)
+            self._until_us.pop(key)
             return
         self[key] = hashes
         self._until_us[key] = max(next_us or 0, self._clock.monotonic_us()) + KEPT_US
 
     def settle(self, key: Key, told: Collection[int]) -> None:
         """A receiver was told how these are, by whomever."""
-        self.keep(key, self.of(key).difference(told), self._until_us.get(key, KEPT_US) - KEPT_US)
+        self.keep(key, self.of(key).difference(told), (self._until_us.get(key) or KEPT_US) - KEPT_US)
 
-    def collect_garbage(self) -> None:
+    def collecting(self) -> Iterator[None]:
+        """Forget what is owed by groups that are no longer flushed, a slice at each step."""
         now_us = self._clock.monotonic_us()
-        for key in [key for key, until_us in self._until_us.items() if until_us <= now_us]:
-            self.keep(key, _NOTHING, None)
+        for keys in portions(self._until_us, A_SLICE):
+            for key in keys:
+                if (self._until_us.get(key) or 0) <= now_us:
+                    self.keep(key, _NOTHING, None)
+            yield
 
     # For the file of alerts
 
     def rows(self) -> Iterator[list[object]]:
-        for (group_key, *names), hashes in list(self.items()):
-            yield [group_key.decode(), *names, sorted(hashes)]
+        for key in self._until_us:
+            if hashes := self.of(key):  # the event loop may have gone on
+                yield [key[0].decode(), *key[1:], sorted(hashes)]
 
     def restore(self, rows: Collection[object]) -> None:
         """Take back what :meth:`rows` gave. Raises ValueError, once all others are taken, for what it never gave."""

@@ -35,3 +35,17 @@ def test_no_part_of_it_has_a_large_share() -> None:
     for number in range(200_000):
         large[number << 8] = None
     assert max(map(len, large.parts)) < 2_000
+
+
+@pytest.mark.parametrize("size", [10, 1000, 20_000])
+def test_who_goes_through_it_sees_each_key_that_stays_once_while_others_come_and_go(size: int) -> None:
+    large: LargeDict[int, int] = LargeDict()
+    for number in range(size):
+        large[number] = number
+    seen = []
+    for key in large:
+        if key >= 0 and key % 2 == 0:
+            seen.append(large[key])
+            large.pop(key + 1)
+            large[-key - 1] = large[-key - 2] = 0
+    assert sorted(seen) == list(range(0, size, 2))

@@ -297,7 +297,7 @@ def test_of_what_a_peer_sends_only_that_is_read_which_is_not_stored_as_it_is(
         for entry in known:
             log.merge(encode_entry(entry, entry.expires_at_ns))
         records = [encode_entry(entry, entry.expires_at_ns) for entry in sent]
-        stored = {logged.record for logged in log._logged.values()}
+        stored = {log._logged[key].record for key in log._logged}
         news = [record for record in records if record not in stored]
         assert without_known(b"".join(records), log._logged) == b"".join(news)
         with pytest.raises(ValueError, match="past the end"):

@@ -251,10 +251,10 @@ def test_what_is_owed_to_a_group_that_is_flushed_no_more_is_forgotten_after_a_da
         key = LogKey(b"{}:{}", "d", "webhook", 0)
         pending_resolved.keep(key, frozenset({1, 2}), clock.monotonic_us() + 5_000_000)
         await clock.sleep(KEPT_US / 1e6 + 4)
-        pending_resolved.collect_garbage()
+        list(pending_resolved.collecting())
         assert pending_resolved.of(key) == {1, 2}
         await clock.sleep(2)
-        pending_resolved.collect_garbage()
+        list(pending_resolved.collecting())
         assert len(pending_resolved) == len(pending_resolved._until_us) == 0
 
     run_virtual(main)

@@ -307,7 +307,7 @@ def test_timers_that_begin_anew_after_a_restart_are_noticed(monkeypatch):
 
 def test_merging_that_depends_on_the_order_is_noticed(monkeypatch):
     def keep_first(log, data):
-        before = {key: logged.entry for key, logged in log._logged.items()}
+        before = {key: log.peek(key) for key in log._logged}
         right(log, data)
         for key, entry in before.items():
             log._store(key, entry, log._logged[key])
