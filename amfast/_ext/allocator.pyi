@@ -10,3 +10,6 @@ def give_back() -> bool:
 
     False where there were none, or the C library cannot.
     """
+
+def young_objects() -> int:
+    """How many objects Python has not yet looked at in its search for cycles."""

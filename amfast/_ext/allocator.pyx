@@ -1,5 +1,7 @@
 # cython: freethreading_compatible=True
-"""How the C library's allocator gives memory back."""
+"""How memory is given back, by the C library's allocator and by Python's search for cycles."""
+
+from gc import get_objects
 
 cdef extern from *:
     """
@@ -7,7 +9,10 @@ cdef extern from *:
     #include <malloc.h>
     static int amf_keep_freed(int bytes) {
       /* What threads free is given back only from an arena that they share with the event loop. */
-      return mallopt(M_ARENA_MAX, 1) && mallopt(M_MMAP_THRESHOLD, bytes) && mallopt(M_TRIM_THRESHOLD, 2 * bytes);
+      int is_shared = mallopt(M_ARENA_MAX, 1);
+      /* Small blocks would be set aside when freed, and any number of them merged at once by a later call. */
+      int merges_at_once = mallopt(M_MXFAST, 0);
+      return is_shared && merges_at_once && mallopt(M_MMAP_THRESHOLD, bytes) && mallopt(M_TRIM_THRESHOLD, 2 * bytes);
     }
     static int amf_give_back(void) { return malloc_trim(0); }
     #else
@@ -25,3 +30,8 @@ def keep_freed(int block_bytes):
 
 def give_back():
     return amf_give_back()
+
+
+def young_objects():
+    # Compiled, so that no other thread runs while the list is there: it may hold tuples that are still being filled.
+    return len(get_objects(0))

@@ -9,7 +9,7 @@ CALLS_A_TURN: int
 EARLY_US: int
 """Timers of an event loop may be early by their resolution; so much before its time somebody counts as due."""
 LONG_US: int
-"""A turn that has taken longer ends, unless everything else takes more than twice as long."""
+"""A turn that has taken longer ends."""
 SPACING_US: int
 """Between two turns, so the most that anybody waits for the others."""
 

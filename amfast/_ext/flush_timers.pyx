@@ -5,10 +5,9 @@ from heapq import heappop, heappush
 
 cimport cython
 
-from amfast._ext.large import large_list
-
 cdef enum:
     _CALLS_A_TURN = 50
+    _TAKEN_A_TURN = 200  # with those that were cancelled: each may be the last to refer to a group
     _LONG_US = 500
     _EARLY_US = 1000
     _AGAIN_US = 10000000  # before somebody is called again whose call has failed
@@ -40,7 +39,6 @@ cdef class PlainTimers:
     cdef readonly long long _timer_us
     cdef object _tell
     cdef long long _spacing_us, _added, _next_turn_us
-    cdef long long _cut_us  # when the last turn was cut short; 0 if it was not
 
     def __init__(self, clock, long long spacing_us, tell):
         self._clock, self._spacing_us, self._tell = clock, spacing_us, tell
@@ -55,8 +53,7 @@ cdef class PlainTimers:
             self._set_timer(due_us)
 
     def clear(self):
-        cdef list left = large_list(self._heap)  # a turn that is under way goes by the other one
-        self._heap.clear()
+        left, self._heap = self._heap, []
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
@@ -72,20 +69,23 @@ cdef class PlainTimers:
         self._timer = self._clock.call_later(max(wait_s, 0.0), self._turn)
 
     def _turn(self):
-        cdef list heap = self._heap
         cdef Appointment first
         cdef long long now_us = self._clock.monotonic_us()
-        cdef int calls = 0
-        # Where everything else takes long, so may this: or those who are due would wait for ever longer.
-        cdef long long until_us = now_us + max(<long long>_LONG_US, (now_us - self._cut_us) // 2 if self._cut_us else 0)
+        cdef int calls = 0, taken = 0
+        cdef long long until_us = now_us + _LONG_US
         cdef bint is_cut = False
         self._timer = None
         self._timer_us = 0  # that of the next turn is set once
-        while heap and (<Appointment>heap[0]).due_us <= now_us + _EARLY_US:
-            if calls == _CALLS_A_TURN or (calls and <long long>self._clock.monotonic_us() > until_us):
-                is_cut = True
+        while self._heap and (<Appointment>self._heap[0]).due_us <= now_us + _EARLY_US:
+            is_cut = (
+                calls == _CALLS_A_TURN
+                or taken == _TAKEN_A_TURN
+                or (calls > 0 and <long long>self._clock.monotonic_us() > until_us)
+            )
+            if is_cut:
                 break
-            first = heappop(heap)
+            taken += 1
+            first = heappop(self._heap)
             if is_kept(first):
                 calls += 1
                 try:
@@ -97,9 +97,8 @@ cdef class PlainTimers:
         # A turn that has not come to its end goes on at once.
         self._next_turn_us = now_us + self._spacing_us if calls and not is_cut else 0
         self._timer_us = NEVER_US
-        self._cut_us = <long long>self._clock.monotonic_us() if is_cut else 0
-        if heap:
-            self._set_timer((<Appointment>heap[0]).due_us)
+        if self._heap:
+            self._set_timer((<Appointment>self._heap[0]).due_us)
 
 
 cdef inline bint is_kept(Appointment made) except -1:

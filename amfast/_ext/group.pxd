@@ -1,6 +1,6 @@
 # A group of alerts, and the steps of its flushes in which nothing is waited for.
 
-from libc.stdint cimport uint64_t
+from libc.stdint cimport uint32_t, uint64_t
 
 from amfast._ext.flush cimport Flush, SentFlush
 from amfast._ext.grouping cimport Members, Places, flag
@@ -28,6 +28,7 @@ cdef class PlainGroup:
     cdef public long long _beat_us, _began_us, _flushes
     cdef public uint64_t _cache_version
     cdef public flag _is_late, _has_waited, _tick_missed, _is_halted, _is_cut_off, _has_failed
+    cdef public uint32_t slot
     cdef str _key
     cdef object _labels
     cdef readonly long long _first_starts_us

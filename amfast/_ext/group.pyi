@@ -53,6 +53,8 @@ class PlainGroup:
     values: tuple[str, ...]
     """What ``Route.group_values`` says of every alert here."""
     members: Members
+    slot: int
+    """Where it is in the list of all groups."""
     due_us: int | None
     """Monotonic time of the next flush, once it is set."""
     flushed_us: int | None

@@ -110,6 +110,8 @@ cdef class PlainGroup:
     # A flush begins
 
     def tick(self):
+        if self._is_halted:
+            return
         context = self._way.context
         cdef long long began_us, now_us = context.clock.monotonic_us(), late_us = 0
         cdef double wait_s = self.put_off_s(context.has_met)
@@ -222,10 +224,7 @@ cdef class PlainGroup:
     cdef int _wait_for_answer(self, Flush flush, Snapshot snapshot, SentFlush outcome) except -1:
         cdef Sent sent = Sent.__new__(Sent)
         sent.flush, sent.snapshot, sent.outcome = flush, snapshot, outcome
-        deadlines = self._way.context.deadlines
-        deadlines.due_us[self] = flush.deadline_us
-        if flush.deadline_us < <long long>deadlines.next_us:
-            deadlines.look_at(flush.deadline_us)
+        self._way.context.deadlines.add(self, flush.deadline_us)
         self._flushing = sent
         outcome.on_end = self._go_on
         return 0
@@ -238,7 +237,7 @@ cdef class PlainGroup:
         if not isinstance(outcome, frozenset):
             self._finish_in_task(sent.flush, sent.snapshot, outcome)
             return
-        self._way.context.deadlines.due_us.pop(self, None)
+        self._way.context.deadlines.discard(self, sent.flush.deadline_us)
         self._flushing = None
         try:
             self._forget_ended(sent.snapshot, outcome, sent.flush.told_of is not None)

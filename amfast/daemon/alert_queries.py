@@ -10,6 +10,7 @@ from functools import lru_cache, partial
 from typing import Any, Final, TypeVar, cast
 
 from amfast._ext.alert_states import AlertStates, Passing
+from amfast._ext.large import large_list
 from amfast._ext.listing import Listing, ask_rules_again
 from amfast._ext.pair_tests import Condition, Wanted
 from amfast._ext.table import ALL_MARKS, SILENCE_ANCHOR, SOURCE_ANCHOR, TARGET_ANCHOR, Table
@@ -47,7 +48,7 @@ A thousand open pages ask all the time, also without a change.
 """
 MINUTE_NS: Final = 60_000_000_000
 HASH_MAX: Final = (1 << 64) - 1
-GROUPS_A_SLICE: Final = 500
+GROUPS_A_SLICE: Final = 200
 """Groups that are counted before the event loop gets its turn."""
 NO_LABELS: Final = b'{"names":[],"labels":[]}\n'
 _PLAIN: Final = (string.ascii_letters + string.digits + "-").encode()
@@ -335,7 +336,7 @@ class AlertQueries:
             if self.dispatcher is not None:
                 members = yield from _without_text(self.dispatcher.members_in_order())
         if not wanted.muted:
-            members, all_members = [], members
+            members, all_members = large_list(()), members
             for start in range(0, len(all_members), GROUPS_A_SLICE):
                 if start:
                     yield b""
@@ -468,7 +469,7 @@ class AlertQueries:
             while not self._alert_states.look(listing):
                 yield None
             self._states_of, self._states_at_us = states_of, now_us
-        groups = self.dispatcher.groups() if self.dispatcher else []
+        groups: Iterable[Group] = self.dispatcher.groups() if self.dispatcher else []
         if wanted.group_id:
             found = yield from self._find(wanted.group_id)
             groups = [found] if found else []

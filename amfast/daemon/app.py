@@ -75,13 +75,20 @@ log = logging.getLogger("amfast")
 
 
 class App:
-    """One node."""
+    """One node. ``flush_clock`` shows the same time as ``clock``, and is what flushes wait by."""
 
     def __init__(
-        self, options: Options, clock: Clock, rng: random.Random, environment: Environment = MACHINE
+        self,
+        options: Options,
+        clock: Clock,
+        rng: random.Random,
+        environment: Environment = MACHINE,
+        *,
+        flush_clock: Clock | None = None,
     ) -> None:
         self._options = options
         self._clock = clock
+        self._flush_clock = flush_clock or clock
         self._random = rng
         self._started_us = clock.monotonic_us()
         self._recording = Recording(self._new_uuid)
@@ -245,7 +252,7 @@ class App:
 
     def _build_coordinator(self, external_url: str, restored: Restored) -> Coordinator:
         context = DeliveryContext(
-            clock=self._clock,
+            clock=self._flush_clock,
             random=self._random,
             log=parts.logger("dispatcher"),
             nflog=self._nflog,
@@ -266,6 +273,7 @@ class App:
                 queries=self._queries,
                 stages=self._stages,
                 context=context,
+                clock=self._clock,
                 http=self._http,
                 mail=self._mail,
                 trace=self._traces.apply,
@@ -277,7 +285,7 @@ class App:
         )
 
     def _cold_start(self) -> ColdStart:
-        clock, mutes = self._clock, self._queries.mutes
+        clock, mutes = self._flush_clock, self._queries.mutes
         return ColdStart(
             clock,
             clock.now_ns(),
@@ -298,7 +306,7 @@ class App:
                 inhibitions.muting,
                 partial(mutes.inhibition_marks, inhibitor),
                 self._counts,
-                self._clock,
+                self._flush_clock,
                 inhibitions.verdicts,
             ),
             ActiveIntervals(holding, self._counts),
@@ -308,7 +316,7 @@ class App:
                 lambda: self._silences.version,
                 mutes.silence_marks,
                 self._counts,
-                self._clock,
+                self._flush_clock,
                 silences.verdicts,
                 self._silences.settled_matchers,
             ),

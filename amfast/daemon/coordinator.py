@@ -20,6 +20,7 @@ from amfast.config.types import Config, IntegrationConfig
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import Route, build_routes
+from amfast.model.clock import Clock
 from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.flush import Flush, FlushPipeline, GroupName
@@ -60,6 +61,8 @@ class Parts:
     stages: Callable[[Config, Inhibitor], Sequence[Stage]]
     """Makes the stages that every flush passes, for a configuration and its inhibition rules."""
     context: DeliveryContext
+    clock: Clock
+    """For all but flushes, which have that of the context."""
     http: HttpClient
     mail: MailClient
     trace: Callable[[TracingConfig | None], Awaitable[None]]
@@ -96,8 +99,8 @@ class Coordinator:
         self.resolve_timeout_ns = 0
         """The value in force. Every posted alert without an end needs it."""
         self._lock = asyncio.Lock()
-        self._tasks = Tasks(parts.context.clock)
-        self._late = WorkQueue(parts.context.clock)
+        self._tasks = Tasks(parts.clock)
+        self._late = WorkQueue(parts.clock)
         """Finds out of large alerts whether they inhibit others."""
         self._is_halted = False
         self._leaving: list[Dispatcher] = []
@@ -194,11 +197,11 @@ class Coordinator:
             raise
         self._warn(new.root)
         self._succeeded = True
-        self._succeeded_at_s = self._parts.context.clock.now_ns() / NS
+        self._succeeded_at_s = self._parts.clock.now_ns() / NS
 
     def _file_matchers(self, config: Config) -> tuple[Route, Inhibitor]:
         """Build what finds the matchers of a configuration, in a thread as there may be mebibytes of them."""
-        clock = self._parts.context.clock
+        clock = self._parts.clock
         tell_again = StoredAlert.tell_again
         return build_routes(config.route), Inhibitor(config.inhibit_rules, clock, tell_again, self._late.add)
 
@@ -227,7 +230,8 @@ class Coordinator:
             new.root,
             new.pipelines,
             parts.store.places,
-            clock=parts.context.clock,
+            clock=parts.clock,
+            flush_clock=parts.context.clock,
             log=parts.context.log,
             cluster_wait_s=parts.context.cluster_wait_s,
             not_before_us=parts.not_before_us,
@@ -261,7 +265,7 @@ class Coordinator:
             await self._leaving[-1].let_go()
             self._leaving.pop()
         if before is not None and before is not new:
-            await in_turns(before.inhibitor.let_go(), parts.context.clock)
+            await in_turns(before.inhibitor.let_go(), parts.clock)
         await dispatcher.tell_all()
         if timers:
             dispatcher.resume(timers)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Generator
+from collections.abc import Callable, Generator, Iterable
 from functools import lru_cache
 from typing import Final
 
@@ -34,7 +34,7 @@ _RANKS: Final = {
 _OTHER_RANK: Final = 2
 _HELD: Final = 1000
 """Groups that are kept beyond the size of a page before only the worst of them are."""
-GROUPS_A_SLICE: Final = 500
+GROUPS_A_SLICE: Final = 100
 MUTES_SHOWN: Final = 10
 """How many silences are named with a group, and how many alerts that inhibit others: those that mute the most."""
 _NOTHING_SHARED: Final = (b"{}",) * 4
@@ -57,14 +57,17 @@ def rank_of(severity: str) -> int:
 def summarize(
     listing: Listing,
     states: AlertStates,
-    groups: Collection[Group],
+    groups: Iterable[Group],
     wanted: AlertFilter,
     page: Page,
     passing: Passing | None = None,
 ) -> Generator[None, None, bytes]:
     """The answer as JSON, worked out in slices of some milliseconds."""
     takes = _receivers_taken(wanted)
-    only = {group.members for group in groups} if wanted.group_id else None
+    only = None
+    if wanted.group_id:
+        groups = list(groups)
+        only = {group.members for group in groups}
 
     def is_wanted(group: Members) -> bool:
         is_one = only is None or group in only
@@ -76,13 +79,13 @@ def summarize(
     after = None if page.after is None else tuple(page.after)
     lines: list[_Line] = []
     count = 0
-    for group in groups:
+    for looked_at, group in enumerate(groups, 1):
+        if looked_at % GROUPS_A_SLICE == 0:
+            yield
         found = summary.of_group(group.members)
         if not found:
             continue
         count += 1
-        if count % GROUPS_A_SLICE == 0:
-            yield
         counts, number, starts_ns, offset_s = found
         severity = states.severities[number]
         line = (

@@ -8,6 +8,8 @@ from collections.abc import Callable
 
 from amfast._ext.request_timer import monotonic_us
 from amfast.daemon.fair_turns import FairTurns
+from amfast.daemon.garbage import collect_young
+from amfast.model.clock import Timer
 
 
 class LoopClock:
@@ -15,17 +17,30 @@ class LoopClock:
 
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
-        self._turns = FairTurns(self._loop, monotonic_us)
+        self._turns = FairTurns(self._loop, monotonic_us, collect_young)
 
     # These are the functions themselves, without a method around them: every request and notification calls them often.
     now_ns = staticmethod(time.time_ns)
     monotonic_us = staticmethod(monotonic_us)
 
-    def call_later(self, seconds: float, callback: Callable[[], object]) -> asyncio.TimerHandle:
+    def call_later(self, seconds: float, callback: Callable[[], object]) -> Timer:
         return self._loop.call_later(max(seconds, 0.0), callback)
 
     async def sleep(self, seconds: float) -> None:
         await (asyncio.sleep(seconds) if seconds > 0 else self._turns.wait())
+
+
+class FlushClock(LoopClock):
+    """The clock of flushes, with a line of their own: requests and files do not wait behind thousands of groups.
+
+    Who is due at once waits in line, too. So no more flushes begin than the node can take further.
+    """
+
+    def call_later(self, seconds: float, callback: Callable[[], object]) -> Timer:
+        return self._loop.call_later(seconds, callback) if seconds > 0 else self._turns.call(callback)
+
+    async def sleep(self, seconds: float) -> None:
+        await self._turns.wait(seconds)
 
 
 def loop_fd() -> int:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from amfast.alerts.store import AlertStore
 from amfast.cli.flags import Options
+from amfast.daemon import garbage
 from amfast.daemon.alert_queries import Mutes
 from amfast.daemon.clock_watch import ClockWatch
 from amfast.daemon.config_file import ConfigFile
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
     from amfast.web.settings import Settings
 
 WATCH_INTERVAL_S: Final = 2.0
-"""Seconds between two looks at the clock and at files that may change."""
+"""Seconds between two looks at the clock, at new objects, and at files that may change."""
 
 _log = logging.getLogger("amfast")
 
@@ -55,6 +56,7 @@ class Maintenance:
         tasks.every(options.alerts_gc_interval_s, self._collect_alerts)
         tasks.keep(partial(self._reload_when_asked, coordinator))
         tasks.every(WATCH_INTERVAL_S, self._watch_clock)
+        tasks.every(WATCH_INTERVAL_S, self._collect_young)
         if options.config_auto_reload:
             tasks.every(WATCH_INTERVAL_S, self._watch_config)
         if settings is not None:
@@ -63,6 +65,9 @@ class Maintenance:
     async def _collect_alerts(self) -> None:
         await self._store.collect_garbage()
         await in_turns(self._mutes.inhibitor.collect_garbage(), self._clock)
+
+    async def _collect_young(self) -> None:
+        garbage.collect_young()
 
     async def _reload_when_asked(self, coordinator: Coordinator) -> None:
         while True:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import gc
 import logging
 import os
 import random
@@ -16,23 +15,16 @@ from threading import get_ident
 from typing import Final
 
 from amfast import codecache
-from amfast._ext.allocator import give_back, keep_freed
+from amfast._ext.allocator import keep_freed
 from amfast.cli.flags import Options
-from amfast.daemon import event_loop
+from amfast.daemon import event_loop, garbage
 from amfast.daemon.app import App
-from amfast.daemon.loop_clock import LoopClock
+from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
 from amfast.logs import log_unheard
 from amfast.model.regex_threads import searches
+from amfast.model.tasks import Tasks
 
-GARBAGE_OBJECTS: Final = 10_000
-"""How many more objects there must be before Python looks for cycles among the young ones. There are hardly any."""
-YOUNG_GARBAGE_ROUNDS: Final = 0 if sys.version_info < (3, 14) else 20
-"""How often it does so before it looks once more at what was left. After many rounds this would take a twentieth of a
-second. Since Python 3.14 it looks at a part of all objects each time, which is the smaller the higher this is."""
-OLD_GARBAGE_ROUNDS: Final = (1 << 31) - 1
-"""How often it does that before it looks at all objects: never. With a million alerts that takes more than a second.
-Nothing that lives long is part of a cycle."""
 FREED_BYTES_KEPT: Final = 4 << 20
 
 SWITCH_INTERVAL_S: Final = 0.001
@@ -65,7 +57,9 @@ def _raise_file_limit() -> None:
 
 
 async def _run(options: Options) -> int:
-    app = App(options, LoopClock(), random.SystemRandom())
+    clock = LoopClock()
+    tasks = Tasks(clock)
+    app = App(options, clock, random.SystemRandom(), flush_clock=FlushClock())
     stopping = asyncio.Event()
     loop = asyncio.get_running_loop()
     loop.set_exception_handler(log_unheard)
@@ -82,7 +76,8 @@ async def _run(options: Options) -> int:
         if starting.done():
             starting.result()
             codecache.end()
-            _settle_garbage()
+            garbage.settle()
+            tasks.every(garbage.GUARD_INTERVAL_S, garbage.LeakGuard().look)
             systemd.tell("READY=1")
             await told_to_stop
         log.info("Received shutdown signal, exiting gracefully...")
@@ -91,14 +86,7 @@ async def _run(options: Options) -> int:
         starting.cancel()
         told_to_stop.cancel()
         await asyncio.wait((starting, told_to_stop))
+        await tasks.cancel()
         await app.stop()
         showing_life.cancel()
     return 0
-
-
-def _settle_garbage() -> None:
-    """Have Python never look again for cycles among the objects that exist after the start."""
-    gc.collect()
-    gc.freeze()
-    give_back()
-    gc.set_threshold(GARBAGE_OBJECTS, YOUNG_GARBAGE_ROUNDS, OLD_GARBAGE_ROUNDS)

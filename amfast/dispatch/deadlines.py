@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from bisect import bisect_left, insort
+from collections.abc import Callable, Iterator
 from typing import Final, Generic, TypeVar
 
 from amfast.model.clock import Clock, Timer
 
 APART_US: Final = 10_000
 """Those that are due so close to one another are seen to together."""
-AT_ONCE: Final = 50
-"""Thousands may hang at one time, and so be late at one time."""
+AT_ONCE: Final = 4
+"""Thousands may hang, and so be late, at one time. Each then takes a third of a millisecond to tell of it."""
 
 _NEVER_US: Final = 1 << 62
 
@@ -21,45 +22,69 @@ class Deadlines(Generic[T]):
     """Nearly all flushes end long before their time, so one timer does for all of them."""
 
     def __init__(self, clock: Clock, give_up: Callable[[T], None]) -> None:
-        self.due_us: dict[T, int] = {}
-        """Monotonic time by flush; whoever ends takes itself out."""
+        self._buckets: dict[int, dict[T, int]] = {}
+        """The monotonic time of each flush, by that time in units of :data:`APART_US`."""
+        self._numbers: list[int] = []
+        """Of the buckets, in order. None of them is empty."""
         self._clock = clock
         self._give_up = give_up
         self._timer: Timer | None = None
-        self.next_us = _NEVER_US
-        """When the next look at them is due. Who enters an earlier time into :attr:`due_us` calls :meth:`look_at`."""
+        self._next_us = _NEVER_US
+        """When the next look at them is due."""
 
-    def set(self, flush: T, due_us: int) -> None:
+    def add(self, flush: T, due_us: int) -> None:
         """Give it up then, unless it has ended."""
-        self.due_us[flush] = due_us
-        if due_us < self.next_us:
-            self.look_at(due_us)
+        number = due_us // APART_US
+        bucket = self._buckets.get(number)
+        if bucket is None:
+            bucket = self._buckets[number] = {}
+            insort(self._numbers, number)
+        bucket[flush] = due_us
+        if due_us < self._next_us:
+            self._look_at(due_us)
+
+    def discard(self, flush: T, due_us: int) -> None:
+        """Hear that a flush has ended that was added with this time."""
+        number = due_us // APART_US
+        bucket = self._buckets.get(number)
+        if bucket is not None:
+            bucket.pop(flush, None)
+            if not bucket:
+                del self._buckets[number]
+                del self._numbers[bisect_left(self._numbers, number)]
+
+    def latest_first(self) -> Iterator[T]:
+        """Those that are under way. Any may end meanwhile."""
+        for number in self._numbers[::-1]:
+            yield from reversed(list(self._buckets.get(number, ())))
 
     def clear(self) -> None:
         """Give up nothing any more."""
-        self.due_us.clear()
+        self._buckets.clear()
+        self._numbers.clear()
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
-        self.next_us = _NEVER_US
+        self._next_us = _NEVER_US
 
-    def look_at(self, due_us: int) -> None:
-        """Look then who is late."""
+    def _look_at(self, due_us: int) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        self.next_us = due_us
+        self._next_us = due_us
         wait_s = (due_us - self._clock.monotonic_us()) / 1e6
         self._timer = self._clock.call_later(max(wait_s, 0.0), self._look)
 
     def _look(self) -> None:
         self._timer = None
-        self.next_us = _NEVER_US
+        self._next_us = _NEVER_US
         now_us = self._clock.monotonic_us()
-        late = [one for one, due_us in self.due_us.items() if due_us <= now_us]
-        for flush in late[:AT_ONCE]:
-            del self.due_us[flush]
+        for _ in range(AT_ONCE):
+            if not self._numbers:
+                return
+            flush, due_us = next(iter(self._buckets[self._numbers[0]].items()))
+            if due_us > now_us:
+                self._look_at(max(due_us, now_us + APART_US))
+                return
+            self.discard(flush, due_us)
             self._give_up(flush)
-        if len(late) > AT_ONCE:
-            self.look_at(now_us)
-        elif self.due_us:
-            self.look_at(max(min(self.due_us.values()), now_us + APART_US))
+        self._look_at(now_us)

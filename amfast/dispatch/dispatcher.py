@@ -13,7 +13,7 @@ from amfast._ext.group import GroupRoute
 from amfast._ext.grouping import Members, Places
 from amfast._ext.large import LargeDict, large_list
 from amfast._ext.table import StoredAlert
-from amfast.dispatch.deadlines import Deadlines
+from amfast.dispatch.deadlines import AT_ONCE, Deadlines
 from amfast.dispatch.destination import Destination, Destinations
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group import Group, GroupContext, group_route
@@ -26,13 +26,15 @@ from amfast.model.flush import FlushPipeline, GroupName, RenderLabels
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.model.regex_threads import LongSearchError
-from amfast.model.slices import batches, completed, emptying
+from amfast.model.slices import completed, emptying, portions
 from amfast.model.work_queue import WorkQueue
 
 GROUPS_A_SLICE = 100
 """Started or stopped before the event loop may go on."""
-HALTED_A_SLICE = 2000
+HALTED_A_SLICE = 500
 """Groups that are told to flush no more before the event loop gets its turn."""
+HALTED_A_FLUSH = 50
+"""Groups that take as long as one with a flush under way, which may get a task and be cut off."""
 LET_GO_A_SLICE = 20_000
 """Alerts that groups let go before the event loop gets its turn: a millisecond."""
 LET_GO_A_GROUP = 200
@@ -65,6 +67,7 @@ class Dispatcher:
         has_met: Callable[[str], bool] = lambda _key: False,
         met_us: Callable[[], int] = lambda: 0,
         flush_timers: FlushTimers | None = None,
+        flush_clock: Clock | None = None,
     ) -> None:
         self._root = root
         self._destinations = Destinations(root)
@@ -72,13 +75,14 @@ class Dispatcher:
         self._places = places
         self._clock = clock
         self._groups = GroupList()
-        self._appointments: list[Appointment] = []
+        self._appointments: list[list[Appointment]] = []
         """Of flushes that will not be, until there is time to let go of them."""
         self._group_routes: dict[Route, GroupRoute] = {}
+        flush_clock = flush_clock or clock
         self._context = GroupContext(
-            clock,
-            flush_timers or FlushTimers(clock),
-            FlushTimers(clock, spacing_us=0),
+            flush_clock,
+            flush_timers or FlushTimers(flush_clock),
+            FlushTimers(flush_clock, spacing_us=0),
             Deadlines(clock, Group.give_up),
             log,
             cluster_wait_s,
@@ -115,7 +119,7 @@ class Dispatcher:
         """Let the groups flush."""
         self._is_running = True
         clock = self._clock
-        for count, group in enumerate(large_list(self._groups), 1):
+        for count, group in enumerate(self._groups, 1):
             group.start(clock.now_ns(), clock.monotonic_us())
             if count % GROUPS_A_SLICE == 0:
                 await self._clock.sleep(0)
@@ -192,7 +196,7 @@ class Dispatcher:
     async def tell_all(self) -> None:
         """Record which groups everything stored is in now, after they were made anew."""
         count = 0
-        for group in large_list(self._groups):
+        for group in self._groups:
             for stored in group.members.stored():
                 record = self._context.recording.record
                 if record is None:
@@ -213,20 +217,20 @@ class Dispatcher:
         """Those that have not ended, at once."""
         return [members for members in completed(self.members_in_order()) if not members.is_closed]
 
-    def groups(self) -> list[Group]:
-        """Those that are here now."""
-        return large_list(self._groups)
+    def groups(self) -> Iterator[Group]:
+        """All groups. The event loop may go on meanwhile: see :meth:`GroupList.__iter__`."""
+        return iter(self._groups)
 
     def members_by_key(self) -> Iterator[tuple[str, Members]]:
         """The members of each group that is here now, after what the log calls it; it may have ended meanwhile."""
-        for group in large_list(self._groups):
+        for group in self._groups:
             if not group.members.is_closed:
                 yield group.key, group.members
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """What each group is called, and the wall time in ns of its next flush."""
         shift_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
-        for group in large_list(self._groups):
+        for group in self._groups:
             if (due_us := group.next_due_us()) is not None:
                 yield group.identity, shift_ns + due_us * 1000
 
@@ -245,11 +249,11 @@ class Dispatcher:
         """
         is_rerouted = self._root.ways() != old._root.ways()
         before: LargeDict[GroupName, Group] = LargeDict()
-        for count, group in enumerate(large_list(old._groups), 1):
+        for count, group in enumerate(old._groups, 1):
             before[group.identity] = group
             if count % GROUPS_A_SLICE == 0:
                 await self._clock.sleep(0)
-        for count, group in enumerate(large_list(self._groups), 1):
+        for count, group in enumerate(self._groups, 1):
             if (predecessor := before.get(group.identity)) is not None:
                 group.succeed(predecessor, at_once=is_rerouted)
             if count % GROUPS_A_SLICE == 0:
@@ -265,20 +269,34 @@ class Dispatcher:
         """
         self._is_running = False
         await self._late.stop()
-        self._appointments = self._context.flush_timers.clear()
-        groups = large_list(self._groups)
-        flushes = []
-        for some in batches(groups, HALTED_A_SLICE):
-            flushes += [flush for group in some if (flush := group.halt(is_reload=is_reload)) is not None]
-            if len(some) == HALTED_A_SLICE:
+        timers = self._context.flush_timers
+        flushes: list[asyncio.Task[None]] = large_list(())
+        self._appointments.append(timers.clear())
+        left = HALTED_A_SLICE
+        for group in self._groups:
+            left -= 1
+            if (flush := group.halt(is_reload=is_reload)) is not None:
+                flushes.append(flush)
+                left -= HALTED_A_FLUSH
+            if left <= 0:
+                left = HALTED_A_SLICE
                 await self._clock.sleep(0)
-        self._context.turns.clear()
-        if not flushes:
-            return
-        await asyncio.wait(flushes, timeout=ANSWER_S)
-        for group in groups:  # all at once, or those that are left would go on trying meanwhile
-            group.cut_off()
-        await asyncio.wait(flushes)
+        self._appointments += timers.clear(), self._context.turns.clear()  # some were set meanwhile
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(ANSWER_S):
+                await self._wait_for(flushes)
+        # From the end of the lines at receivers. Else those behind would move up, begin to send, and be cut off, too.
+        for some in portions(self._context.deadlines.latest_first(), AT_ONCE):
+            for group in some:
+                group.cut_off()
+            await self._clock.sleep(0)
+        await self._wait_for(flushes)
+
+    async def _wait_for(self, flushes: list[asyncio.Task[None]]) -> None:
+        """Take each from the list when it has ended."""
+        while flushes:
+            await asyncio.wait(flushes[-GROUPS_A_SLICE:])
+            del flushes[-GROUPS_A_SLICE:]
 
     async def stop(self) -> None:
         """Halt, and let the alerts go."""
@@ -288,18 +306,17 @@ class Dispatcher:
     async def let_go(self) -> None:
         """Hold no alert any more."""
         self._context.deadlines.clear()
-        groups = large_list(self._groups)
+        groups = iter(self._groups)
         leaving = self._groups.clear()
         self.loaded.set()  # who waits for its groups finds those of the next one
         left = LET_GO_A_SLICE
-        while groups:
-            group = groups.pop()
+        for group in groups:
             left -= len(group.members) + LET_GO_A_GROUP
             await group.let_go()
             if left <= 0:
                 left = LET_GO_A_SLICE
                 await self._clock.sleep(0)
-        for some in (leaving, emptying(self._appointments)):
+        for some in (leaving, *map(emptying, self._appointments)):
             for _ in some:
                 await self._clock.sleep(0)
 

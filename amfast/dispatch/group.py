@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from dataclasses import field, replace
 from functools import cached_property
 from typing import Final, cast
@@ -191,8 +191,11 @@ class Group(PlainGroup):
         At a reload it is given up while it waits for its turn, as it has told nobody yet.
         """
         self._is_halted = True
+        if self._flushing is None:
+            return None
         wait_s = self._context.cluster_wait_s() * (1 + STAGGER)
-        if is_reload and self._context.clock.monotonic_us() < self._began_us + int(wait_s * 1e6):
+        awaits_turn = self._context.clock.monotonic_us() < self._began_us + int(wait_s * 1e6)
+        if self._is_late or (is_reload and awaits_turn):
             self.cut_off()
         return self._task()
 
@@ -282,13 +285,17 @@ class Group(PlainGroup):
 
     def _finish_in_task(self, flush: Flush, snapshot: Snapshot | None, outcome: Outcome | None) -> None:
         """Have a task wait for what a flush has to wait for."""
-        work = self._finish_flush(flush, snapshot, outcome)
+        work = self._finish_flush(flush, snapshot, outcome, is_sent=isinstance(self._flushing, Sent))
         self._flushing = asyncio.get_running_loop().create_task(work)
 
-    async def _finish_flush(self, flush: Flush, snapshot: Snapshot | None, outcome: Outcome | None) -> None:
+    async def _finish_flush(
+        self, flush: Flush, snapshot: Snapshot | None, outcome: Outcome | None, *, is_sent: bool
+    ) -> None:
         """Wait for what a flush has to wait for. Without a snapshot it has not begun: there are many alerts."""
-        self._context.deadlines.set(self, flush.deadline_us)
+        self._context.deadlines.add(self, flush.deadline_us)
         try:
+            if not is_sent:
+                await self._wait_in_line(outcome)
             if snapshot is None or outcome is None:
                 snapshot = await self._snapshot(flush.now_ns)
                 alerts = snapshot.told()
@@ -310,9 +317,18 @@ class Group(PlainGroup):
         except Exception as defect:  # noqa: BLE001 - the log hears of it
             self._log_defect(defect)
         finally:
-            self._context.deadlines.due_us.pop(self, None)
+            self._context.deadlines.discard(self, flush.deadline_us)
             self._flushing = None
         self._end_flush()
+
+    async def _wait_in_line(self, outcome: Outcome | None) -> None:
+        """Before the work of a flush: to begin one takes little, so that dozens have begun in this turn."""
+        try:
+            await self._context.clock.sleep(0)
+        except asyncio.CancelledError:
+            if isinstance(outcome, Coroutine):
+                outcome.close()
+            raise
 
     def _still_owed(
         self, snapshot: Snapshot, owed: frozenset[int], record: Callable[[AlertResolved], None] | None

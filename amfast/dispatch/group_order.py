@@ -3,23 +3,30 @@
 from __future__ import annotations
 
 from bisect import bisect
+from collections import deque
 from collections.abc import Generator, Iterator
 from heapq import merge
+from itertools import chain, islice
 from typing import Final
 
 from amfast._ext.grouping import Members
 from amfast._ext.large import large_list
 from amfast.dispatch.group import Group
-from amfast.model.slices import batches, emptying
+from amfast.model.slices import emptying, portions
 
-A_SLICE: Final = 200
+A_SLICE: Final = 100
 """Groups, of which the labels are compared with a dozen others each."""
+INSERTED_A_SLICE: Final = 20
+"""Groups, for each of which all behind it are moved."""
 MERGED_SHARE: Final = 50
 """If one of so many groups is new, it is quicker to go through all than to find the place of each."""
+WEEDED: Final = 4
+"""For each group that ends, so many that were never listed are looked at, and dropped if they have ended."""
 
 _IS_OVER: Final = object()
 _Place = tuple[tuple[object, str], int]
 """What decides, and a number for groups that agree in it."""
+_Placed = tuple[_Place, Members]
 
 
 class GroupOrder:
@@ -29,7 +36,7 @@ class GroupOrder:
         self._places: list[_Place] = []
         self._members: list[Members] = []
         """In the same order. Those of groups that have ended stay for a while."""
-        self._new: list[Group] = []
+        self._new: deque[Group] = deque()
         self._came = self._sorted = self._gone = 0
         self._work: Iterator[None] = iter(())
 
@@ -41,11 +48,17 @@ class GroupOrder:
     def forget(self) -> None:
         """Hear that a group has ended."""
         self._gone += 1
+        for _ in range(min(WEEDED, len(self._new))):  # perhaps nobody ever asks for a list
+            if self._new[0].members.is_closed:
+                self._new.popleft()
+                self._gone -= 1
+            else:
+                self._new.rotate(-1)
 
     def members(self) -> Generator[None, None, list[Members]]:
         """Those of all groups that are here now, some that have ended, and perhaps some that come later."""
         wanted = self._came
-        while self._sorted < wanted or self._gone > A_SLICE + len(self._members) // 2:
+        while self._sorted < wanted or self._has_many_gone():
             if next(self._work, _IS_OVER) is _IS_OVER:  # others may have begun it
                 self._work = self._sort()
             else:
@@ -56,38 +69,67 @@ class GroupOrder:
         """Let go of all, when other groups are listed. A list that is still being made comes to its end."""
         leaving = self._places, self._members
         self._places, self._members = [], []
-        for some in leaving:
+        for some in (self._new, *leaving):
             yield from emptying(some)
 
     def _sort(self) -> Iterator[None]:
-        new, self._new = self._new, []
-        first = self._sorted
-        if len(new) * MERGED_SHARE < len(self._members) and self._gone <= A_SLICE + len(self._members) // 2:
-            for number, group in enumerate(new, 1):
-                place = group.order, first + number
-                at = bisect(self._places, place)
-                self._places.insert(at, place)
-                self._members.insert(at, group.members)
-                if number % A_SLICE == 0:
-                    yield
-        else:
-            self._gone = 0
-            runs: list[Iterator[tuple[_Place, Members]]] = [
-                zip(self._places, self._members, strict=False)  # one may already be let go of
-            ]
-            for some in batches(new, A_SLICE):
-                if len(runs) > 1:
-                    yield
-                numbered = enumerate(some, first + 1)
-                runs.append(iter(sorted([((one.order, number), one.members) for number, one in numbered])))
-                first += len(some)
-            places: list[_Place] = large_list(())
-            members: list[Members] = large_list(())
-            for number, (place, its) in enumerate(merge(*runs), 1):
-                if not its.is_closed:
-                    places.append(place)
-                    members.append(its)
-                if number % A_SLICE == 0:
-                    yield
-            self._places, self._members = places, members
-        self._sorted += len(new)
+        came = self._came
+        new, self._new = self._new, deque()
+        is_few = len(new) * MERGED_SHARE < len(self._members)
+        numbers = range(self._sorted, self._sorted + len(new))
+        placed = (_placed(new.popleft(), number) for number in numbers)
+        yield from self._insert(placed) if is_few and not self._has_many_gone() else self._merge(placed)
+        self._sorted = came
+
+    def _has_many_gone(self) -> bool:
+        return self._gone > A_SLICE + len(self._members) // 2
+
+    def _insert(self, new: Iterator[_Placed]) -> Iterator[None]:
+        for number, (place, members) in enumerate(new, 1):
+            at = bisect(self._places, place)
+            self._places.insert(at, place)
+            self._members.insert(at, members)
+            if number % INSERTED_A_SLICE == 0:
+                yield
+
+    def _merge(self, new: Iterator[_Placed]) -> Iterator[None]:
+        self._gone = 0
+        leaving = self._places, self._members
+        runs: list[Iterator[_Placed]] = []
+        for some in portions(new, A_SLICE):
+            if runs:
+                yield
+            runs.append(_taking(sorted(some, reverse=True)))
+        runs.append(zip(*leaving, strict=False))  # one may already be let go of
+        places: list[_Place] = large_list(())
+        members: list[Members] = large_list(())
+        for number, (place, its) in enumerate((yield from _merged(runs)), 1):
+            if not its.is_closed:
+                places.append(place)
+                members.append(its)
+            if number % A_SLICE == 0:
+                yield
+        self._places, self._members = places, members
+        for old in leaving:
+            yield from emptying(old)
+
+
+def _merged(runs: list[Iterator[_Placed]]) -> Generator[None, None, Iterator[_Placed]]:
+    """All in order. To find the first of a thousand runs takes several steps."""
+    begun: list[Iterator[_Placed]] = []
+    for some in portions(runs, A_SLICE):
+        if begun:
+            yield
+        together = iter(merge(*some))
+        begun.append(chain(list(islice(together, 1)), together))
+    return iter(merge(*begun))
+
+
+def _placed(group: Group, number: int) -> _Placed:
+    return (group.order, number), group.members
+
+
+def _taking(run: list[_Placed]) -> Iterator[_Placed]:
+    """From the end, and keeping none: all runs are over at nearly the same time."""
+    while run:
+        yield run.pop()

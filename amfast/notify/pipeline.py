@@ -171,6 +171,7 @@ class Pipeline(PlainPipeline):
 
 
 async def _deliver(delivery: Delivery, flush: Flush, alerts: Alerts, renew: Renew) -> frozenset[int]:
+    await delivery.context.clock.sleep(0)  # a task of its own would pass those that wait in line
     return await outcome_of(delivery.deliver(flush, alerts, renew))
 
 

@@ -205,8 +205,17 @@ def test_of_a_hundred_receivers_half_hang_and_the_others_hear_everything_in_time
                 text = ask(port, "GET", "/metrics").body.decode()
                 return float(text.split("\nalertmanager_dispatcher_aggregation_groups ")[1].split()[0])
 
+            def begun() -> float:
+                lines = ask(port, "GET", "/metrics").body.decode().splitlines()
+                return sum(
+                    float(one.split()[1])
+                    for one in lines
+                    if one.startswith("alertmanager_notifications_total")
+                )
+
             assert ask(port, "POST", "/api/v2/alerts", json.dumps(alerts)).status == 200
             eventually(all_are_told, "the healthy ones are told")
+            eventually(lambda: begun() >= 300, "the others hang, or their alerts would end untold")
             ended = [{**alert, "endsAt": "2020-01-01T00:00:00Z"} for alert in alerts]
             assert ask(port, "POST", "/api/v2/alerts", json.dumps(ended)).status == 200
             eventually(lambda: groups() == 150, "they are told of the end, after which a group is gone")

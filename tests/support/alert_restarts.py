@@ -129,6 +129,7 @@ class Life:
         )
         self._running = Coordinator(
             Parts(
+                clock=self.clock,
                 load_config=self._load,
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),
                 store=self.store,

@@ -221,7 +221,7 @@ class Foretold:
 
 def _groups(node: Node) -> list[Group]:
     dispatcher = node.app._queries.dispatcher
-    return [] if dispatcher is None else dispatcher.groups()
+    return [] if dispatcher is None else list(dispatcher.groups())
 
 
 def _group(node: Node, name: GroupName) -> Group | None:

@@ -125,6 +125,7 @@ class Node:
         )
         self.running = Coordinator(
             Parts(
+                clock=clock,
                 load_config=self._load,
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),
                 store=self.store,

@@ -19,11 +19,11 @@ def test_each_is_given_up_in_time_unless_it_has_ended() -> None:
     async def main(clock: VirtualClock) -> None:
         deadlines = Deadlines[int](clock, lambda one: given_up.__setitem__(one, clock.elapsed_s))
         for number, limit_s in enumerate(limits_s):
-            deadlines.set(number, clock.monotonic_us() + int(limit_s * 1e6))
+            deadlines.add(number, clock.monotonic_us() + int(limit_s * 1e6))
         for number in ended:
-            del deadlines.due_us[number]
+            deadlines.discard(number, clock.monotonic_us() + int(limits_s[number] * 1e6))
         await clock.sleep(30)
-        assert deadlines.due_us == {}
+        assert list(deadlines.latest_first()) == []
 
     run_virtual(main)
     assert given_up == {
@@ -38,7 +38,7 @@ def test_thousands_at_one_time_are_given_up_some_at_a_turn() -> None:
         given_up: list[int] = []
         deadlines = Deadlines[int](clock, given_up.append)
         for number in range(3 * AT_ONCE):
-            deadlines.set(number, clock.monotonic_us() + 1_000_000)
+            deadlines.add(number, clock.monotonic_us() + 1_000_000)
         clock.call_later(1.0, lambda: seen.append(len(given_up)))
         seen: list[int] = []
         await clock.sleep(2)
@@ -51,7 +51,7 @@ def test_nothing_is_given_up_after_the_end() -> None:
     async def main(clock: VirtualClock) -> None:
         given_up: list[int] = []
         deadlines = Deadlines[int](clock, given_up.append)
-        deadlines.set(1, clock.monotonic_us() + 1_000_000)
+        deadlines.add(1, clock.monotonic_us() + 1_000_000)
         deadlines.clear()
         await clock.sleep(2)
         assert given_up == []

@@ -399,7 +399,7 @@ def test_a_flush_that_has_nothing_to_say_has_ended_before_the_timer_goes_on() ->
         ongoing.tick()
         over.tick()
         assert asyncio.all_tasks() == tasks
-        assert dispatcher.groups() == [ongoing], "the other one is forgotten with its alert"
+        assert list(dispatcher.groups()) == [ongoing], "the other one is forgotten with its alert"
         assert ongoing.flushed_us == clock.monotonic_us()
         await dispatcher.stop()
 

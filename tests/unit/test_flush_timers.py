@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import random
+import weakref
 from collections.abc import Callable
 from functools import partial
 
 import pytest
 
 from amfast.dispatch.flush_timers import CALLS_A_TURN, EARLY_US, LONG_US, SPACING_US, FlushTimers
-from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.virtual import VirtualClock, most_in_a_turn, run_virtual
 
 SEED = random.randrange(1 << 32)
 
@@ -143,5 +144,22 @@ def test_who_fails_is_called_again_later_and_holds_up_nobody() -> None:
         await clock.sleep(30)
         assert called == [("failing", 1), ("next", 1), ("failing", 11)]
         assert len(heard) == 1
+
+    run_virtual(main)
+
+
+def test_thousands_of_cancelled_appointments_are_let_go_some_at_a_turn() -> None:
+    """Each may be the last to refer to a group that has ended."""
+
+    async def main(clock: VirtualClock) -> None:
+        flush_timers, gone = FlushTimers(clock), []
+        for number in range(5000):
+            somebody = Somebody(lambda: None)
+            weakref.finalize(somebody, gone.append, number)
+            flush_timers.put(clock.us_at(1), somebody)
+            somebody.due_us = None
+        del somebody
+        assert await most_in_a_turn(gone, clock.sleep(2)) <= 200
+        assert len(gone) == 5000
 
     run_virtual(main)

@@ -2,34 +2,75 @@
 
 from __future__ import annotations
 
+import asyncio
+import gc
 import subprocess
 import sys
+import weakref
 
 import pytest
 
-from amfast.daemon.process import GARBAGE_OBJECTS
+from amfast.daemon.garbage import LEAKED_OBJECTS, YOUNG_OBJECTS, LeakGuard, resident_pages
 
-LOOKED_AT_MAX = 25_000
+LOOKED_AT_MAX = 6_000
 """Objects at once, which takes some milliseconds."""
 PROGRAM = """
 import gc, sys
-from amfast.daemon import process
-process.GARBAGE_OBJECTS = int(sys.argv[1])
-process._settle_garbage()
+from amfast.daemon import garbage
+kept = [[] for _ in range(100_000)]
+garbage.YOUNG_OBJECTS = int(sys.argv[1])
+garbage.settle()
 looked_at = []
 def note(phase, info):
     if phase == "start":
         looked_at.append(sum(len(gc.get_objects(generation)) for generation in range(info["generation"] + 1)))
 gc.callbacks.append(note)
-kept = [[] for _ in range(1_000_000)]
+for number in range(len(kept)):
+    kept[number] = []  # Python counts no more objects than before
+    if number % 500 == 0:
+        garbage.collect_young()
+more = [[] for _ in range(1_000_000)]
 print(max(looked_at))
 """
 
 
 @pytest.mark.skipif(sys.version_info >= (3, 14), reason="Python looks at a part of all objects each time")
-@pytest.mark.parametrize("garbage_objects", [GARBAGE_OBJECTS, 100])
+@pytest.mark.parametrize("garbage_objects", [YOUNG_OBJECTS, 100])
 def test_python_never_looks_at_many_objects_in_one_piece(garbage_objects: int) -> None:
-    """With the lower number it looks as often as if there were a hundred times as many."""
+    """With the lower number it looks as often as if there were far more."""
     command = [sys.executable, "-c", PROGRAM, str(garbage_objects)]
     found = subprocess.run(command, capture_output=True, text=True, check=True)
     assert int(found.stdout) <= LOOKED_AT_MAX
+
+
+class Cycle:
+    def __init__(self) -> None:
+        self.itself = self
+
+
+@pytest.mark.parametrize(
+    ("leaked", "memory", "searched"),
+    [
+        (1, [100, 140, 100, 140], [False, False, False, False]),
+        (1, [100, 160, 170, 250], [False, True, False, True]),
+        (1, [300, 100, 160], [False, False, True]),
+        (LEAKED_OBJECTS, [100, 160, 160, 160], [False, True, True, True]),
+    ],
+    ids=["steady", "needs more", "after a storm", "leaks"],
+)
+def test_old_cycles_are_looked_for_only_when_memory_has_grown(
+    leaked: int, memory: list[int], searched: list[bool]
+) -> None:
+    async def main() -> list[bool]:
+        guard, found = LeakGuard(iter(memory).__next__), []
+        for _ in memory:
+            cycles = [Cycle() for _ in range(leaked)]
+            gc.collect()
+            first = weakref.ref(cycles[0])
+            del cycles
+            await guard.look()
+            found.append(first() is None)
+        return found
+
+    assert resident_pages() > 0
+    assert asyncio.run(main()) == searched

@@ -27,7 +27,7 @@ def test_a_group_takes_less_than_a_kilobyte() -> None:
             taken, _most = tracemalloc.get_traced_memory()
         finally:
             tracemalloc.stop()
-        assert len(side.dispatcher.groups()) == GROUPS + 1
+        assert len(list(side.dispatcher.groups())) == GROUPS + 1
         assert taken / GROUPS < BYTES_MAX
         await side.dispatcher.stop()
 

@@ -151,14 +151,14 @@ def test_what_follows_from_many_new_alerts_is_done_in_turns_and_then_told_of() -
         store.place = lambda some: (longest.append(len(some)), place(some))  # type: ignore[assignment]
         store.post_in_turns(body_of(*(alert(i=str(number)) for number in range(3 * NEW_A_SLICE))), FAR_NS)
         assert store.is_behind
-        assert len(side.dispatcher.groups()) == NEW_A_SLICE
+        assert len(list(side.dispatcher.groups())) == NEW_A_SLICE
         catching_up = asyncio.ensure_future(store.catch_up())
         await clock.sleep(0)
         store.post_in_turns(body_of(alert(i="one more")), FAR_NS)
         assert store.is_behind, "it waits for the others"
         await store.catch_up()
         assert not store.is_behind
-        assert len(side.dispatcher.groups()) == len(told) == 3 * NEW_A_SLICE + 1
+        assert len(list(side.dispatcher.groups())) == len(told) == 3 * NEW_A_SLICE + 1
         assert max(longest) == NEW_A_SLICE
         await catching_up
 

@@ -111,7 +111,7 @@ def test_a_halted_dispatcher_leaves_to_the_next_one_what_it_has_not_routed(may_e
         may_end.set()
         post(side.store, alert(a="fine", message=LONG))
         await clock.sleep(1)
-        assert not side.dispatcher.groups()
+        assert not list(side.dispatcher.groups())
 
     run_virtual(main)
 

@@ -68,7 +68,7 @@ class History:
         self.side.silences.set(Silence("", specs, begins_ns, begins_ns + 20 * NS, 0, "me", "", {}))
 
     async def mute(self) -> None:
-        groups = self.side.dispatcher.groups()
+        groups = list(self.side.dispatcher.groups())
         if groups:
             self.rng.choice(groups).members.muted_by = self.rng.choice(((), ("night",)))
 

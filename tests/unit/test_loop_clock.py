@@ -8,7 +8,8 @@ import socket
 
 import uvloop
 
-from amfast.daemon.loop_clock import loop_fd
+from amfast.daemon.fair_turns import LONG_US
+from amfast.daemon.loop_clock import FlushClock, LoopClock, loop_fd
 
 
 def test_its_descriptor_is_readable_when_the_event_loop_has_something_to_do() -> None:
@@ -39,3 +40,26 @@ def test_an_event_loop_of_asyncio_does_not_tell() -> None:
 
 def _is_readable(descriptor: int) -> bool:
     return bool(select.select([descriptor], [], [], 0)[0])
+
+
+def test_a_flush_that_is_due_at_once_waits_behind_other_flushes_and_a_request_does_not() -> None:
+    async def scenario() -> None:
+        clock, flush_clock, done = LoopClock(), FlushClock(), []
+
+        async def flush() -> None:
+            await flush_clock.sleep(0)
+            until_us = clock.monotonic_us() + LONG_US
+            while clock.monotonic_us() < until_us:
+                pass
+            done.append("flush")
+
+        flushes = asyncio.gather(*[flush() for _ in range(1000)])
+        await asyncio.sleep(0)
+        flush_clock.call_later(0, lambda: done.append("due"))
+        await clock.sleep(0)
+        done.append("request")
+        await flushes
+        await flush_clock.sleep(0)
+        assert done[-2:] == ["flush", "due"]
+
+    uvloop.run(scenario())
