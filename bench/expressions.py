@@ -78,9 +78,12 @@ class Api:
             raise RuntimeError(f"{path}: {answer.status} {body[:200]!r}")
         return body
 
-    def list(self) -> bytes:
-        self._connection.request("GET", "/api/v2/alerts")
+    def get(self, path: str) -> bytes:
+        self._connection.request("GET", path)
         return self._connection.getresponse().read()
+
+    def list(self) -> bytes:
+        return self.get("/api/v2/alerts")
 
 
 def silence(name: str, pattern: str) -> dict[str, object]:

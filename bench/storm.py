@@ -1,38 +1,80 @@
-"""How long other requests wait in a storm of alerts, and when it is looked at.
+"""How long other requests wait in a storm of alerts, from its beginning to its end.
 
 ``PYTHONPATH=. python bench/storm.py --go path/of/alertmanager``
 
-The alerts come as Prometheus sends them, 256 at a time, and inhibition rules concern all of them. Then their groups are
-due at one time, are listed, and put into the groups of a configuration that is read again. Another process asks every
-millisecond whether the node is healthy. Shown is the longest answer while each lasts, in milliseconds.
+The alerts come as Prometheus sends them, 256 at a time, and inhibition rules concern all of them. Their groups are due
+at one time, and sent to a webhook. They are listed, put into the groups of a configuration that is read again, and end.
+Another process asks every millisecond whether the node is healthy. Shown is the longest answer while each part lasts,
+and how long the part takes.
 """
 
 from __future__ import annotations
 
 import argparse
+import asyncio
 import json
+import multiprocessing
 import os
 import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from ctypes import c_long
+from datetime import UTC, datetime
 
 import processes
+import uvloop
 from expressions import Api
 from large_labels import watched
-from processes import Machine, get, kinds, wait_for
+from notify_path import Arrivals, Sink
+from processes import Machine, free_port, get, kinds, wait_for
 
 BATCH = 256
 WAIT_S = 10
-"""Of the groups. So long is also waited for them to be notified, and for what goes on after a reload."""
-CONFIGURATION = {
-    "route": {
-        "receiver": "nobody", "group_by": ["alertname", "cluster"],
-        "group_wait": f"{WAIT_S}s", "group_interval": "5m",
-    },
-    "inhibit_rules": [
-        {"source_matchers": [source], "target_matchers": ["severity=warning"], "equal": equal}
-        for source, equal in (("alertname=NodeDown", ["instance"]), ("severity=critical", ["cluster", "pod"]))
-    ],
-    "receivers": [{"name": "nobody"}],
-}  # fmt: skip
+INTERVAL_S = 120
+PATIENCE_S = 3 * INTERVAL_S
+
+
+def configuration(port: int) -> str:
+    return json.dumps({
+        "global": {"resolve_timeout": "1h"},
+        "route": {
+            "receiver": "sink", "group_by": ["alertname", "cluster"],
+            "group_wait": f"{WAIT_S}s", "group_interval": f"{INTERVAL_S}s",
+        },
+        "inhibit_rules": [
+            {"source_matchers": [source], "target_matchers": ["severity=warning"], "equal": equal}
+            for source, equal in (("alertname=NodeDown", ["instance"]), ("severity=critical", ["cluster", "pod"]))
+        ],
+        "receivers": [{"name": "sink", "webhook_configs": [{"url": f"http://127.0.0.1:{port}/"}]}],
+    })  # fmt: skip
+
+
+def serve(port: int, count: c_long) -> None:
+    class Counting(Sink):
+        def data_received(self, data: bytes) -> None:
+            count.value += data.startswith(b"POST ")
+            super().data_received(data)
+
+    async def main() -> None:
+        loop = asyncio.get_running_loop()
+        server = await loop.create_server(lambda: Counting(Arrivals()), "127.0.0.1", port, backlog=4096)
+        await server.serve_forever()
+
+    uvloop.run(main())
+
+
+@contextmanager
+def webhook(port: int) -> Iterator[c_long]:
+    """Gives the number of notifications so far."""
+    spawn = multiprocessing.get_context("spawn")
+    count = spawn.RawValue(c_long)
+    sink = spawn.Process(target=serve, args=(port, count))
+    sink.start()
+    try:
+        yield count
+    finally:
+        sink.terminate()
+        sink.join()
 
 
 def alert(number: int, groups: int) -> dict[str, dict[str, str]]:
@@ -47,24 +89,33 @@ def alert(number: int, groups: int) -> dict[str, dict[str, str]]:
     return {"labels": labels, "annotations": {"summary": f"number {number} is down"}}
 
 
-def measure(machine: Machine, kind: str, alerts: int, groups: int) -> dict[str, float]:
-    """The longest wait of each part."""
-    node = machine.node(kind, alone=True, config=json.dumps(CONFIGURATION))
+def measure(machine: Machine, kind: str, alerts: int, groups: int) -> Iterator[tuple[str, float, float]]:
+    """Of each part its name, the longest wait in milliseconds, and the seconds that it took."""
+    port = free_port()
+    node = machine.node(kind, alone=True, config=configuration(port))
     wait_for(lambda: get(node, "/-/ready") != b"", processes.READY_TIMEOUT_S)
-    api, found = Api(node), {}
-    with watched(node) as longest_ms:
+    api = Api(node)
+
+    def post(**times: str) -> None:
         for start in range(0, alerts, BATCH):
             some = range(start, min(start + BATCH, alerts))
-            api.post("/api/v2/alerts", [alert(number, groups) for number in some])
-        found["they come"] = longest_ms()
-        time.sleep(2 * WAIT_S)
-        found["they are notified"] = longest_ms()
-        get(node, "/api/v2/alerts/groups")
-        found["a list of groups"] = longest_ms()
-        api.post("/-/reload", None)
-        time.sleep(WAIT_S)
-        found["a reload"] = longest_ms()
-    return found
+            api.post("/api/v2/alerts", [alert(number, groups) | times for number in some])
+
+    with webhook(port) as told, watched(node) as longest_ms:
+        parts: dict[str, Callable[[], object]] = {
+            "they come": post,
+            "a scrape": lambda: api.get("/metrics"),
+            "they are notified": lambda: wait_for(lambda: told.value >= groups, PATIENCE_S),
+            "a list of groups": lambda: api.get("/api/v2/alerts/groups"),
+            "a reload": lambda: (api.post("/-/reload", None), time.sleep(WAIT_S)),
+            "they end": lambda: post(endsAt=datetime.now(UTC).isoformat()),
+            "ends are notified": lambda: wait_for(lambda: told.value >= 2 * groups, PATIENCE_S),
+        }
+        longest_ms()
+        for name, part in parts.items():
+            began_s = time.monotonic()
+            part()
+            yield name, longest_ms(), time.monotonic() - began_s
 
 
 def main() -> None:
@@ -78,8 +129,8 @@ def main() -> None:
     processes.GO_ALERTMANAGER = chosen.go
     for kind in kinds():
         with Machine() as machine:
-            for name, wait in measure(machine, kind, chosen.alerts, chosen.groups).items():
-                print(f"{kind:8}{name:>20}{wait:8.1f}", flush=True)
+            for name, wait_ms, took_s in measure(machine, kind, chosen.alerts, chosen.groups):
+                print(f"{kind:8}{name:>20}{wait_ms:10.1f} ms{took_s:8.1f} s", flush=True)
 
 
 if __name__ == "__main__":
