@@ -1,6 +1,8 @@
 # cython: freethreading_compatible=True
 """What has happened and waits for the history. Nearly all of it is notifications."""
 
+from amfast._ext.untracked cimport untracked
+
 
 cdef class EventQueue:
     cdef public list _notified, _waiting
@@ -18,7 +20,7 @@ cdef class EventQueue:
         if len(self._notified) >= self._most or len(self._waiting) >= self._most:
             self._lost += 1
         elif type(event) is self._delivered:
-            self._notified.append((self._now_ns(), event))
+            self._notified.append(untracked((self._now_ns(), untracked(event))))
             if self._muted:
                 self._muted.pop(event.group.name, None)
         elif self._is_news(event):

@@ -8,7 +8,7 @@ cimport cython
 cdef enum:
     _CALLS_A_TURN = 50
     _TAKEN_A_TURN = 200  # with those that were cancelled: each may be the last to refer to a group
-    _LONG_US = 500
+    _LONG_US = 1000
     _EARLY_US = 1000
     _AGAIN_US = 10000000  # before somebody is called again whose call has failed
     US_PER_S = 1000000
@@ -38,6 +38,7 @@ cdef class PlainTimers:
     cdef readonly list _heap
     cdef readonly long long _timer_us
     cdef object _tell
+    cdef Appointment _spare  # is used again, as Python would search each new one for cycles
     cdef long long _spacing_us, _added, _next_turn_us
 
     def __init__(self, clock, long long spacing_us, tell):
@@ -46,9 +47,14 @@ cdef class PlainTimers:
         self._timer_us = NEVER_US
 
     cpdef put(self, long long due_us, who):
+        cdef Appointment made = self._spare
         who.due_us = due_us
         self._added += 1
-        heappush(self._heap, Appointment(due_us, self._added, who))
+        if made is None:
+            made = Appointment(due_us, self._added, who)
+        else:
+            made.due_us, made.number, made.who, self._spare = due_us, self._added, who, None
+        heappush(self._heap, made)
         if due_us < self._timer_us and self._next_turn_us < self._timer_us:
             self._set_timer(due_us)
 
@@ -94,6 +100,7 @@ cdef class PlainTimers:
                     self._tell(error)
                     if is_kept(first):
                         self.put(now_us + _AGAIN_US, first.who)
+            first.who, self._spare = None, first
         # A turn that has not come to its end goes on at once.
         self._next_turn_us = now_us + self._spacing_us if calls and not is_cut else 0
         self._timer_us = NEVER_US

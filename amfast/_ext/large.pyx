@@ -9,8 +9,7 @@ from cpython.dict cimport PyDict_GetItemWithError
 from cpython.object cimport PyObject, PyObject_Hash
 from libc.stdint cimport uint64_t
 
-cdef extern from "Python.h":
-    void PyObject_GC_UnTrack(void* thing)
+from amfast._ext.untracked cimport untracked
 
 cdef enum:
     WHOLE_MAX = 1024  # things that are kept in one dict, which is taken apart within a millisecond
@@ -71,6 +70,4 @@ cdef class LargeDict:
 
 
 def large_list(things):
-    cdef list found = list(things)
-    PyObject_GC_UnTrack(<void*>found)
-    return found
+    return untracked(list(things))

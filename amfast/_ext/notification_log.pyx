@@ -16,6 +16,7 @@ from amfast._ext.protobuf cimport (
     read_varint,
     reader_of,
 )
+from amfast._ext.untracked cimport untracked
 
 from amfast._ext.pb import EntryFields
 
@@ -28,6 +29,7 @@ cdef frozenset NOTHING = frozenset()
 
 
 @cython.final
+@cython.no_gc
 cdef class Logged:
     """See the stub."""
 
@@ -42,7 +44,7 @@ cdef class Logged:
 
 
 cdef inline tuple in_order(hashes):
-    return tuple(sorted(hashes) if len(hashes) > 1 else hashes)
+    return untracked(tuple(sorted(hashes) if len(hashes) > 1 else hashes))
 
 
 cdef class PlainLog:
@@ -117,7 +119,7 @@ cdef class PlainLog:
             self._ahead_since_us.pop(key, None)
         if logged is None:
             logged = self._logged[key] = Logged.__new__(Logged)
-        logged.entry = entry
+        logged.entry = untracked(entry)
         logged.record = encode_entry(entry, (<tuple>entry)[EXPIRY])
         return logged
 

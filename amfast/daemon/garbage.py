@@ -12,6 +12,8 @@ from amfast._ext.allocator import give_back, young_objects
 
 YOUNG_OBJECTS: Final = 1_500
 """So many new objects are looked through at once, which takes a millisecond. Hardly any is part of a cycle."""
+LEFT_OBJECTS: Final = 300
+"""So few are left for later. To count more again and again would take longer than to look through them once."""
 YOUNG_ROUNDS: Final = 0 if sys.version_info < (3, 14) else 20
 """How often that is done before Python looks once more at what was left. After many rounds this would take a twentieth
 of a second. Since Python 3.14 it looks at a part of all objects each time, which is the smaller the higher this is."""
@@ -37,7 +39,7 @@ def collect_young() -> None:
     Python goes by how many more objects there are than before. While new ones replace old ones, as with each flush, it
     lets any number of them pile up, and at last looks through all at once.
     """
-    if gc.isenabled() and young_objects() > YOUNG_OBJECTS:
+    if gc.isenabled() and young_objects() > LEFT_OBJECTS:
         gc.collect(1 if gc.get_count()[1] > YOUNG_ROUNDS else 0)
 
 

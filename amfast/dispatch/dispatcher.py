@@ -8,12 +8,12 @@ import logging
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
+from amfast._ext.deadlines import AT_ONCE, Deadlines
 from amfast._ext.flush_timers import Appointment
 from amfast._ext.group import GroupRoute
 from amfast._ext.grouping import Members, Places
 from amfast._ext.large import LargeDict, large_list
 from amfast._ext.table import StoredAlert
-from amfast.dispatch.deadlines import AT_ONCE, Deadlines
 from amfast.dispatch.destination import Destination, Destinations
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group import Group, GroupContext, group_route

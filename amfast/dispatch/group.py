@@ -13,10 +13,10 @@ from dataclasses import field, replace
 from functools import cached_property
 from typing import Final, cast
 
+from amfast._ext.deadlines import Deadlines
 from amfast._ext.group import GroupRoute, PlainGroup, Sent
 from amfast._ext.grouping import Places
 from amfast._ext.snapshot import Snapshot
-from amfast.dispatch.deadlines import Deadlines
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.route import Route

@@ -234,7 +234,8 @@ class History(EventQueue):
             self._is_failing = False
             self._log.warning("The history is written again", extra={"attrs": {"lost": self._lost}})
         for some in (events, batch, rare, notified):
-            await in_turns(emptying(some), self._clock)
+            if len(some) > ROWS_A_SLICE:
+                await in_turns(emptying(some), self._clock)
         return is_all
 
     async def _patiently(self, writing: Awaitable[Written]) -> Written:

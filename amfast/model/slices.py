@@ -116,6 +116,9 @@ def emptying(
         for part in things.parts:
             yield from emptying(part)
         return
+    while things and isinstance(things, list):
+        del things[-LET_GO_AT_ONCE:]
+        yield
     take = things.popitem if isinstance(things, dict) else things.pop
     while things:
         for _ in range(min(len(things), LET_GO_AT_ONCE)):

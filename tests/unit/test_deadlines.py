@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from amfast.dispatch.deadlines import AT_ONCE, Deadlines
+from amfast._ext.deadlines import AT_ONCE, Deadlines
 from tests.support.virtual import VirtualClock, run_virtual
 
 
