@@ -8,7 +8,7 @@ cimport cython
 cdef enum:
     _CALLS_A_TURN = 50
     _TAKEN_A_TURN = 200  # with those that were cancelled: each may be the last to refer to a group
-    _LONG_US = 1000
+    _LONG_US = 2000
     _EARLY_US = 1000
     _AGAIN_US = 10000000  # before somebody is called again whose call has failed
     US_PER_S = 1000000

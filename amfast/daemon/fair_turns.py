@@ -1,4 +1,4 @@
-"""Lets those who work in slices go on one after the other, for a millisecond in each turn of the event loop.
+"""Lets those who work in slices go on one after the other, for two milliseconds in each turn of the event loop.
 
 Thousands of groups may be due at one time. If all went on in the next turn, an answer or a probe of a peer would wait
 for a slice of each of them.
@@ -15,11 +15,12 @@ from typing import Any, Final
 
 from amfast.model.tasks import attempt
 
-LONG_US: Final = 1_000
-"""After so long no further slice begins in a turn, unless everything else takes long, too."""
+LONG_US: Final = 2_000
+"""After so long no further slice begins in a turn, unless everything else takes long, too. Shorter turns make each
+notification dearer, as the processor fetches the same code more often."""
 OTHERS_SHARE: Final = 4
 """Everything else may take so many times as long as the slices, or a busy node would put them off for ever."""
-TIDY_US: Final = 5_000
+TIDY_US: Final = 10_000
 """Between two calls of ``tidy``, while somebody is in line."""
 
 

@@ -12,7 +12,7 @@ from amfast._ext.allocator import give_back, young_objects
 
 YOUNG_OBJECTS: Final = 1_500
 """So many new objects are looked through at once, which takes a millisecond. Hardly any is part of a cycle."""
-LEFT_OBJECTS: Final = 300
+LEFT_OBJECTS: Final = 1_000
 """So few are left for later. To count more again and again would take longer than to look through them once."""
 YOUNG_ROUNDS: Final = 0 if sys.version_info < (3, 14) else 20
 """How often that is done before Python looks once more at what was left. After many rounds this would take a twentieth

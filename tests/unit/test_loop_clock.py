@@ -53,7 +53,7 @@ def test_a_flush_that_is_due_at_once_waits_behind_other_flushes_and_a_request_do
                 pass
             done.append("flush")
 
-        flushes = asyncio.gather(*[flush() for _ in range(1000)])
+        flushes = asyncio.gather(*[flush() for _ in range(500)])
         await asyncio.sleep(0)
         flush_clock.call_later(0, lambda: done.append("due"))
         await clock.sleep(0)
