@@ -8,7 +8,7 @@ import logging
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
-from amfast._ext.deadlines import AT_ONCE, Deadlines
+from amfast._ext.deadlines import Deadlines
 from amfast._ext.flush_timers import Appointment
 from amfast._ext.group import GroupRoute
 from amfast._ext.grouping import Members, Places
@@ -35,6 +35,7 @@ HALTED_A_SLICE = 500
 """Groups that are told to flush no more before the event loop gets its turn."""
 HALTED_A_FLUSH = 50
 """Groups that take as long as one with a flush under way, which may get a task and be cut off."""
+CUT_OFF_A_SLICE = 10
 LET_GO_A_SLICE = 20_000
 """Alerts that groups let go before the event loop gets its turn: a millisecond."""
 LET_GO_A_GROUP = 200
@@ -286,7 +287,7 @@ class Dispatcher:
             async with asyncio.timeout(ANSWER_S):
                 await self._wait_for(flushes)
         # From the end of the lines at receivers. Else those behind would move up, begin to send, and be cut off, too.
-        for some in portions(self._context.deadlines.latest_first(), AT_ONCE):
+        for some in portions(self._context.deadlines.latest_first(), CUT_OFF_A_SLICE):
             for group in some:
                 group.cut_off()
             await self._clock.sleep(0)

@@ -70,7 +70,8 @@ class RetryingDelivery(PlainDelivery):
         except asyncio.CancelledError:
             why = "no answer" if error is None else str(error)
             self._give_up(telling, why, self._reason_for_stopping(telling.flush, error))
-            self._say(logging.WARNING, "Sending was cut off", telling, why)
+            level = logging.WARNING if telling.sending.count else logging.DEBUG  # thousands may be in line
+            self._say(level, "Sending was cut off", telling, why)
             raise
         except Exception as defect:  # which the group tells the log
             self._give_up(telling, f"a defect of amfast ({type(defect).__name__}), see the log", "other")

@@ -148,6 +148,7 @@ def test_a_thousand_groups_of_a_dead_receiver_cost_little_and_delay_no_other(
     breakers = 2
     assert attempts - 2 * OTHERS <= breakers * FREE * 2 + lasted_s * 1e6 / SPACING_US
     assert dead.connections_max <= UNDER_WAY_MAX
+    assert "attempts=0" not in (tmp_path / "log").read_text(), "who only waited in line is worth no warning"
     if how != "refuses":
         assert dead.requests > FREE / 2, "the storm did not come"
 
