@@ -12,6 +12,7 @@ cdef enum:
     ASSERT  # goes on where something is true of a place in the text
     FOUND
     OP_BITS = 3
+    OP = (1 << OP_BITS) - 1
 
 cdef enum:  # what is asserted of a place
     TEXT_START
@@ -22,7 +23,9 @@ cdef enum:  # what is asserted of a place
     NO_WORD_EDGE
 
 cdef struct Step:
-    uint32_t what  # one of the above, and above its bits the character, the number of the class or what is asserted
+    # One of the above. Above its bits are the character, the number of the class, what is asserted, or in the first
+    # SPLIT of a choice how many alternatives that has.
+    uint32_t what
     int32_t away  # where else to go on, from here
 
 cdef struct CharClass:

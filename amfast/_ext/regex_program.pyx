@@ -21,6 +21,7 @@ from amfast._ext.char_ranges cimport (
     sort_ranges,
 )
 from amfast._ext.regex_chars cimport escaped_char, find_two, next_char
+from amfast._ext.regex_prefixes cimport share_prefixes
 from amfast._ext.xxh64 cimport xxh64
 
 cdef enum:
@@ -30,6 +31,7 @@ cdef enum:
     REPEATS_MAX = 1000  # of anything, also in each other, as Go
     MOVED_MAX = 64  # steps that are moved to save one
     REMEMBERED = 256  # classes
+    NEIGHBOURS = 8  # places at which one of them may be
 
 cdef enum:  # flags
     FOLDS = 1  # letters stand for both cases
@@ -213,6 +215,8 @@ cdef bint _close(Source* source) noexcept nogil:
     cdef uint32_t size, jump = group.jump
     cdef int32_t before
     _end_alternative(&group)
+    if jump:
+        program.steps[group.start].what = SPLIT | group.choice.count << OP_BITS
     part = _summed(&group.choice, CHOICE)
     while jump:
         before = program.steps[jump].away
@@ -388,10 +392,6 @@ cdef bint _keep_class(Source* source, uint32_t* what) noexcept nogil:
     return True
 
 
-cdef inline Known* _known_of(Source* source, const uint8_t* start, const uint8_t* end) noexcept nogil:
-    return &source.known[xxh64(start, end - start, source.flags) % REMEMBERED]
-
-
 cdef inline bint _is_known(Source* source, Known* known, const uint8_t* start, const uint8_t* end) noexcept nogil:
     """Whether a class was read before that had the same text."""
     return (
@@ -400,6 +400,17 @@ cdef inline bint _is_known(Source* source, Known* known, const uint8_t* start, c
         and known.at != NULL
         and memcmp(known.at, start, end - start) == 0
     )
+
+
+cdef Known* _known_of(Source* source, const uint8_t* start, const uint8_t* end) noexcept nogil:
+    """Where a class is remembered, or is to be. Alternatives share a step only if its class was read once for all."""
+    cdef uint64_t first = xxh64(start, end - start, source.flags) % REMEMBERED, i
+    cdef Known* known
+    for i in range(first, first + NEIGHBOURS):
+        known = &source.known[i % REMEMBERED]
+        if known.at == NULL or _is_known(source, known, start, end):
+            return known
+    return &source.known[first]
 
 
 cdef bint _add_class(Source* source, const uint8_t* start, bint is_negative) noexcept nogil:
@@ -412,7 +423,7 @@ cdef bint _add_class(Source* source, const uint8_t* start, bint is_negative) noe
         if not _keep_class(source, &known.what):
             return False
         known.at, known.size, known.flags = start, <uint32_t>(source.at - start), source.flags
-    return _add_step(source, known.what & ((1 << OP_BITS) - 1), known.what >> OP_BITS, 1)
+    return _add_step(source, known.what & OP, known.what >> OP_BITS, 1)
 
 
 cdef bint _char(Source* source, int32_t char, const uint8_t* start) noexcept nogil:
@@ -585,7 +596,7 @@ cdef bint _backslash(Source* source) noexcept nogil:
         if _is_known(source, known, start, start + 3):
             source.at += 3
             _begin_part(source)
-            return _add_step(source, known.what & ((1 << OP_BITS) - 1), known.what >> OP_BITS, 1)
+            return _add_step(source, known.what & OP, known.what >> OP_BITS, 1)
     source.chars.size = 0
     found = _group_of_chars(source)
     if found:
@@ -724,7 +735,9 @@ cdef bint _read(Source* source) noexcept nogil:
         return _fail(source, b"missing closing )", source.start, source.end)
     source.program.starts_anywhere = source.groups[0].jump != 0
     source.program.is_one_group = source.end_of_first + 1 == source.end
-    return _close(source) and _add_step(source, FOUND, 0, 0)
+    if not (_close(source) and _add_step(source, FOUND, 0, 0)):
+        return False
+    return share_prefixes(source.program) or _fail(source, b"", source.start, source.start)
 
 
 cdef bint read_program(const uint8_t* text, size_t size, Program* program) noexcept nogil:

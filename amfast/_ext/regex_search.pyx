@@ -22,6 +22,7 @@ from amfast._ext.regex_program cimport (
     LINE_END,
     LINE_START,
     NO_WORD_EDGE,
+    OP,
     OP_BITS,
     SPLIT,
     TEXT_END,
@@ -38,11 +39,11 @@ cdef extern from "Python.h":
     bint PyUnicode_IS_ASCII(object text)
 
 cdef enum:
-    OP = (1 << OP_BITS) - 1
     NOTHING = 0xFFFFFFFFU
     MATCHED = 0xFFFFFFFEU
     STATES_BYTES = 1 << 18  # of one automaton, and some more for each step of its program
     STATES_BYTES_PER_STEP = 32
+    LENT_BYTES = 16 << 20  # more while a thread searches: a state is made in the time of a thousand characters
     KEPT_BYTES_MAX = 64 << 20  # of all automata between searches
     FAR_SIZE = 256
     LARGE = 4096  # bytes of an expression, beyond which others may go on while it is read
@@ -80,6 +81,7 @@ cdef struct Automaton:
     State** states
     uint32_t size, room
     size_t bytes
+    size_t lent  # bytes that the states may have beyond their share
     uint32_t* places  # states by their tags
     uint32_t mask
     uint32_t round  # how often the states were forgotten
@@ -141,6 +143,11 @@ cdef void _free_automaton(Automaton* automaton) noexcept nogil:
         free(automaton.places)
         free(automaton.seen)
         free(automaton)
+
+
+cdef inline size_t _share_of(Automaton* automaton) noexcept nogil:
+    """Bytes of states that it may keep between searches."""
+    return STATES_BYTES + STATES_BYTES_PER_STEP * <size_t>automaton.program.size
 
 
 cdef inline size_t _size_of(Automaton* automaton) noexcept nogil:
@@ -280,7 +287,7 @@ cdef uint32_t _state(Automaton* automaton, Threads* found, uint8_t before) noexc
         place = (place + 1) & automaton.mask
     automaton.widest = max(automaton.widest, found.size + found.waiting_size)
     bytes = sizeof(State) + size + waiting
-    if automaton.bytes + bytes > STATES_BYTES + STATES_BYTES_PER_STEP * <size_t>automaton.program.size:
+    if automaton.bytes + bytes > _share_of(automaton) + automaton.lent:
         _forget_states(automaton)
     if automaton.size == automaton.room:
         grown = realloc(automaton.states, (2 * automaton.room + 16) * sizeof(State*))
@@ -425,6 +432,21 @@ cdef int _search(Automaton* automaton, const uint8_t* at, size_t size, int64_t m
     return 1 if number == MATCHED else -2
 
 
+cdef int _search_apart(Automaton* automaton, const uint8_t* at, size_t size, int64_t most) noexcept nogil:
+    """As :func:`_search`, with more memory meanwhile."""
+    cdef int found
+    if automaton == NULL:
+        return -2
+    automaton.lent = LENT_BYTES
+    found = _search(automaton, at, size, most)
+    automaton.lent = 0
+    if automaton.bytes > _share_of(automaton):
+        _forget_states(automaton)
+        automaton.most = automaton.work + 2 * <int64_t>automaton.program.size
+        _first_state(automaton)  # without which the event loop would leave each value to a thread
+    return found
+
+
 @cython.final
 @cython.no_gc
 cdef class Regex:
@@ -492,7 +514,7 @@ cdef class Regex:
         if is_apart:
             with nogil:
                 automaton = _ready(automaton, &self.program)
-                found = _search(automaton, at, size, most)
+                found = _search_apart(automaton, at, size, most)
         else:
             automaton = _ready(automaton, &self.program)
             found = _search(automaton, at, size, most)

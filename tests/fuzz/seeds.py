@@ -110,6 +110,7 @@ def _expressions() -> Iterator[bytes]:
         "[a-z]+", "((a))", "a|b|", ".+.", "a)|(b", "(?s).*", "\\bx", "[^a]x",
         "abcdefghijklmnopqrstuvwxyzabcdefghijklmnop.*", r"\pL+", r"(?i)[^\PL\d]?", "(?:a|b{2}){1,3}$",
         r"(?m)^\Ba|[[:^alpha:]-]", r"\Q.*\E|\x{e9}", "(?P<n>[^]a])+",
+        r"(?i).*(node1|node17|no+de|.*x|.*7|\beu|\ba|){1,2}", ".*o.e.*", ".*.-..*i",
     )  # fmt: skip
     for value in ("node17", "eu-api", "a-77", "RACK7", "a.b", "xx", "é", "", "a\nb", "\u212a\u017f"):
         yield "\n".join((*texts, "", value)).encode()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 from pathlib import Path
+from string import ascii_lowercase
 from typing import Final
 
 VECTORS: Final = Path(__file__).parent.parent / "vectors" / "expressions.json"
@@ -45,3 +46,46 @@ def values(text: str) -> list[str]:
     """Some that an expression is tried with, always the same."""
     rng = random.Random(text)
     return ["", *("".join(rng.choices(CHARS, k=rng.choice([1, 1, 2, 2, 3, 4, 6]))) for _ in range(15))]
+
+
+BEGINNINGS = [
+    "a",
+    "a",
+    "a",
+    "b",
+    "b",
+    "[ab]",
+    ".",
+    ".*",
+    "a*",
+    "b+",
+    "a?",
+    "(?i:A)",
+    r"\b",
+    "^",
+    "$",
+    "a{1,2}",
+    " ",
+]
+AROUND = ["{}", "({})", ".*({})", ".*({}).*", "({})*", "({})+b", "a?({}){{2}}", "({})?a", "b|({})"]
+
+
+def choice(rng: random.Random, depth: int = 2) -> str:
+    """An expression with many alternatives, of which most begin like another one."""
+
+    def part() -> str:
+        return f"({choice(rng, depth - 1)})" if depth and rng.random() < 0.05 else rng.choice(BEGINNINGS)
+
+    alternatives = ["".join(part() for _ in range(rng.randint(0, 5))) for _ in range(rng.randint(3, 9))]
+    return rng.choice(AROUND).format("|".join(alternatives))
+
+
+def values_of_choice(text: str) -> list[str]:
+    """As :func:`values`, of the few characters that :func:`choice` knows."""
+    rng = random.Random(text)
+    return ["".join(rng.choices("aaaabbbA \n", k=size)) for size in range(8) for _ in range(1 + size)]
+
+
+def words(rng: random.Random, count: int) -> list[str]:
+    """So many of eight letters, as names of hosts or the words of a message."""
+    return ["".join(rng.choices(ascii_lowercase, k=8)) for _ in range(count)]

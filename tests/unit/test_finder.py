@@ -291,7 +291,7 @@ def test_other_threads_go_on_while_a_large_expression_is_filed() -> None:
 
 
 def test_a_large_expression_is_left_to_threads_until_one_has_searched_for_it() -> None:
-    search = _Search("|".join(f"host-{number:05}[0-9]+" for number in range(50_000)))
+    search = _Search("|".join(f"h?ost-{number:05}[0-9]+" for number in range(50_000)))
     search.compile()
     assert search.soon("host-1") is None
     assert search.soon("rack-1") is None, "it would be tried in vain for each value"

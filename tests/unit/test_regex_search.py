@@ -8,9 +8,10 @@ import subprocess
 import sys
 
 import pytest
+import re2
 
 from amfast._ext.regex_search import Regex
-from tests.support.expressions import VECTORS, expression, values
+from tests.support.expressions import VECTORS, choice, expression, values, values_of_choice, words
 
 MANY = 1 << 40
 
@@ -46,6 +47,37 @@ def test_a_search_that_is_broken_off_is_gone_on_with(seed: int) -> None:
             found = broken.matches(value, 3)
             assert found in (None, whole.matches(value, MANY))
             assert broken.matches(value, MANY, is_apart=True) is whole.matches(value, MANY)
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_alternatives_that_begin_alike_match_what_re2_says(seed: int) -> None:
+    rng = random.Random(seed)
+    for _ in range(300):
+        text = choice(rng)
+        ours, theirs = read(text), re2.compile(f"^(?:{text})$")
+        for value in values_of_choice(text):
+            assert ours.matches(value, MANY) is bool(theirs.search(value)), (text, value)
+
+
+@pytest.mark.parametrize("count", [100, 30_000])
+@pytest.mark.parametrize(
+    ("whole", "each"),
+    [
+        (".*({}):[0-9]+.*", "{}"),
+        ("(?i).*({}).*", "{}"),
+        (".*({}).*", r"\b{}:\d+"),
+        ("(?i){}", ".*{}.*"),
+    ],
+)
+def test_a_character_takes_as_many_steps_however_many_names_are_searched_for(
+    whole: str, each: str, count: int
+) -> None:
+    rng = random.Random(1)
+    names, message = words(rng, count), " ".join(words(rng, 5_000))
+    program = read(whole.format("|".join(map(each.format, names))))
+    most = 300 * len(message)
+    assert program.matches(message, most) is False
+    assert program.matches(f"{message} {names[77]}:9100 is down", most) is True
 
 
 def test_names_of_scripts_are_known_however_they_are_written() -> None:
