@@ -436,6 +436,34 @@ cdef inline const uint8_t* _before(
     return end
 
 
+cdef const uint8_t* _behind_first(
+    const uint8_t* glob, const uint8_t* glob_end, const uint8_t* at, const uint8_t* end
+) noexcept nogil:
+    """As :func:`_behind`, of the first place in a line where the part is. It is looked for by its longest plain text."""
+    cdef const uint8_t* text = glob
+    cdef const uint8_t* start = glob
+    cdef const uint8_t* found = at
+    cdef const uint8_t* stop
+    cdef Py_ssize_t size = 0
+    while start < glob_end:
+        stop = <const uint8_t*>memchr(start, ONE, glob_end - start)
+        stop = glob_end if stop == NULL else stop
+        if stop - start > size:
+            text, size = start, stop - start
+        start = stop + 1
+    if size == 0:
+        return _behind(glob, glob_end, at, end)
+    while True:
+        found = <const uint8_t*>memmem(found, end - found, text, size)
+        if found == NULL:
+            return NULL
+        start = _before(glob, text, at, found)
+        stop = _behind(text + size, glob_end, found + size, end)
+        if start != NULL and stop != NULL:
+            return stop if memchr(at, c"\n", start - at) == NULL else NULL
+        found += 1
+
+
 cdef bint glob_matches(
     const uint8_t* glob, const uint8_t* glob_end, const uint8_t* at, const uint8_t* end
 ) noexcept nogil:
@@ -446,7 +474,6 @@ cdef bint glob_matches(
     """
     cdef const uint8_t* part = glob
     cdef const uint8_t* found
-    cdef bint is_varied
     while part < glob_end and part[0] != MANY:
         part += 1
     at = _behind(glob, part, at, end)
@@ -455,29 +482,14 @@ cdef bint glob_matches(
     while part < glob_end:
         glob = part + 1
         part = glob
-        is_varied = False
         while part < glob_end and part[0] != MANY:
-            is_varied = is_varied or part[0] == ONE
             part += 1
         if part == glob_end:
             found = _before(glob, glob_end, at, end)
             return found != NULL and memchr(at, c"\n", found - at) == NULL
-        if part == glob:
-            continue
-        if is_varied:
-            found = at
-            while found < end and _behind(glob, part, found, end) == NULL:
-                if found[0] == c"\n":
-                    return False
-                found += 1
-            if found == end:
-                return False
-            at = _behind(glob, part, found, end)
-        else:
-            found = <const uint8_t*>memmem(at, end - at, glob, part - glob)
-            if found == NULL or memchr(at, c"\n", found - at) != NULL:
-                return False
-            at = found + (part - glob)
+        at = _behind_first(glob, part, at, end)
+        if at == NULL:
+            return False
     return at == end
 
 
