@@ -9,6 +9,7 @@ matched by their positions (``_ext/glushkov.pyx``), and the rest by a program (`
 
 from __future__ import annotations
 
+import logging
 from collections import OrderedDict, deque
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -49,7 +50,9 @@ _BROKEN_OFF_CHARS: Final = 4 << 20
 """That are compared in the time of a search that is broken off."""
 _COMPARISONS: Final = 16
 """That take as long as it takes to search for an expression."""
+_LOGGED_CHARS: Final = 200
 
+_log: Final = logging.getLogger("amfast.background")
 _COUNTS: Final = pattern(r"\{(\d+)(?:,(\d*))?\}")
 
 
@@ -119,7 +122,7 @@ class Pattern:
             search = self._long = GlobSearch(text, self.globs)
             self.matches = search.matches
             if len(self.globs) <= FEW:
-                self.comparisons = len(self.globs)
+                self.comparisons = search.comparisons
 
     def _compile_later(self) -> None:
         search = self._long = _Search(self.text)
@@ -277,9 +280,19 @@ class _Search:
 
     def apart(self, value: str, most: int) -> bool:
         """As a call, for a thread that has the time."""
-        found = self.compile().matches(value, most, is_apart=True) is True
+        found = self.compile().matches(value, most, is_apart=True)
         self._is_hard = False
-        return found
+        if found is None:
+            attrs = {
+                "expression": self._text[:_LOGGED_CHARS],
+                "value_length": len(value),
+                "limit_steps": most,
+            }
+            _log.warning(
+                "A regular expression takes too long to search for, and does not match",
+                extra={"attrs": attrs},
+            )
+        return found is True
 
 
 def may_be_large(text: str) -> bool:

@@ -18,8 +18,8 @@ T = TypeVar("T")
 
 STEPS_MAX: Final = 4_000_000_000
 """Of the program that are looked at, one after the other: half a minute at worst."""
-STEPS_AWAITED_MAX: Final = 100_000_000
-"""Where nobody can go on without the answer: a second at worst."""
+WAIT_MAX_S: Final = 10.0
+"""For which a flush waits to hear whether a silence or another alert mutes its alerts. Then they are notified."""
 SOON_S: Final = 0.002
 """For which somebody in haste waits all the same, where nothing else is searched for."""
 AGAIN_S: Final = 0.0005
@@ -32,7 +32,8 @@ _REMEMBERED: Final = 16_384
 """Answers. One question may need many of them, and is asked until all are there."""
 _HELD_CHARS_MAX: Final = 64 << 20
 """Of values that wait to be searched."""
-_SETTLED_S: Final = 10.0
+_ASK_AGAIN_S: Final = 1.0
+"""After which the search that somebody waits for may be over, or no longer needed, while others go on."""
 _LOOK_EVERY_S: Final = 0.005
 
 Search = Callable[[str, int], bool]
@@ -53,12 +54,11 @@ class UnfinishedError(LongSearchError):
 class _Search:
     """One that was asked for."""
 
-    __slots__ = ("_goes_on", "chars", "error", "most", "search", "value")
+    __slots__ = ("_goes_on", "chars", "error", "search", "value")
 
-    def __init__(self, search: Search, value: str, most: int, chars: int) -> None:
+    def __init__(self, search: Search, value: str, chars: int) -> None:
         self.search = search
         self.value = value
-        self.most = most
         self.chars = chars
         """Those that it keeps in memory, and the one before it does not."""
         self.error: Exception | None = None
@@ -170,7 +170,7 @@ class RegexThreads:
         if thread in (self.hasty, self.event_loop):
             return self._ask_soon(key, value, search, is_hasty=self.hasty == thread)
         while (found := self._known.get(key)) is None:
-            one = self._under_way.get(key) or self._begin(key, value, search, STEPS_AWAITED_MAX)
+            one = self._under_way.get(key) or self._begin(key, value, search)
             self._start()
             one.wait()
             if one.error is not None:
@@ -183,7 +183,7 @@ class RegexThreads:
             self._start()
             one.wait(AGAIN_S)
         if one is None and self._held_chars < _HELD_CHARS_MAX:
-            one = self._begin(key, value, search, STEPS_MAX if is_hasty else STEPS_AWAITED_MAX)
+            one = self._begin(key, value, search)
         is_alone = is_hasty and len(self._under_way) == 1 and key[1] != _MANY
         if one is not None and is_alone and self.may_compare(COMPARED_CHARS):  # once in a turn
             self._start()
@@ -207,12 +207,15 @@ class RegexThreads:
         async with turn:  # or many would ask one after the other, and nobody else would have a turn
             while True:
                 await clock.sleep(0)
-                await self.settled(clock)
-                with suppress(LongSearchError):
+                try:
                     return ask()
+                except UnfinishedError:
+                    pass
+                except LongSearchError:
+                    await self.settled(clock)
 
-    def _begin(self, key: _Key, value: str, search: Search, most: int) -> _Search:
-        one = _Search(search, value, most, 0 if value is self._latest else len(value))
+    def _begin(self, key: _Key, value: str, search: Search) -> _Search:
+        one = _Search(search, value, 0 if value is self._latest else len(value))
         self._latest = value
         self._under_way[key] = one
         if one.chars:
@@ -242,7 +245,7 @@ class RegexThreads:
     def _search(self, key: _Key, one: _Search) -> None:
         found: bool | ValueError | None = None
         try:
-            found = one.search(one.value, one.most)
+            found = one.search(one.value, STEPS_MAX)
         except ValueError as error:
             found = error
         except Exception as error:  # noqa: BLE001 - it is for who asked
@@ -265,9 +268,9 @@ class RegexThreads:
         if len(self._known) > _REMEMBERED:
             self._known.popitem(last=False)
 
-    async def settled(self, clock: Clock) -> None:
+    async def settled(self, clock: Clock, at_most_s: float = _ASK_AGAIN_S) -> None:
         """Return when no search is under way, or after a while."""
-        until_us = clock.monotonic_us() + int(_SETTLED_S * 1e6)
+        until_us = clock.monotonic_us() + int(at_most_s * 1e6)
         while self._under_way and clock.monotonic_us() < until_us:
             await clock.sleep(_LOOK_EVERY_S)
 

@@ -9,7 +9,7 @@ the :class:`Targets` that an answer is about, or be told of the alerts that are 
 (:attr:`Inhibitor.on_changed`).
 
 Large expressions may take long to be searched for in large labels, and thousands of rules to be tried. Then
-LongSearchError comes in place of an answer.
+LongSearchError comes in place of an answer; for ten seconds at most where it is about another alert.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from amfast.config.types import InhibitRule
 from amfast.model.clock import Clock
 from amfast.model.labels import Labels, label_key
 from amfast.model.matcher_conditions import Index, Pair
-from amfast.model.regex_threads import LongSearchError
+from amfast.model.regex_threads import WAIT_MAX_S, LongSearchError
 from amfast.model.slices import LET_GO_AT_ONCE, batches, emptying
 from amfast.model.unfinished import AT_ONCE, Steps, Unfinished, everything_matching
 from amfast.mute.inhibition_shelves import NOTHING, Equal, Found, Source, SourceAlert, Sources, Targets
@@ -79,6 +79,8 @@ class Inhibitor:
         self._sources: LargeDict[int, Source] = LargeDict()
         self._undecided: dict[int, SourceAlert] = {}
         """Alerts of which it takes long to find out whether they are sources, by their keys."""
+        self._waits_until_us = 0
+        """Then the undecided ones count as no sources until they are found to be some, or nobody would be notified."""
         self._hearing: Unfinished[None] = Unfinished()
         self._asking: Unfinished[tuple[Targets, ...]] = Unfinished()
         self._ends = SourceEnds(self._sources)
@@ -129,7 +131,8 @@ class Inhibitor:
     def observe(self, alert: SourceAlert) -> None:
         """Hear of an alert that came to fire, has ended, or ends earlier than it was said to before."""
         key, end_ns = alert.key, alert.ends_at_ns
-        if self._undecided.pop(key, None) is not None:  # all that was found out is of what was said before
+        was_undecided = self._undecided.pop(key, None) is not None
+        if was_undecided:  # all that was found out is of what was said before
             self._hearing.forget(key)
             if key in self._sources:
                 self._forget(key)
@@ -139,6 +142,8 @@ class Inhibitor:
             try:
                 self._look_at(alert)
             except LongSearchError:
+                if not self._undecided and not was_undecided:
+                    self._waits_until_us = self._clock.monotonic_us() + int(WAIT_MAX_S * 1e6)
                 self._undecided[key] = alert
                 self._later(partial(self._decide, alert))
             return
@@ -231,7 +236,7 @@ class Inhibitor:
         self, labels: Labels, key: int | None = None, now_ns: int | None = None, row: int | None = None
     ) -> Verdict | None:
         """As :meth:`inhibiting`, but gives the rule and the alert itself. :attr:`on_changed` will name ``row``."""
-        if self._undecided:
+        if self._undecided and self._clock.monotonic_us() < self._waits_until_us:
             raise LongSearchError
         if not self._sources and row is None:
             return None
@@ -253,7 +258,7 @@ class Inhibitor:
 
         The labels are needed only of those that nobody has asked about before.
         """
-        if self._undecided:
+        if self._undecided and self._clock.monotonic_us() < self._waits_until_us:
             raise LongSearchError
         now_ns, known = self._clock.now_ns(), self._known.get
         found: list[Verdict | None] = []

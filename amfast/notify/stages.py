@@ -15,7 +15,7 @@ from amfast.model.dataclass import dataclass
 from amfast.model.flush import CachedVerdicts, Flush
 from amfast.model.flush_alerts import Alerts, Asked
 from amfast.model.labels import Labels
-from amfast.model.regex_threads import searches
+from amfast.model.regex_threads import WAIT_MAX_S, searches
 from amfast.notify.cached_flush import CachedFlush, cache_of
 from amfast.notify.metrics import Counts
 
@@ -185,9 +185,10 @@ class Silence:
         for _ in range(LOOKS_MAX):
             while (wait := self.settled()) is not None:
                 await wait()
-            version = self.version()
+            version, unanswered = self.version(), searches.unanswered
             audible = await _without(alerts, self, cache)
-            await searches.settled(self.clock)
+            if searches.unanswered != unanswered:
+                await searches.settled(self.clock, WAIT_MAX_S)
             if self.version() == version:
                 break  # else an alert that was asked about before may be silenced by now, or no longer
         self.counts.suppressed(len(alerts) - len(audible), self.reason, flush)

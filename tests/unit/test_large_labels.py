@@ -2,25 +2,34 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 from collections.abc import Iterator
+from functools import partial
 from threading import Event, get_ident
 
 import pytest
 
 from amfast.model.clock import Clock
-from amfast.model.events import AlertGrouped
+from amfast.model.events import AlertGrouped, Recording
+from amfast.model.flush import Flush
 from amfast.model.matcher import Matcher, MatcherMode, MatchType
 from amfast.model.regex import _Search
-from amfast.model.regex_threads import LongSearchError, searches
+from amfast.model.regex_threads import WAIT_MAX_S, LongSearchError, searches
+from amfast.model.silence import MatcherSpec, Silence
+from amfast.model.timestamp import NS
 from amfast.model.work_queue import WorkQueue
+from amfast.mute.recorded import RecordingSilences
+from amfast.notify import stages
+from amfast.notify.metrics import Counts
 from amfast.web.message import Request, Response, parse_target
 from amfast.web.patience import patient
 from amfast.web.ports import AlertFilter
+from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.support.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S, wait_until
 
 LONG = "it was closed; " * 10_000
 """So long that an expression is searched for in a thread."""
@@ -139,9 +148,63 @@ def test_nobody_is_told_of_an_alert_before_it_is_known_whether_another_inhibits_
         assert listed(side)["target"][1] == "active"
         with pytest.raises(LongSearchError):
             side.inhibitor.inhibiting(target.labels)
+        asking = asyncio.create_task(
+            searches.patiently(lambda: side.inhibitor.inhibiting(target.labels), clock)
+        )
+        await clock.sleep(WAIT_MAX_S - 1)
         may_end.set()
-        assert await searches.patiently(lambda: side.inhibitor.inhibiting(target.labels), clock)
+        wait_until(lambda: not searches.are_under_way)
+        assert await asking
         assert listed(side)["target"][1] == "suppressed"
+
+    run_virtual(main)
+
+
+def test_nobody_waits_long_to_hear_whether_another_alert_inhibits(may_end: Event) -> None:
+    """However many flushes wait, and however many such alerts come."""
+
+    async def main(clock: VirtualClock) -> None:
+        side = AlertSide(clock, CONFIG)
+        target = alert(a="target", team="a")
+        ask = partial(side.inhibitor.inhibiting, target.labels)
+        post(side.store, target, alert(a="source", message=f"{LONG}rack7 is dark"))
+        asking = asyncio.gather(*[searches.patiently(ask, clock) for _ in range(5)])
+        await clock.sleep(WAIT_MAX_S - 1)
+        post(side.store, alert(a="another", message=f"{LONG}rack8 is dark"))
+        assert await asking == [()] * 5
+        assert WAIT_MAX_S <= clock.elapsed_s <= WAIT_MAX_S + 1.1
+        assert listed(side)["target"][1] == "active"
+        may_end.set()
+        await until(clock, ask)
+        assert listed(side)["target"][1] == "suppressed"
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("message", "waited_s"), [("it was closed", 0), (LONG, WAIT_MAX_S)], ids=["short", "long"]
+)
+def test_a_flush_waits_only_for_searches_that_concern_its_silences(
+    may_end: Event, message: str, waited_s: float
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, now_ns = AlertSide(clock, CONFIG), clock.now_ns()
+        specs = (MatcherSpec(1, "message", ".*(was )+closed[0-9]+.*"),)
+        side.silences.set(Silence("", (specs,), now_ns, now_ns + 3600 * NS, 0, "me", "", {}))
+        post(side.store, alert(a="is being routed", message=f"{LONG}disk7 is full"))
+        await until(clock, lambda: searches.are_under_way)
+        muting = RecordingSilences(side.silences, Recording())
+        stage = stages.Silence(muting.muting, lambda: side.silences.version, lambda: 0, Counts(), clock)
+        began_s, alerts = clock.elapsed_s, PlainAlerts((alert(message=f"{message} was closed7"),), now_ns)
+        flush = Flush(
+            receiver="others", group_key="{}:{}", group_labels={}, repeat_interval_ns=NS, now_ns=now_ns,
+            deadline_us=clock.us_at(60), next_us=clock.us_at(60),
+        )  # fmt: skip
+        assert len(await stage(flush, alerts)) == (message is LONG), (
+            "in the end it goes on without the answer"
+        )
+        assert clock.elapsed_s - began_s == pytest.approx(waited_s, abs=0.1)
+        may_end.set()
 
     run_virtual(main)
 

@@ -14,6 +14,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from amfast.model import glob_search
 from amfast.model import regex as regex_module
 from amfast.model.matcher import (
     Matcher,
@@ -28,6 +29,7 @@ from amfast.model.matcher import (
 )
 from amfast.model.matcher_grammar import SIMPLE, parse_classic, parse_utf8
 from amfast.model.regex import Pattern, PatternError
+from tests.support.expressions import words
 
 CLASSIC, UTF8, FALLBACK = MatcherMode.CLASSIC, MatcherMode.UTF8, MatcherMode.FALLBACK
 
@@ -197,13 +199,42 @@ def test_a_value_of_a_million_characters_is_searched_in_one_go_and_not_kept(patt
         tracemalloc.stop()
 
 
-def test_a_value_that_could_hold_up_the_node_is_not_searched(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_value_that_could_hold_up_the_node_is_not_searched_and_the_log_says_so(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
     """A million letters would take this pattern many seconds."""
-    monkeypatch.setattr("amfast.model.regex_threads.STEPS_AWAITED_MAX", 10_000_000)
+    monkeypatch.setattr("amfast.model.regex_threads.STEPS_MAX", 10_000_000)
     pattern = Pattern("[ab]*a[ab]{1000}")
     text = "".join(random.Random(1).choices("ab", k=1_000_000)) + "a" + "b" * 1000
     assert pattern.matches(text[-9_000:])
+    assert caplog.records == []
     assert not pattern.matches(text)
+    assert [(one.levelname, one.attrs) for one in caplog.records] == [
+        ("WARNING", {"expression": "[ab]*a[ab]{1000}", "value_length": 1_001_001, "limit_steps": 10_000_000})
+    ]
+
+
+def test_a_search_that_takes_a_second_is_not_broken_off() -> None:
+    text = "".join(random.Random(2).choices("ab", k=120_000)) + "a" + "b" * 1000
+    assert Pattern("[ab]*a[ab]{1000}").matches(text)
+
+
+@pytest.mark.parametrize(("whole", "each"), [(".*({}).*", "{}.example.org"), ("{}", ".*{}.*-org.*")])
+def test_a_message_with_the_beginnings_of_many_names_is_not_compared_with_each(
+    monkeypatch: pytest.MonkeyPatch, whole: str, each: str
+) -> None:
+    names, compared, compare = words(random.Random(1), 10_000), [], glob_search.any_matches_long
+    monkeypatch.setattr(
+        glob_search, "any_matches_long", lambda globs, value: compared.extend(globs) or compare(globs, value)
+    )
+    pattern = Pattern(whole.format("|".join(map(each.format, names))))
+    message = " ".join(f"{name}.example.com" for name in names)
+    assert pattern.is_plain
+    assert not pattern.matches(message)
+    assert pattern.matches(f"{message} {names[400]}.example-org is down")
+    assert (compared == []) is (whole != "{}"), (
+        "where each leaves a thread behind, the program would take longer"
+    )
 
 
 def test_an_expression_of_many_names_finds_them_in_a_long_message() -> None:
