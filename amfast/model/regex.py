@@ -9,7 +9,6 @@ matched by their positions (``_ext/glushkov.pyx``), and the rest by a program (`
 
 from __future__ import annotations
 
-import logging
 from collections import OrderedDict, deque
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -52,7 +51,6 @@ _COMPARISONS: Final = 16
 """That take as long as it takes to search for an expression."""
 _LOGGED_CHARS: Final = 200
 
-_log: Final = logging.getLogger("amfast.background")
 _COUNTS: Final = pattern(r"\{(\d+)(?:,(\d*))?\}")
 
 
@@ -142,12 +140,17 @@ class Pattern:
         """Whether its parentheses match, so that it is an expression also when nothing is around it."""
         return self._search is None or self._search.is_whole
 
-    def may_match(self, value: str) -> bool:
-        """As ``matches``, but True where that takes long, and for a pattern that is none: who asks next sees to it."""
+    def soon(self, value: str) -> bool | None:
+        """As ``matches``, but None where that takes long, and for a pattern that is none."""
+        search = self._search if value.isascii() and len(value) <= REMEMBERED_CHARS_MAX else self._long
         try:
-            return self.matches(value) if self._search is None else self._search.soon(value) is not False
+            return search.soon(value) if isinstance(search, _Search) else self.matches(value)
         except PatternError:
-            return True
+            return None
+
+    def may_match(self, value: str) -> bool:
+        """As :meth:`soon`, but True in place of None: who asks next sees to it."""
+        return self.soon(value) is not False
 
     @staticmethod
     def among(patterns: Sequence[Pattern], value: str) -> Candidates:
@@ -283,16 +286,16 @@ class _Search:
         found = self.compile().matches(value, most, is_apart=True)
         self._is_hard = False
         if found is None:
-            attrs = {
-                "expression": self._text[:_LOGGED_CHARS],
-                "value_length": len(value),
-                "limit_steps": most,
-            }
-            _log.warning(
-                "A regular expression takes too long to search for, and does not match",
-                extra={"attrs": attrs},
-            )
+            _warn_of_limit(self._text, value, most)
         return found is True
+
+
+def _warn_of_limit(text: str, value: str, most: int) -> None:
+    import logging  # noqa: PLC0415 - amfast-tool starts without it
+
+    attrs = {"expression": text[:_LOGGED_CHARS], "value_length": len(value), "limit_steps": most}
+    message = "A regular expression takes too long to search for, and does not match"
+    logging.getLogger("amfast.background").warning(message, extra={"attrs": attrs})
 
 
 def may_be_large(text: str) -> bool:

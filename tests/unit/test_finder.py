@@ -15,7 +15,7 @@ from amfast._ext.finder import Finder
 from amfast._ext.globs import globs_of
 from amfast._ext.glushkov import matcher_of
 from amfast._ext.regex_set import RegexSet
-from amfast.model.regex import Pattern, PatternError, _Search
+from amfast.model.regex import Pattern, PatternError, _large, _Search
 from amfast.model.regex_threads import STEPS_MAX
 
 PIECES = [
@@ -291,6 +291,7 @@ def test_other_threads_go_on_while_a_large_expression_is_filed() -> None:
 
 
 def test_a_large_expression_is_left_to_threads_until_one_has_searched_for_it() -> None:
+    _large.__init__()  # what other tests have left there takes the memory that states may have
     search = _Search("|".join(f"h?ost-{number:05}[0-9]+" for number in range(50_000)))
     search.compile()
     assert search.soon("host-1") is None

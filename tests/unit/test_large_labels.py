@@ -14,7 +14,7 @@ from amfast.model.clock import Clock
 from amfast.model.events import AlertGrouped, Recording
 from amfast.model.flush import Flush
 from amfast.model.matcher import Matcher, MatcherMode, MatchType
-from amfast.model.regex import _Search
+from amfast.model.regex import Pattern, _Search
 from amfast.model.regex_threads import WAIT_MAX_S, LongSearchError, searches
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
@@ -59,6 +59,7 @@ def may_end(monkeypatch: pytest.MonkeyPatch) -> Iterator[Event]:
     monkeypatch.setattr(searches, "_known", {})
     yield event
     event.set()
+    wait_until(lambda: not searches.are_under_way)
 
 
 def listed(side: AlertSide, **wanted: object) -> dict[str, tuple[list[str], str]]:
@@ -207,6 +208,14 @@ def test_a_flush_waits_only_for_searches_that_concern_its_silences(
         may_end.set()
 
     run_virtual(main)
+
+
+def test_a_short_value_may_match_while_it_takes_long_to_find_out(may_end: Event) -> None:
+    """The index remembers that. If it heard that the value does not match, it would never ask again."""
+    pattern = Pattern("[^ ]+-[0-9]+ is full")
+    pattern._long._is_hard = True
+    assert pattern.may_match("größe-7 is full")
+    may_end.set()
 
 
 def test_a_list_is_filtered_by_an_expression_that_takes_long_to_search_for(may_end: Event) -> None:
