@@ -8,6 +8,7 @@ from amfast._ext.pool cimport PairNumbers
 from amfast._ext.sections cimport Sections
 from amfast._ext.slots cimport NOTHING, Slots
 from amfast._ext.table cimport Router, Table
+from amfast._ext.verdicts cimport Verdicts
 
 cdef extern from "stdbool.h":
     ctypedef bint flag "bool"  # takes one byte, where a ``bint`` takes four
@@ -30,7 +31,11 @@ cdef class Places(Router):
     cdef Numbers place_numbers
     cdef Sections by_pairs
     cdef set relevant  # numbers of the names that routing looks at, None for all
-    cdef uint8_t* is_relevant
+    cdef set tested  # of these, the names whose values it sees only by their kinds
+    cdef object kind_of
+    cdef Verdicts kinds  # of the pairs with such names
+    cdef uint32_t[256] examples  # by kind, the pair that stands for all; NOTHING where none has come
+    cdef uint8_t* is_relevant  # by name; TESTED for such a one
     cdef uint32_t relevant_size
     cdef list unplaced
     cdef dict texts  # see ``_shared``
@@ -38,12 +43,14 @@ cdef class Places(Router):
     cdef readonly uint64_t searched
 
     cdef int _resize(self, uint32_t room) except -1
+    cdef uint32_t _name_number(self, bytes name) except? 0xFFFFFFFF
     cdef int _look_at_names(self) except -1
     cdef str _shared(self, str text)
     cdef uint32_t _tag(self, const uint32_t* pairs, uint32_t size) noexcept
-    cdef uint32_t _project(self, uint32_t row, uint32_t* pairs) except? 0xFFFFFFFF
+    cdef uint8_t _ask(self, uint32_t pair) except 0
+    cdef uint32_t _project(self, uint32_t row, uint32_t* pairs, bint may_ask) except? 0xFFFFFFFF
     cdef uint32_t _find(self, uint32_t tag, const uint32_t* pairs, uint32_t size) noexcept
-    cdef bint _join(self, uint32_t row) except -1
+    cdef bint _join(self, uint32_t row, bint may_ask) except -1
     cdef int _enter(self, uint32_t row, uint32_t place) except -1
     cdef bint _is_open(self, uint32_t place) noexcept
     cdef void _kill(self, uint32_t place) noexcept

@@ -15,8 +15,17 @@ class Places(Router):
     def __new__(cls, table: Table) -> Self:
         """From now on the table has its rows routed here."""
 
-    def begin(self, names: Iterable[str] | None) -> None:
-        """Route everything anew, by these labels only, or by all."""
+    def begin(
+        self,
+        names: Iterable[str] | None,
+        tested: Iterable[str] = (),
+        kind_of: Callable[[str, str], int | None] | None = None,
+    ) -> None:
+        """Route everything anew, by these labels only, or by all.
+
+        Of those among them that are ``tested``, values with the same ``kind_of(name, value)`` count as one: 0 as no
+        value at all, and None as no other. Numbers beyond 253 count as None, and none is that of two names.
+        """
 
     def close(self) -> None:
         """Know no group any more: who collects cycles cannot see those that go through here."""

@@ -10,16 +10,23 @@ from libc.string cimport memcmp, memcpy, memmove, memset
 
 from amfast._ext.instant cimport Instant, instant_of, is_before, is_unset
 from amfast._ext.numbers cimport is_roomy, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take
-from amfast._ext.pool cimport Pair, compare_bytes, free_pairs, numbers_of, room_for_pairs
+from amfast._ext.pool cimport Pair, Pool, compare_bytes, free_pairs, numbers_of, room_for_pairs
 from amfast._ext.sections cimport section_of, sections_clear, sections_fit, sections_free, sections_init
 from amfast._ext.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove, slots_resize
 from amfast._ext.table cimport STORED, Row, StoredAlert, Table
+from amfast._ext.verdicts cimport verdicts_refresh
 
 cdef enum:
     FEW = 16  # members that are put in their places one by one
     LOOKED_THROUGH_MAX = 64  # members of a group that is searched without an index
     SHARED_TEXTS = 1000  # values of labels that groups have in common
     SHARED_LETTERS = 100  # of the longest of them
+    TESTED = 2
+
+cdef enum:  # kinds of pairs; those that several have are in between
+    UNASKED = 0
+    UNSEEN = 1
+    OWN = 255
 
 
 @cython.final
@@ -30,7 +37,8 @@ cdef class Places(Router):
         self.table = table
         self.unplaced = []
         self.texts = {}
-        self.relevant = set()
+        self.relevant, self.tested = set(), set()
+        memset(self.examples, 0xFF, sizeof(self.examples))
         sections_init(&self.by_pairs)
         table.router = self
 
@@ -44,11 +52,11 @@ cdef class Places(Router):
                 Py_XDECREF(self.places[i].names)
         numbers_free(&self.place_numbers, self.places, sizeof(Place))
         free(self.is_relevant)
+        free(self.kinds.by_pair)
         sections_free(&self.by_pairs)
 
-    def begin(self, names):
+    def begin(self, names, tested=(), kind_of=None):
         cdef uint32_t i, number
-        cdef bytes name
         sections_clear(&self.by_pairs)
         for i in range(self.places_size):
             self.places[i].is_alive = False  # each goes with its last row
@@ -56,13 +64,22 @@ cdef class Places(Router):
         if self.relevant is not None:
             for number in self.relevant:
                 self.table.pool.drop_name(number)
-        self.relevant = None
+        for i in range(OWN):
+            if self.examples[i] != NOTHING:
+                self.table.pool.drop(self.examples[i])
+                self.examples[i] = NOTHING
+        free(self.kinds.by_pair)
+        self.kinds.by_pair, self.kinds.size = NULL, 0
+        self.relevant, self.tested, self.kind_of = None, set(), kind_of
         if names is not None:
-            self.relevant = {
-                self.table.pool.name_number(name, len(name)) for name in {text.encode() for text in names}
-            }
+            numbers = {text: self._name_number(text.encode()) for text in set(names)}
+            self.relevant = set(numbers.values())
+            self.tested = {numbers[text] for text in tested}
         self.relevant_size = 0
         self.epoch += 1
+
+    cdef uint32_t _name_number(self, bytes name) except? 0xFFFFFFFF:
+        return self.table.pool.name_number(name, len(name))
 
     def close(self):
         cdef uint32_t i
@@ -84,19 +101,40 @@ cdef class Places(Router):
         memset(self.is_relevant, self.relevant is None, size)
         if self.relevant is not None:
             for number in self.relevant:
-                self.is_relevant[number] = 1
+                self.is_relevant[number] = TESTED if number in self.tested else 1
         self.relevant_size = size
         return 0
 
-    cdef uint32_t _project(self, uint32_t id, uint32_t* pairs) except? 0xFFFFFFFF:
-        """Write the pairs that routing looks at; returns how many."""
+    cdef uint8_t _ask(self, uint32_t pair) except 0:
+        """The kind of a pair whose name is tested."""
+        cdef Pool pool = self.table.pool
+        number = self.kind_of(pool.name_texts[pool.pairs[pair].name], pool.value_text(pair))
+        cdef uint8_t kind = OWN if number is None else min(UNSEEN + number, OWN)
+        if UNSEEN < kind < OWN and self.examples[kind] == NOTHING:
+            self.examples[kind] = pair
+            pool.pairs[pair].refs += 1
+        self.kinds.by_pair[pair] = kind
+        return kind
+
+    cdef uint32_t _project(self, uint32_t id, uint32_t* pairs, bint may_ask) except? 0xFFFFFFFF:
+        """Write the pairs that routing sees; returns how many, or NOTHING if it would have to be asked about one."""
         cdef Row* row = &self.table.rows[id]
-        cdef uint32_t i, size = 0
+        cdef uint32_t i, pair, size = 0
+        cdef uint8_t relevance, kind
         if self.relevant_size < self.table.pool.names_size:
             self._look_at_names()
+        if self.tested:
+            verdicts_refresh(&self.kinds, self.table.pool)
         for i in range(row.labels_size):
-            if self.is_relevant[self.table.pool.pairs[row.labels[i]].name]:
-                pairs[size] = row.labels[i]
+            pair = row.labels[i]
+            relevance = self.is_relevant[self.table.pool.pairs[pair].name]
+            kind = self.kinds.by_pair[pair] if relevance == TESTED else OWN if relevance else UNSEEN
+            if kind == UNASKED:
+                if not may_ask:
+                    return NOTHING
+                kind = self._ask(pair)
+            if kind != UNSEEN:
+                pairs[size] = pair if kind == OWN else self.examples[kind]
                 size += 1
         return size
 
@@ -119,11 +157,11 @@ cdef class Places(Router):
 
     cdef int take(self, Table table, uint32_t id) except -1:
         """See that a row is in its groups; what no place is known for waits for :meth:`take_unplaced`."""
-        if not self._join(id):
+        if not self._join(id, False):  # to ask may take long, and is done in slices
             self.unplaced.append(table.look_at(id))
         return 0
 
-    cdef bint _join(self, uint32_t id) except -1:
+    cdef bint _join(self, uint32_t id, bint may_ask) except -1:
         """Put a row into the groups of its place, if one is known."""
         cdef Row* row = &self.table.rows[id]
         cdef uint32_t* pairs
@@ -142,8 +180,8 @@ cdef class Places(Router):
             if pairs == NULL:
                 raise MemoryError
         try:
-            size = self._project(id, pairs)
-            place = self._find(self._tag(pairs, size), pairs, size)
+            size = self._project(id, pairs, may_ask)
+            place = NOTHING if size == NOTHING else self._find(self._tag(pairs, size), pairs, size)
         finally:
             if pairs != few:
                 free(pairs)
@@ -220,7 +258,7 @@ cdef class Places(Router):
         return unplaced
 
     def join(self, StoredAlert stored not None):
-        return self._join(stored.row)
+        return self._join(stored.row, True)
 
     def routed_labels(self, StoredAlert stored not None):
         cdef Row* row = &self.table.rows[stored.row]
@@ -249,7 +287,11 @@ cdef class Places(Router):
         cdef Place* place
         if pairs == NULL:
             raise MemoryError
-        size = self._project(stored.row, pairs)
+        try:
+            size = self._project(stored.row, pairs, True)
+        except BaseException:
+            free(pairs)
+            raise
         tag = self._tag(pairs, size)
         number = self._find(tag, pairs, size)
         if number != NOTHING and <tuple>self.places[number].groups == groups:

@@ -104,6 +104,8 @@ class Index(Generic[_T]):
 
         A long one may, as a search through it could take long: who matches the label set sees to that.
         """
+    def patterns_of(self, name: str, value: str) -> tuple[Any, ...]:
+        """The patterns for a label that may match a short value, which is not remembered."""
     def interests(self) -> tuple[frozenset[tuple[str, str]], bool]:
         """The pairs of which a label set must have one to match anything; True where others may match, too."""
 

@@ -391,6 +391,10 @@ cdef class Index:
                 return True
         return False
 
+    def patterns_of(self, str name not None, str value not None):
+        cdef PyObject* finder = PyDict_GetItemWithError(self.finders, name)
+        return () if finder == NULL else (<Finder><object>finder)._search(value)
+
     def interests(self):
         pairs = frozenset([(name, value) for name, values in self.shelves.items() for value in values])
         return pairs, bool(self.free or self.patterned)

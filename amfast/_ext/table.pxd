@@ -109,7 +109,7 @@ cdef class Table:
     cdef list leaving  # rows that nobody holds any more, since then
     cdef public bint keeps_told
     cdef Router router
-    cdef public PairTest silences_want, rules_want
+    cdef public PairTest silences_want, rules_want, sources_want
     cdef uint32_t job, instance  # numbers of these names
     cdef uint32_t marks_version
 

@@ -46,6 +46,8 @@ class Table:
     """Knows of pairs without the mark for silences whether some silence asks for them."""
     rules_want: PairTest | None
     """The same of the targets of inhibition rules."""
+    sources_want: PairTest | None
+    """The same of their sources, for :attr:`StoredAlert.may_inhibit`."""
 
     def __new__(cls, seed: int = 0) -> Self:
         """``seed`` (64 bit) makes the places of the hash tables unknown to senders."""
@@ -122,6 +124,10 @@ class StoredAlert:
         self,
     ) -> tuple[dict[str, str], dict[str, str], tuple[int, int], tuple[int, int], tuple[int, int], str, bool]:
         """Labels, annotations, start, end, update (each in ns and offset in s), URL, whether the end is a timeout."""
+
+    @property
+    def may_inhibit(self) -> bool:
+        """Whether it has what the sources of some rule need. It takes longer than the table has for each report."""
 
     def forget(self) -> None:
         """Take it out of the list."""

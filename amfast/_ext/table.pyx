@@ -710,6 +710,16 @@ cdef class StoredAlert:
     def ends_at_ns(self):
         return total_ns(&self.table.rows[self.row].ends)
 
+    @property
+    def may_inhibit(self):
+        cdef Table table = self.table
+        cdef Row* row = &table.rows[self.row]
+        if table.marks_of(self.row) & POOL_SOURCE_ANCHOR:
+            return True
+        if table.sources_want is None:
+            return table.all_are_sources
+        return table.sources_want.has_any(table.pool, row.labels, row.labels_size)
+
     def forget(self):
         if self.table.states[self.row] & STORED:
             self.table._forget(self.row)

@@ -176,8 +176,9 @@ class AlertStore(Posting):
         """What follows from new alerts. Each may be the first of a group, and inhibit others."""
         yield from self._place_some()
         for number, stored in enumerate(self.table.take_news(), 1):
-            self.on_news(stored)
-            self._news += 1
+            if stored.may_inhibit:
+                self.on_news(stored)
+                self._news += 1
             if number % NEW_A_SLICE == 0:
                 yield
         if self._on_told is not None:
@@ -207,7 +208,8 @@ class AlertStore(Posting):
             start, found = self.table.sources(max(start, 0), ROWS_A_SLICE // 10)
             for some in batches(found, NEW_A_SLICE):
                 for stored in some:
-                    yield stored
+                    if stored.may_inhibit:
+                        yield stored
                 await self._clock.sleep(0)
             await self._clock.sleep(0)
 

@@ -157,6 +157,8 @@ class Mutes:
         """Have the table report every alert that could inhibit others by these rules."""
         self._watched_for = inhibitor
         self._table.all_are_sources = self._watch(SOURCE_ANCHOR, inhibitor.source_interests())
+        found = _unmarked(inhibitor.sources, everything=self._table.all_are_sources)
+        self._table.sources_want = found if isinstance(found, Wanted) else None
         everything = self._watch(TARGET_ANCHOR, inhibitor.target_interests())
         self._table.watch(TARGET_ANCHOR, (), ())  # other rules may ask for the same pairs
         self._rules_everywhere = found = _unmarked(inhibitor.targets, everything=everything)

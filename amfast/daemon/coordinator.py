@@ -18,6 +18,7 @@ from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, IntegrationConfig
 from amfast.daemon.alert_queries import AlertQueries
+from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import Route, build_routes
 from amfast.model.clock import Clock
@@ -83,6 +84,7 @@ class Prepared:
     config: Config
     templates: Renderer
     root: Route
+    destinations: Destinations
     inhibitor: Inhibitor
     pipelines: Mapping[str, FlushPipeline]
     integrations: int
@@ -185,8 +187,7 @@ class Coordinator:
         """
         old = self._in_force
         with lazy_import.of_one_version(_upgraded()):
-            root, inhibitor = await self._parts.run(partial(self._file_matchers, config))
-            new = self._prepare(config, root, inhibitor)
+            new = self._prepare(config, *await self._parts.run(partial(self._file_matchers, config)))
             await self._parts.trace(config.tracing)
         try:
             await self._put_in_force(new, timers)
@@ -199,13 +200,15 @@ class Coordinator:
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
 
-    def _file_matchers(self, config: Config) -> tuple[Route, Inhibitor]:
+    def _file_matchers(self, config: Config) -> tuple[Route, Destinations, Inhibitor]:
         """Build what finds the matchers of a configuration, in a thread as there may be mebibytes of them."""
-        clock = self._parts.clock
-        tell_again = StoredAlert.tell_again
-        return build_routes(config.route), Inhibitor(config.inhibit_rules, clock, tell_again, self._late.add)
+        root = build_routes(config.route)
+        inhibitor = Inhibitor(config.inhibit_rules, self._parts.clock, StoredAlert.tell_again, self._late.add)
+        return root, Destinations(root), inhibitor
 
-    def _prepare(self, config: Config, root: Route, inhibitor: Inhibitor) -> Prepared:
+    def _prepare(
+        self, config: Config, root: Route, destinations: Destinations, inhibitor: Inhibitor
+    ) -> Prepared:
         templates = self._parts.load_templates(config)
         stages = self._parts.stages(config, inhibitor)
         before = {} if self._in_force is None else self._in_force.known
@@ -221,7 +224,7 @@ class Coordinator:
             lazy_import.run_all("ssl")
         if integrations:
             _load_connecting()
-        return Prepared(config, templates, root, inhibitor, pipelines, integrations, known)
+        return Prepared(config, templates, root, destinations, inhibitor, pipelines, integrations, known)
 
     async def _put_in_force(self, new: Prepared, timers: Mapping[GroupName, int] | None = None) -> None:
         """Give posted alerts to the new groups at once, and then, in slices, the stored ones."""
@@ -239,6 +242,7 @@ class Coordinator:
             recording=parts.context.recording,
             has_met=parts.context.nflog.has_met,
             met_us=parts.context.nflog.met_us,
+            destinations=new.destinations,
         )
         await parts.record(new.config.event_recorder)
         await self._tell_of_all(new.inhibitor)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from amfast.dispatch.route import Route
+from amfast.dispatch.value_kinds import ValueKinds
 from amfast.model.dataclass import dataclass
 from amfast.model.json_text import receivers_json
 from amfast.model.labels import Labels
@@ -39,6 +40,9 @@ class Destinations:
         self._root = root
         self._asked = _asked(root)
         self._known: dict[tuple[str | None, ...], Destination] = {}
+        self._by_routes: dict[tuple[Route, ...], Destination] = {}
+        """Where there is a group for each alert, each is asked about, and most go the same way."""
+        self.kinds = ValueKinds(root)
 
     def of(self, labels: Labels) -> Destination:
         """Where an alert goes that has these labels among others that no matcher of the tree looks at.
@@ -60,7 +64,13 @@ class Destinations:
 
     def find(self, labels: Labels) -> Destination:
         """Ask the tree. Raises LongSearchError while an expression is being searched for."""
-        return _destination(tuple(self._root.match(labels)))
+        routes = tuple(self._root.match(labels))
+        found = self._by_routes.get(routes)
+        if found is None:
+            if len(self._by_routes) >= REMEMBERED:
+                self._by_routes.clear()
+            found = self._by_routes[routes] = _destination(routes)
+        return found
 
 
 def _destination(routes: tuple[Route, ...]) -> Destination:
@@ -70,12 +80,15 @@ def _destination(routes: tuple[Route, ...]) -> Destination:
 
 def _asked(root: Route) -> dict[str, frozenset[str] | None]:
     """By name of a label the values that matchers ask for, None where one may see a difference between any two."""
-    asked: dict[str, frozenset[str] | None] = {}
+    asked: dict[str, set[str] | None] = {}
     for route in root.walk():
         for matcher in route.matchers:
-            before, values = asked.get(matcher.name, frozenset()), _values(matcher)
-            asked[matcher.name] = None if before is None or values is None else before | values
-    return asked
+            known, values = asked.setdefault(matcher.name, set()), _values(matcher)
+            if values is None:
+                asked[matcher.name] = None
+            elif known is not None:
+                known |= values
+    return {name: None if known is None else frozenset(known) for name, known in asked.items()}
 
 
 def _values(matcher: Matcher) -> frozenset[str] | None:

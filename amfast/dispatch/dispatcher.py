@@ -69,9 +69,10 @@ class Dispatcher:
         met_us: Callable[[], int] = lambda: 0,
         flush_timers: FlushTimers | None = None,
         flush_clock: Clock | None = None,
+        destinations: Destinations | None = None,
     ) -> None:
         self._root = root
-        self._destinations = Destinations(root)
+        self._destinations = destinations or Destinations(root)
         self._pipelines = pipelines
         self._places = places
         self._clock = clock
@@ -114,7 +115,8 @@ class Dispatcher:
 
     def begin(self) -> None:
         """Take over the places: whatever is reported from now on comes here."""
-        self._places.begin(self._root.label_names())
+        kinds = self._destinations.kinds
+        self._places.begin(kinds.names, kinds.tested, kinds.of)
 
     async def run(self) -> None:
         """Let the groups flush."""

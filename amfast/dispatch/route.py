@@ -88,6 +88,8 @@ class Route:
         if index is None:
             return [self]
         matching = index.matching_of_few(labels, FEW)
+        if matching == []:
+            return [self]
         found: list[Route] = []
         for place in sorted(index.candidates(labels) if matching is None else matching):
             if matching is None and not index.holds(place, labels):

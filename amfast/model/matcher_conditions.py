@@ -14,6 +14,7 @@ __all__ = [
     "LITERALS_MAX",
     "Condition",
     "Index",
+    "Need",
     "Needs",
     "Pair",
     "Trial",

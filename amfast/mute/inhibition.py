@@ -110,6 +110,11 @@ class Inhibitor:
         return self._sides.by_target.interests()
 
     @property
+    def sources(self) -> Index[int]:
+        """The sources of the rules by what they need."""
+        return self._sides.by_source
+
+    @property
     def targets(self) -> Index[int]:
         """The targets of the rules by what they need."""
         return self._sides.by_target

@@ -86,6 +86,44 @@ def test_the_routes_are_asked_once_for_all_new_alerts_of_one_kind(monkeypatch: p
     run_virtual(main)
 
 
+@pytest.mark.parametrize(
+    "matcher",
+    [
+        "instance=host-000007",
+        "instance=~.*-0+7",
+        "instance!~(?i)HOST-0+7",
+        "instance=~host-.*([^7]|[1-9]0?7)",
+    ],
+)
+def test_the_routes_are_asked_once_for_all_values_that_their_matchers_do_not_tell_apart(
+    monkeypatch: pytest.MonkeyPatch, matcher: str
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        route = {"receiver": "a", "routes": [{"receiver": "b", "matchers": [matcher]}]}
+        side = AlertSide(clock, json.dumps({"route": route, "receivers": [{"name": "a"}, {"name": "b"}]}))
+        asked: list[object] = []
+        find = Destinations.of
+        monkeypatch.setattr(Destinations, "of", lambda *args: asked.append(args) or find(*args))
+        post(side, range(1000), 100)
+        assert len(asked) == 2
+        assert sorted(map(len, side.dispatcher.sorted_members())) == [1, 999]
+
+    run_virtual(main)
+
+
+def test_inhibition_hears_only_of_alerts_that_match_an_expression_of_its_sources() -> None:
+    async def main(clock: VirtualClock) -> None:
+        rules = [{"source_matchers": ["instance=~.*-0+7"], "target_matchers": ["alertname=Slow"]}]
+        config = {"route": {"receiver": "a"}, "receivers": [{"name": "a"}], "inhibit_rules": rules}
+        side, heard = AlertSide(clock, json.dumps(config)), []
+        side.store.on_news = heard.append
+        post(side, range(1000), 100)
+        assert [one.labels["instance"] for one in heard] == ["host-000007"]
+        assert [one.labels async for one in side.store.sources()] == [heard[0].labels]
+
+    run_virtual(main)
+
+
 def test_alerts_that_fire_again_are_not_searched_for_one_by_one() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, TWO_RECEIVERS)

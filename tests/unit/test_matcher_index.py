@@ -10,10 +10,14 @@ import pytest
 from amfast.config.types import Route as RouteConfig
 from amfast.dispatch.destination import LETTERS_REMEMBERED, REMEMBERED, Destinations
 from amfast.dispatch.route import build_routes
+from amfast.dispatch.value_kinds import KINDS_MAX
 from amfast.model.matcher import Matcher, MatcherMode, MatchType, parse_matchers
 from amfast.model.matcher_conditions import LITERALS_MAX, Condition, Index, Needs, conditions
 from tests.models.matching import fulfils, routes_of
-from tests.support.random_matchers import any_labels, any_matchers
+from tests.support.alert_side import make_store, post, route_to
+from tests.support.alerts import alert
+from tests.support.random_matchers import NAMES, any_labels, any_matchers
+from tests.support.virtual import VirtualClock, run_virtual
 
 
 def filed(*texts: str) -> Index[int]:
@@ -205,9 +209,85 @@ def test_destinations_are_remembered_within_bounds() -> None:
     child = RouteConfig(receiver="x", matchers=parse_matchers("a=~x.*", MatcherMode.FALLBACK))
     destinations = Destinations(build_routes(RouteConfig(receiver="r", routes=(child,))))
     first, long = destinations.of({"a": "x0"}), {"a": "x" * LETTERS_REMEMBERED}
-    assert destinations.of({"a": "x0"}) is first
-    assert destinations.of(long).receivers == ("x",)
-    assert destinations.of(long) is not destinations.of(long)
+    assert destinations.of(long) is first
+    assert list(destinations._known) == [("a", "x0")]
     for number in range(REMEMBERED + 1):
-        assert destinations.of({"a": f"x{number}"}).receivers == ("x",)
-    assert destinations.of({"a": "x0"}) is not first
+        assert destinations.of({"a": f"x{number}"}) is first
+    assert first.receivers == ("x",)
+    assert ("a", "x0") not in destinations._known
+
+
+def test_values_of_more_kinds_than_are_known_go_their_ways_also_after_others_have_gone() -> None:
+    matchers = [parse_matchers(f"i=~n{number}-.+", MatcherMode.FALLBACK) for number in range(KINDS_MAX + 50)]
+    children = tuple(RouteConfig(receiver=f"n{number}", matchers=one) for number, one in enumerate(matchers))
+
+    async def main(clock: VirtualClock) -> None:
+        store = make_store(clock)
+        for turn in range(4):
+            if turn % 2 == 0:
+                dispatcher = route_to(
+                    store, build_routes(RouteConfig(receiver="r", routes=children)), {}, clock
+                )
+                await dispatcher.run()
+            names = [f"n{number}-{turn}{more}" for number in range(len(children)) for more in "ab"]
+            random.Random(turn).shuffle(names)
+            post(store, *[alert(i=name, ends=clock.elapsed_s + 10) for name in names])
+            assert sorted(
+                (one.labels["i"], group.members.receiver)
+                for group in dispatcher.groups()
+                for one in group.members.stored()
+            ) == [(name, name.partition("-")[0]) for name in sorted(names)]
+            await clock.sleep(600)
+            await store.collect_garbage()
+            assert store.table.held == 0
+
+    run_virtual(main)
+
+
+def test_ways_through_the_tree_are_remembered_within_bounds() -> None:
+    names = [f"n{number}" for number in range(11)]
+    children = [
+        RouteConfig(receiver=name, matchers=parse_matchers(f"{name}=1", MatcherMode.FALLBACK), continue_=True)
+        for name in names
+    ]
+    destinations = Destinations(build_routes(RouteConfig(receiver="r", routes=tuple(children))))
+    for bits in range(1, 1 << len(names)):
+        some = [name for place, name in enumerate(names) if bits >> place & 1]
+        assert destinations.of(dict.fromkeys(some, "1")).receivers == tuple(some)
+    assert len(destinations._by_routes) <= REMEMBERED
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_alerts_that_share_a_place_are_in_the_groups_to_which_a_scan_of_all_routes_takes_them(
+    seed: int,
+) -> None:
+    rng = random.Random(seed)
+    children = [
+        RouteConfig(
+            receiver=f"r{number}",
+            matchers=any_matchers(rng, 2),
+            continue_=rng.random() < 0.5,
+            group_by=tuple(rng.sample(NAMES, rng.random() < 0.2)),
+        )
+        for number in range(rng.randint(1, 5))
+    ]
+    root = build_routes(RouteConfig(receiver="r", routes=tuple(children)))
+
+    async def main(clock: VirtualClock) -> None:
+        store, expected = make_store(clock), set()
+        dispatcher = route_to(store, root, {}, clock)
+        for number in range(30):
+            some = [any_labels(rng) | {"i": f"{number}-{more}"} for more in range(5)]
+            post(store, *[alert(**labels) for labels in some])
+            expected |= {
+                (route.options.receiver, route.group_values(labels), labels["i"])
+                for labels in some
+                for route in routes_of(root, labels)
+            }
+        assert expected == {
+            (group.members.receiver, group.values, one.labels["i"])
+            for group in dispatcher.groups()
+            for one in group.members.stored()
+        }
+
+    run_virtual(main)
