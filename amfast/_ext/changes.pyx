@@ -18,6 +18,7 @@ cdef enum:
     ROWS_A_STEP = 50000  # some hundred microseconds
     BYTES_A_STEP = 65536  # likewise, and up to a millisecond where each alert has a group of its own
     BEGUN_A_STEP = 200  # alerts that began; for each, Python may have to name a new group
+    ENDED_A_STEP = 2000
     FRAME_BYTES = 160  # of an alert's JSON, without its pairs
     GROUP_BYTES = 18  # of what is written of a group, without its receiver
 
@@ -75,13 +76,13 @@ cdef class Changes:
         cdef Instant first = now
         cdef Instant* heard
         cdef bint fires
-        cdef int begun = 0
+        cdef int begun = 0, ended = 0
         self.said.size = self.began.size = self.since.size = self.ended.size = self.ended_at.size = 0
         if self.at == 0:
             self.turns = table.turns
             self.looked = now
             self.next_end = Instant(ZERO_S, 0, 0)
-        while self.at < end and self.said.size < BYTES_A_STEP and begun < BEGUN_A_STEP:
+        while self.at < end and self.said.size < BYTES_A_STEP and begun < BEGUN_A_STEP and ended < ENDED_A_STEP:
             id = self.at
             self.at += 1
             row = &table.rows[id]
@@ -95,6 +96,7 @@ cdef class Changes:
                 continue
             table.states[id] ^= NOTED
             begun += fires
+            ended += not fires
             heard = &row.updated if fires or is_before(&row.ends, &row.updated) else &row.ends
             if is_before(heard, &first):
                 first = heard[0]

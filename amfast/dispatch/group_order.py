@@ -12,12 +12,13 @@ from typing import Final
 from amfast._ext.grouping import Members
 from amfast._ext.large import large_list
 from amfast.dispatch.group import Group
-from amfast.model.slices import emptying, portions
+from amfast.model.slices import batches, emptying, portions
 
 A_SLICE: Final = 100
 """Groups, of which the labels are compared with a dozen others each."""
 INSERTED_A_SLICE: Final = 20
 """Groups, for each of which all behind it are moved."""
+COPIED_A_SLICE: Final = 10_000
 MERGED_SHARE: Final = 50
 """If one of so many groups is new, it is quicker to go through all than to find the place of each."""
 WEEDED: Final = 4
@@ -63,7 +64,15 @@ class GroupOrder:
                 self._work = self._sort()
             else:
                 yield
-        return large_list(self._members)
+        members, size = self._members, len(self._members)
+        copy: list[Members] = large_list(())
+        for some in batches(members, COPIED_A_SLICE):
+            if copy:
+                yield
+            if members is not self._members or len(members) != size:  # somebody else has put in new ones
+                return large_list(self._members)
+            copy += some
+        return copy
 
     def emptying(self) -> Iterator[None]:
         """Let go of all, when other groups are listed. A list that is still being made comes to its end."""

@@ -30,6 +30,7 @@ def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_m
     rng = random.Random(seed)
     monkeypatch.setattr(group_order, "A_SLICE", rng.choice((1, 3, 200)))
     monkeypatch.setattr(group_order, "MERGED_SHARE", rng.choice((1, 5)))
+    monkeypatch.setattr(group_order, "COPIED_A_SLICE", rng.choice((20, 1000)))
     order, groups, lists = GroupOrder(), [], []
     made = 0
     for number in range(400):
@@ -71,3 +72,12 @@ def test_groups_that_have_ended_do_not_pile_up() -> None:
         group.members.is_closed = True
         order.forget()
     assert len(order._members) < 1000
+
+
+def test_groups_that_are_in_order_already_are_handed_over_in_slices() -> None:
+    order = GroupOrder()
+    for number in range(30_000):
+        order.add(Group((number, ""), Members(number)))  # type: ignore[arg-type]
+    for _ in order.members():
+        pass
+    assert len(list(order.members())) == 2

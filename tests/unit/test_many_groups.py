@@ -7,6 +7,7 @@ import weakref
 
 import pytest
 
+from amfast._ext.changes import Changes
 from amfast.model.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from tests.support.alert_side import AlertSide, post
@@ -119,5 +120,23 @@ def test_new_alerts_that_a_rule_concerns_are_counted_many_in_a_slice(monkeypatch
         assert 0 < len(pauses) < GROUPS / 2
         (family,) = side.queries.metrics()
         assert dict(family.samples)["active",] == GROUPS
+
+    run_virtual(main)
+
+
+def test_the_history_hears_of_thousands_of_ends_in_slices() -> None:
+    async def main(clock: VirtualClock) -> None:
+        side = AlertSide(clock)
+        post(side.store, *[alert(team=str(number), ends=1.0) for number in range(10_000)])
+        changes = Changes(side.store.places)
+        while not changes.take(clock.now_ns(), id)[0]:
+            pass
+        await clock.sleep(2)
+        ends, is_all = [], False
+        while not is_all:
+            is_all, *_, ended, _ = changes.take(clock.now_ns(), id)
+            ends.append(len(ended) // 8)
+        assert sum(ends) == 10_000
+        assert max(ends) <= 2_000
 
     run_virtual(main)
