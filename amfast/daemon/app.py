@@ -26,13 +26,14 @@ from amfast.cluster.peer import Peer
 from amfast.config.observability import EventRecorder
 from amfast.config.types import Config
 from amfast.daemon import parts
-from amfast.daemon.alert_queries import AlertQueries, Mutes
+from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.config_file import ConfigFile, matcher_mode
 from amfast.daemon.coordinator import Coordinator, Parts
 from amfast.daemon.environment import MACHINE, Environment, Http
 from amfast.daemon.external_url import external_url, route_prefix
 from amfast.daemon.loop_clock import local_offset_s, loop_fd
 from amfast.daemon.maintenance import Maintenance
+from amfast.daemon.mutes import Mutes
 from amfast.daemon.status import StatusQueries
 from amfast.explain import explainer
 from amfast.history.history import History

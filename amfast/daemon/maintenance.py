@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Final
 from amfast.alerts.store import AlertStore
 from amfast.cli.flags import Options
 from amfast.daemon import garbage
-from amfast.daemon.alert_queries import Mutes
 from amfast.daemon.clock_watch import ClockWatch
 from amfast.daemon.config_file import ConfigFile
 from amfast.daemon.coordinator import Coordinator
+from amfast.daemon.mutes import Mutes
 from amfast.model.clock import Clock
 from amfast.model.errors import AmfastError
 from amfast.model.slices import in_turns

@@ -17,7 +17,7 @@ from amfast._ext.pb import encode_silence
 from amfast._ext.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.config.types import Config, IntegrationConfig, Receiver
-from amfast.daemon.alert_queries import Mutes
+from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import build_routes
 from amfast.model.flush import Flush

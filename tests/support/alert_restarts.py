@@ -14,8 +14,9 @@ from amfast._ext.table import ALL_MARKS
 from amfast.client.http import Answer
 from amfast.config.load import loads
 from amfast.config.types import Config
-from amfast.daemon.alert_queries import AlertQueries, Mutes
+from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.coordinator import Coordinator, Parts
+from amfast.daemon.mutes import Mutes
 from amfast.mute.silences import Silences
 from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.cold_start import REPEATED_S, ColdStart

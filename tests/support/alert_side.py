@@ -11,7 +11,8 @@ from amfast._ext.alert_parser import PostedAlerts
 from amfast._ext.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.config.load import loads
-from amfast.daemon.alert_queries import AlertQueries, Mutes
+from amfast.daemon.alert_queries import AlertQueries
+from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import Route, build_routes
 from amfast.model.alert import Alert, make_alert

@@ -22,8 +22,9 @@ from amfast.client.http import Answer
 from amfast.config.load import loads
 from amfast.config.observability import Tracing
 from amfast.config.types import Config
-from amfast.daemon.alert_queries import AlertQueries, Mutes
+from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.coordinator import Coordinator, Parts
+from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.model.timestamp import NS

@@ -1,0 +1,241 @@
+"""Tells lists of alerts what mutes each, and the table of alerts which label pairs matter for that."""
+
+from __future__ import annotations
+
+import string
+from collections.abc import Iterable
+from functools import lru_cache, partial
+from typing import Any, Final
+
+from amfast._ext.listing import ask_rules_again
+from amfast._ext.pair_tests import Wanted
+from amfast._ext.table import ALL_MARKS, SILENCE_ANCHOR, SOURCE_ANCHOR, TARGET_ANCHOR, Table
+from amfast.model.clock import Clock
+from amfast.model.json_text import encode_for_html, receivers_json
+from amfast.model.labels import Labels
+from amfast.model.matcher_conditions import Index, Pair
+from amfast.model.regex_threads import LongSearchError, UnfinishedError, searches
+from amfast.mute.inhibition import Inhibitor
+from amfast.mute.silences import Silences
+
+STATUSES_REMEMBERED: Final = 4096
+"""How many statuses of alerts are kept as JSON. Each takes some hundred bytes."""
+_PLAIN: Final = (string.ascii_letters + string.digits + "-").encode()
+
+
+class Mutes:
+    """What mutes an alert, for lists of alerts.
+
+    The table of alerts marks the label pairs that a silence or an inhibition rule asks for. Alerts without such a pair
+    are not looked at.
+    """
+
+    def __init__(self, table: Table, silences: Silences, clock: Clock) -> None:
+        self._table = table
+        self._silences = silences
+        self._clock = clock
+        self.inhibitor = Inhibitor((), clock)
+        self._watched_for = self.inhibitor
+        self._silences_seen = 0
+        self._silences_everywhere: bool | Wanted = False
+        self._in_force: dict[str, bool] = {}
+        self._in_force_for = -1
+        self._in_force_between_ns = 0, 0
+        self._silences_index_seen = 0
+        """How many changes of what the silences need the table knows of."""
+        self._rules_seen: tuple[Inhibitor, int] = (self.inhibitor, -1)
+        self._rules_version = 0
+        self._is_unsure = False
+        """Whether an alert counts as not inhibited because it takes long to find out."""
+        self._watched: dict[int, set[Pair]] = {}
+        self._answers: dict[int, tuple[str]] = {}
+        """The status of inhibited alerts, by the alert that inhibits them."""
+        self._rules_everywhere: bool | Wanted = False
+
+    @property
+    def silences_version(self) -> int:
+        """Changes when a silence came, went or changed."""
+        version = self._silences.version + 1
+        if version != self._silences_seen:
+            self._silences_seen = version
+            index, known = self._silences.index, self._silences_everywhere
+            news = index.changed_since(self._silences_index_seen)
+            if news is None:
+                self._watch(SILENCE_ANCHOR, self._silences.interests())
+            else:
+                self._watch_more(SILENCE_ANCHOR, *news)
+            everything = index.tries_always or index.has_patterns
+            if (
+                index.tries_always
+                or not everything
+                or not isinstance(known, Wanted)
+                or news is None
+                or not known.add([pair for pair in news[0] if not isinstance(pair[1], str)])
+            ):
+                self._silences_everywhere = found = _unmarked(index, everything=everything)
+                self._table.silences_want = found if isinstance(found, Wanted) else None
+            self._silences_index_seen = index.changes
+        return version
+
+    @property
+    def silences_everywhere(self) -> bool | Wanted:
+        """Whether a silence may match any alert, or any with a wanted pair. Otherwise only those with a marked pair."""
+        return self._silences_everywhere
+
+    def silences_steady_until_ns(self) -> int:
+        """When the next silence begins or ends by itself."""
+        return self._silences.steady_until_ns()
+
+    def silence_marks(self) -> int:
+        """The marks of which an alert has one if a silence may mute it now."""
+        _ = self.silences_version  # brings the marks up to date
+        return ALL_MARKS if self._silences_everywhere is True else SILENCE_ANCHOR
+
+    def inhibition_marks(self, inhibitor: Inhibitor) -> int:
+        """The marks of which an alert has one if one of these rules may mute it."""
+        # The table marks only what the rules in force ask for.
+        everything = self._rules_everywhere is True or inhibitor is not self._watched_for
+        return ALL_MARKS if everything else TARGET_ANCHOR
+
+    def matching(self, labels: Labels, key: int) -> tuple[str, ...] | None:
+        """The silences that match; None if there are more to try than the event loop has time for: ask again then."""
+        try:
+            return self._silences.matching(labels, key)
+        except UnfinishedError:
+            return None
+
+    @property
+    def silences_in_force(self) -> dict[str, bool]:
+        """Whether silences are active now, by id, as far as somebody has asked :meth:`active` and noted it here."""
+        version, now_ns = self._silences.version, self._clock.now_ns()
+        since_ns, until_ns = self._in_force_between_ns
+        if version != self._in_force_for or not since_ns <= now_ns < until_ns:
+            self._in_force = {}
+            self._in_force_for = version
+            self._in_force_between_ns = now_ns, self._silences.steady_until_ns()
+        return self._in_force
+
+    def active(self, silence_ids: tuple[str, ...]) -> tuple[str, ...]:
+        return self._silences.active(silence_ids)
+
+    def watch_for(self, inhibitor: Inhibitor) -> None:
+        """Have the table report every alert that could inhibit others by these rules."""
+        self._watched_for = inhibitor
+        self._table.all_are_sources = self._watch(SOURCE_ANCHOR, inhibitor.source_interests())
+        found = _unmarked(inhibitor.sources, everything=self._table.all_are_sources)
+        self._table.sources_want = found if isinstance(found, Wanted) else None
+        everything = self._watch(TARGET_ANCHOR, inhibitor.target_interests())
+        self._table.watch(TARGET_ANCHOR, (), ())  # other rules may ask for the same pairs
+        self._rules_everywhere = found = _unmarked(inhibitor.targets, everything=everything)
+        self._table.rules_want = found if isinstance(found, Wanted) else None
+
+    @property
+    def rules_version(self) -> int:
+        """Changes when inhibition has to be asked about all alerts again.
+
+        Changes of single alerts are noted in their rows.
+        """
+        is_settled = self.inhibitor.expire()
+        seen = (self.inhibitor, self.inhibitor.forgotten)
+        if seen != self._rules_seen or not is_settled or (self._is_unsure and not searches.are_under_way):
+            self._is_unsure = False
+            self._rules_seen = seen
+            self._rules_version += 1
+            self.inhibitor.on_changed = partial(ask_rules_again, self._table)
+        return self._rules_version
+
+    @property
+    def inhibitions(self) -> tuple[int, int]:
+        """Changes when an alert may be inhibited that was not, or the other way round."""
+        return self.rules_version, self.inhibitor.version
+
+    @property
+    def rules_everywhere(self) -> bool | Wanted:
+        """The same as :attr:`silences_everywhere`, for inhibition rules."""
+        return self._rules_everywhere
+
+    def can_be_inhibited(self, labels: Labels) -> bool:
+        return self.inhibitor.can_inhibit(labels)
+
+    def is_target(self, labels: Labels) -> bool:
+        """Whether a rule may mute such an alert. The answer holds until :meth:`watch_for` gets other rules."""
+        return self.inhibitor is not self._watched_for or self.inhibitor.can_inhibit(labels)
+
+    def inhibiting(self, labels: Labels, key: int, row: int | None = None) -> tuple[str, ...] | None:
+        """The alert that inhibits this one, as the API names it; empty if none does. None as for :meth:`matching`.
+
+        All alerts that the same one inhibits get the same object, so that a list writes their status once. If there is
+        a ``row``, the table hears when the answer may change.
+        """
+        try:
+            found = self.inhibitor.verdict(labels, key, row=row)
+        except UnfinishedError:
+            return None
+        except LongSearchError:
+            self._is_unsure = True
+            return ()
+        if found is None:
+            return ()
+        source = found[1].fingerprint
+        answer = self._answers.get(source)
+        if answer is None:
+            if len(self._answers) >= STATUSES_REMEMBERED:
+                self._answers.clear()
+            answer = self._answers[source] = (f"{source:016x}",)
+        return answer
+
+    def _watch(self, mark: int, interests: tuple[frozenset[Pair], bool]) -> bool:
+        """Have the table mark these pairs instead of those before; whether everything is of interest."""
+        pairs, everything = interests
+        before = self._watched.get(mark, set())
+        if pairs != before:
+            self._table.watch(mark, pairs - before, before - pairs)
+            self._watched[mark] = set(pairs)
+        return everything
+
+    def _watch_more(
+        self, mark: int, came: Iterable[tuple[str, object]], gone: Iterable[tuple[str, object]]
+    ) -> None:
+        """Have the table mark some more pairs, and some no longer. Patterns among them do not count."""
+        before = self._watched.setdefault(mark, set())
+        added = {(name, value) for name, value in came if isinstance(value, str)} - before
+        removed = {(name, value) for name, value in gone if isinstance(value, str)} & before
+        if added or removed:
+            self._table.watch(mark, added, removed)
+            before |= added
+            before -= removed
+
+    def status_json(
+        self, silenced_by: tuple[str, ...], inhibited_by: tuple[str, ...], muted_by: tuple[str, ...]
+    ) -> bytes:
+        return _status_json(silenced_by, inhibited_by, muted_by)
+
+    def receivers_json(self, names: tuple[str, ...]) -> bytes:
+        return receivers_json(names)
+
+
+def _unmarked(index: Index[Any], *, everything: bool) -> bool | Wanted:
+    """Which alerts without a marked pair a silence or rule may match: all, none, or those with a wanted pair."""
+    return Wanted(index.wants) if everything and not index.tries_always else everything
+
+
+@lru_cache(STATUSES_REMEMBERED)
+def _status_json(
+    silenced_by: tuple[str, ...], inhibited_by: tuple[str, ...], muted_by: tuple[str, ...]
+) -> bytes:
+    """The status of an alert as JSON. Whatever mutes an alert makes it suppressed."""
+    state = "suppressed" if silenced_by or inhibited_by or muted_by else "active"
+    return (
+        f'{{"inhibitedBy":{_list_json(inhibited_by)},"mutedBy":{_list_json(muted_by)},'
+        f'"silencedBy":{_list_json(silenced_by)},"state":"{state}"}}'
+    ).encode("utf-8", "replace")
+
+
+def _list_json(texts: tuple[str, ...]) -> str:
+    """A list of texts as JSON. Ids need no escapes, which is quicker."""
+    if not texts:
+        return "[]"
+    letters = "".join(texts)
+    if letters.isascii() and not letters.encode().translate(None, _PLAIN):
+        return '["' + '","'.join(texts) + '"]'
+    return encode_for_html(texts)
