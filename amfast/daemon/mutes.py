@@ -20,6 +20,10 @@ from amfast.mute.silences import Silences
 
 STATUSES_REMEMBERED: Final = 4096
 """How many statuses of alerts are kept as JSON. Each takes some hundred bytes."""
+WAIT_US: Final = 1_000_000
+"""For which lists wait for searches in large labels. Then an alert counts as not muted until they are over."""
+PAUSE_US: Final = 100_000
+"""After so long without such a wait, the next one is that of another list."""
 _PLAIN: Final = (string.ascii_letters + string.digits + "-").encode()
 
 
@@ -47,6 +51,7 @@ class Mutes:
         self._rules_version = 0
         self._is_unsure = False
         """Whether an alert counts as not inhibited because it takes long to find out."""
+        self._waited_us = self._waits_until_us = -PAUSE_US
         self._watched: dict[int, set[Pair]] = {}
         self._answers: dict[int, tuple[str]] = {}
         """The status of inhibited alerts, by the alert that inhibits them."""
@@ -98,11 +103,21 @@ class Mutes:
         return ALL_MARKS if everything else TARGET_ANCHOR
 
     def matching(self, labels: Labels, key: int) -> tuple[str, ...] | None:
-        """The silences that match; None if there are more to try than the event loop has time for: ask again then."""
+        """The silences that match; None if this turn of the event loop is too short to find out: ask again then."""
+        unanswered = searches.unanswered
         try:
-            return self._silences.matching(labels, key)
+            found = self._silences.matching(labels, key)
         except UnfinishedError:
             return None
+        return None if searches.unanswered != unanswered and self._may_wait() else found
+
+    def _may_wait(self) -> bool:
+        """Whether a list that needs the answer of a search is to ask again."""
+        now_us = self._clock.monotonic_us()
+        if now_us - self._waited_us >= PAUSE_US:
+            self._waits_until_us = now_us + WAIT_US
+        self._waited_us = now_us
+        return now_us < self._waits_until_us
 
     @property
     def silences_in_force(self) -> dict[str, bool]:
@@ -172,6 +187,8 @@ class Mutes:
         except UnfinishedError:
             return None
         except LongSearchError:
+            if self._may_wait():
+                return None
             self._is_unsure = True
             return ()
         if found is None:

@@ -62,9 +62,13 @@ def may_end(monkeypatch: pytest.MonkeyPatch) -> Iterator[Event]:
     wait_until(lambda: not searches.are_under_way)
 
 
-def listed(side: AlertSide, **wanted: object) -> dict[str, tuple[list[str], str]]:
+async def listed(side: AlertSide, **wanted: object) -> dict[str, tuple[list[str], str]]:
     """The receivers and the state of each alert that is listed, by its label a."""
-    found = json.loads(b"".join(side.queries.alerts(AlertFilter(**wanted))))  # type: ignore[arg-type]
+    portions = []
+    for portion in side.queries.alerts(AlertFilter(**wanted)):  # type: ignore[arg-type]
+        portions.append(portion)
+        await side.clock.sleep(0.01)
+    found = json.loads(b"".join(portions))
     return {
         one["labels"]["a"]: ([its["name"] for its in one["receivers"]], one["status"]["state"])
         for one in found
@@ -82,14 +86,14 @@ def test_an_alert_gets_its_groups_once_it_is_known_which_and_others_do_not_wait(
         post(side.store, alert(a="full", message=f"{LONG}disk7 is full"), alert(a="fine", message=LONG))
         post(side.store, alert(a="short", message="disk7 is full"))
         await clock.sleep(60)
-        assert listed(side) == {
+        assert await listed(side) == {
             "full": ([], "active"),
             "fine": ([], "active"),
             "short": (["disks"], "active"),
         }
         may_end.set()
         await side.dispatcher.routed()
-        assert listed(side) == {
+        assert await listed(side) == {
             "full": (["disks"], "active"),
             "fine": (["others"], "active"),
             "short": (["disks"], "active"),
@@ -146,17 +150,17 @@ def test_nobody_is_told_of_an_alert_before_it_is_known_whether_another_inhibits_
         side = AlertSide(clock, CONFIG)
         target = alert(a="target", team="a")
         post(side.store, target, alert(a="source", message=f"{LONG}rack7 is dark"))
-        assert listed(side)["target"][1] == "active"
+        assert (await listed(side))["target"][1] == "active"
         with pytest.raises(LongSearchError):
             side.inhibitor.inhibiting(target.labels)
         asking = asyncio.create_task(
             searches.patiently(lambda: side.inhibitor.inhibiting(target.labels), clock)
         )
-        await clock.sleep(WAIT_MAX_S - 1)
+        await clock.sleep(WAIT_MAX_S - 1 - clock.elapsed_s)
         may_end.set()
         wait_until(lambda: not searches.are_under_way)
         assert await asking
-        assert listed(side)["target"][1] == "suppressed"
+        assert (await listed(side))["target"][1] == "suppressed"
 
     run_virtual(main)
 
@@ -174,10 +178,10 @@ def test_nobody_waits_long_to_hear_whether_another_alert_inhibits(may_end: Event
         post(side.store, alert(a="another", message=f"{LONG}rack8 is dark"))
         assert await asking == [()] * 5
         assert WAIT_MAX_S <= clock.elapsed_s <= WAIT_MAX_S + 1.1
-        assert listed(side)["target"][1] == "active"
+        assert (await listed(side))["target"][1] == "active"
         may_end.set()
         await until(clock, ask)
-        assert listed(side)["target"][1] == "suppressed"
+        assert (await listed(side))["target"][1] == "suppressed"
 
     run_virtual(main)
 
@@ -206,6 +210,26 @@ def test_a_flush_waits_only_for_searches_that_concern_its_silences(
         )
         assert clock.elapsed_s - began_s == pytest.approx(waited_s, abs=0.1)
         may_end.set()
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("search_s", "state"), [(0.5, "suppressed"), (5.0, "active")])
+@pytest.mark.parametrize("end", ["rack7 is dark", "disk7 is full"], ids=["inhibited", "silenced"])
+def test_a_list_waits_a_second_to_hear_whether_an_alert_is_muted(
+    may_end: Event, end: str, search_s: float, state: str
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, now_ns = AlertSide(clock, CONFIG), clock.now_ns()
+        specs = (MatcherSpec(1, "text", ".*disk[0-9]+ (is )+full.*"),)
+        side.silences.set(Silence("", (specs,), now_ns, now_ns + 3600 * NS, 0, "me", "", {}))
+        source = [alert(a="source", message=f"{LONG}{end}")] if "rack" in end else []
+        post(side.store, alert(a="it", team="a", text=f"{LONG}{end}"), *source)
+        listing = asyncio.create_task(listed(side))
+        await clock.sleep(search_s)
+        may_end.set()
+        wait_until(lambda: not searches.are_under_way)
+        assert (await listing)["it"][1] == state
 
     run_virtual(main)
 
