@@ -68,7 +68,7 @@ cdef class SmtpReplies:
         cdef const char* feed
         cdef const char* start
         cdef bytes said
-        cdef int code
+        cdef int code = NO_REPLY
         if self.missing == 0:  # nobody has asked
             self.abort()
             return
