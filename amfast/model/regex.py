@@ -183,7 +183,9 @@ class CompileBudget:
         """Raises PatternError when they take too long in all."""
         self._left -= 0 if pattern is None else pattern.effort
         if self._left < 0:
-            raise PatternError("the regular expressions are too large in all")
+            raise PatternError(
+                f"the regular expressions are too large in all: more than {EFFORT_MAX:,} steps"
+            )
 
 
 class _LargePrograms:

@@ -19,7 +19,11 @@ from amfast.web.server_context import ServerContext
 
 _FRAMING_RATIO: Final = 16
 """Bytes of chunk framing tolerated for each byte of body."""
-_BIG_BODY: Final = Response(413, b"413 Request Entity Too Large", close=True)
+_BIG_BODY: Final = Response(
+    413,
+    b"413 Request Entity Too Large: a body has at most %d MiB" % (bounds.BODY_BYTES_MAX >> 20),
+    close=True,
+)
 _UNUSUAL: Final = frozenset((b"transfer-encoding", b"expect", b"upgrade", b"trailer"))
 _UNUSUAL_METHODS: Final = frozenset(("HEAD", "CONNECT"))
 _ROOM_BYTES_MIN: Final = 4096

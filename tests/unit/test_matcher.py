@@ -246,6 +246,11 @@ def test_an_expression_of_many_names_finds_them_in_a_long_message() -> None:
         assert not pattern.matches(f"{message}host-0777:{message}")
 
 
+def test_an_expression_beyond_the_limit_is_refused_with_the_limit() -> None:
+    with pytest.raises(PatternError, match="expression too large, more than 8,388,608 steps: `"):
+        Pattern(f"(?:{'abcdefghij' * 1000}){{1000}}")
+
+
 def test_a_pattern_too_large_is_an_error_and_prints_nothing(capfd: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(PatternError):
         Pattern("((((a{100}){100}){100}){100})")

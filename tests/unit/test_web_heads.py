@@ -225,7 +225,7 @@ def test_a_known_head_is_not_parsed_again(monkeypatch: pytest.MonkeyPatch) -> No
 def test_a_body_that_is_too_long_is_refused_before_it_comes_though_its_head_is_known() -> None:
     huge = HEAD.replace(b"5", b"99999999")
     written = outcome(Connection, [[HEAD + b"abcde", huge], [huge]])
-    assert b"413 Request Entity Too Large" in written[0]
+    assert b"413 Request Entity Too Large: a body has at most 32 MiB" in written[0]
     assert b"413 Request Entity Too Large" in written[2]
 
 

@@ -221,7 +221,7 @@ def test_patterns_that_take_too_long_in_all_are_refused(monkeypatch: pytest.Monk
         return json.dumps({"matchers": matchers, "comment": "c", "createdBy": "me", **times}).encode()
 
     assert len(parse_silence(silence(2), NOW.ns, bool).matcher_sets[0]) == 2
-    with pytest.raises(SilenceRefused, match="too large in all"):
+    with pytest.raises(SilenceRefused, match="too large in all: more than 1,200 steps"):
         parse_silence(silence(3), NOW.ns, bool)
     filters = [f'a=~"b{{500}}{number}"' for number in range(3)]
     assert len(parse_filter(filters[:2], MatcherMode.FALLBACK)) == 2
