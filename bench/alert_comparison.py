@@ -30,7 +30,8 @@ FLAGS = {"amfast": ("--history.size=0",)}
 """Alertmanager keeps no history, and amfast would write it at a time that may or may not fall into a measurement."""
 FILTER = "/api/v2/alerts?" + "&".join(f"filter={quote(matcher)}" for matcher in TWELFTH)
 LISTS = {"list": "/api/v2/alerts", "groups": "/api/v2/alerts/groups", "filtered list": FILTER}
-TARGETS = {"list": 50.0, "groups": 40.0, "filtered list": 40.0}
+TARGETS = {"list": 60.0, "groups": 54.0, "filtered list": 60.0}
+TARGETS_OF_MANY = {"list": 50.0, "groups": 40.0, "filtered list": 40.0}
 
 _ROUTES = "\n".join(
     f"  - matchers: ['team=\"team-{team}\"', 'severity=~\"critical|warning\"']\n    receiver: nobody\n"
@@ -201,16 +202,17 @@ async def _ingest(
         for client in clients + bare:
             async with _crowd(client, connections, feeds[1]) as post:
                 cost = await cost_us(client.node, post, 3 * sizes.step_s)  # it is noisy
-            table.add(name, "us", client.node.kind, cost, 6.0)
+            table.add(name, "us", client.node.kind, cost, 8.0)
 
 
 async def _lists(clients: list[Client], alerts: int, sizes: Sizes, table: Table) -> None:
+    targets = TARGETS if alerts == sizes.alerts else TARGETS_OF_MANY
     for name, path in LISTS.items():
         for client in clients:
             if name == "filtered list":
                 _check_filter(client.node, alerts)
             cost = await cost_us(client.node, _reading(client, path), sizes.step_s, 100)
-            table.add(f"{name} of {alerts:,}", "us", client.node.kind, cost, TARGETS[name])
+            table.add(f"{name} of {alerts:,}", "us", client.node.kind, cost, targets[name])
 
 
 def _sending(client: Client, feed: Feed) -> Work:

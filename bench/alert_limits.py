@@ -6,14 +6,14 @@ import asyncio
 import json
 import statistics
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 
 from alert_comparison import CONFIG, LISTS, Say, close, start
 from alert_feed import Client, Feed, RefusedError, cost_us, quiet, rss_bytes
 from alert_watch import WATCH, load
+from expressions import WORDS, silence
 from processes import Machine, Node, cpu_ns, kinds
 
 from amfast.load.shape import ALERTNAMES, CLUSTERS, TEAMS
@@ -27,12 +27,15 @@ _ROUNDS_MIN = 9
 _GO_ROUNDS = 3
 """A few rounds show what pollers cost Alertmanager."""
 _NOTIFYING = """\
-route: {receiver: hook, group_by: [alertname, cluster], group_wait: 1s}
 receivers:
 - name: hook
   webhook_configs:
   - url: URL
     max_alerts: 1
+route:
+  receiver: hook
+  group_by: [alertname, cluster]
+  group_wait: 1s
 """
 """One alert in a notification, and a dozen groups a round: so little that what is added can be seen."""
 
@@ -181,7 +184,7 @@ async def _stalls(client: Client, feed: Feed, machine: Machine, say: Say) -> lis
 async def silences(count: int, alerts: int, rounds: int, say: Say) -> list[Figure]:
     """What silences that match nothing add to a new alert, until its group is notified."""
     say(f"{count:,} silences")
-    costs = await _without_and_with(alerts, rounds, silences=count)
+    costs = await _without_and_with(alerts, rounds, silences=[_equal_silence(n) for n in range(count)])
     return [_difference(f"{count:,} silences add to a new alert and its flush", costs, 1.0)]
 
 
@@ -201,6 +204,26 @@ async def inhibition(count: int, alerts: int, rounds: int, say: Say) -> list[Fig
     return [_difference(name, costs, 5.0)]
 
 
+async def expressions(count: int, alerts: int, rounds: int, say: Say) -> list[Figure]:
+    """The same with an expression of its own in each silence, inhibition rule or route."""
+    wanted = [(name, f"x{pattern}") for name, pattern in map(WORDS["mixed"], range(count))]
+    matchers = [[f"{name}=~{json.dumps(pattern)}"] for name, pattern in wanted]
+    rules = [{"source_matchers": one, "target_matchers": one} for one in matchers]
+    places: dict[str, tuple[list[object], str]] = {
+        "silences": ([silence(*one) for one in wanted], ""),
+        "inhibition rules": ([], f"inhibit_rules: {json.dumps(rules)}\n"),
+        "routes": ([], f"  routes: {json.dumps([{'matchers': one} for one in matchers])}\n"),
+    }
+    figures = []
+    for place, (some, config) in places.items():
+        say(f"{count:,} {place} with expressions")
+        costs = await _without_and_with(alerts, rounds, silences=some, config=config)
+        figures.append(
+            _difference(f"{count:,} {place} with expressions add to a new alert and its flush", costs, 5.0)
+        )
+    return figures
+
+
 def _difference(name: str, costs: list[tuple[float, float]], bound: float) -> Figure:
     """The median of what was added in each round; the noise is about the standard error of that."""
     added = [later - before for before, later in costs]
@@ -211,7 +234,7 @@ def _difference(name: str, costs: list[tuple[float, float]], bound: float) -> Fi
 
 
 async def _without_and_with(
-    alerts: int, rounds: int, *, silences: int = 0, config: str = ""
+    alerts: int, rounds: int, *, silences: Sequence[object] = (), config: str = ""
 ) -> list[tuple[float, float]]:
     """The costs of new alerts for two servers, one without what the other has; both in turns in each round."""
     costs = []
@@ -220,7 +243,7 @@ async def _without_and_with(
             plain = _NOTIFYING.replace("URL", url)
             clients = [Client.to(start(machine, "amfast", text)) for text in (plain, plain + config)]
             await asyncio.gather(
-                *(_silence(clients[1].node, range(i, silences, _CONNECTIONS)) for i in range(_CONNECTIONS))
+                *(_silence(clients[1].node, silences[i::_CONNECTIONS]) for i in range(_CONNECTIONS))
             )
             for number in range(rounds):
                 feed = Feed(_of_one_name(number, alerts), 64)
@@ -257,28 +280,18 @@ async def _new(client: Client, feed: Feed) -> float:
     return await cost_us(client.node, work)
 
 
-async def _silence(node: Node, numbers: range) -> None:
-    """Set silences that match nothing."""
+async def _silence(node: Node, silences: Sequence[object]) -> None:
     client = Client.to(node)
-    for number in numbers:
-        await client.post("/api/v2/silences", _silence_json(number))
+    for one in silences:
+        await client.post("/api/v2/silences", json.dumps(one).encode())
     close([client])
 
 
-def _silence_json(number: int) -> bytes:
-    now = datetime.now(UTC)
-    return json.dumps(
-        {
-            "matchers": [
-                {"name": "alertname", "value": f"ServiceObjectiveMissed{number % 50:02d}", "isRegex": False},
-                {"name": "instance", "value": f"silenced-{number}", "isRegex": False},
-            ],
-            "startsAt": now.isoformat(),
-            "endsAt": (now + timedelta(hours=2)).isoformat(),
-            "createdBy": "bench",
-            "comment": "measured",
-        }
-    ).encode()
+def _equal_silence(number: int) -> object:
+    """One that matches nothing."""
+    labels = {"alertname": f"ServiceObjectiveMissed{number % 50:02d}", "instance": f"silenced-{number}"}
+    matchers = [{"name": name, "value": value, "isRegex": False} for name, value in labels.items()]
+    return silence("", "") | {"matchers": matchers}
 
 
 class _receiver:  # noqa: N801 - used like a function

@@ -1,7 +1,7 @@
-"""The path of an alert: ours beside Debian's Alertmanager, one core each, in turns within one run.
+"""The path of an alert: ours beside Alertmanager, one core each, in turns within one run.
 
-What is measured is the processor time of the server's process; the sender is on the other core. Writes
-``alert_path.json``, ``.md`` and ``.svg`` into ``bench/results``.
+``GO_ALERTMANAGER`` names another one than Debian's. What is measured is the processor time of the server's process; the
+sender is on the other core. Writes ``alert_path.json``, ``.md`` and ``.svg`` into ``bench/results``.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from typing import Any
 
 import uvloop
 from alert_comparison import BARE, SENDER_CORE, SERVER_CORE, Row, Sizes, Table, beside
-from alert_limits import Figure, inhibition, silences, very_many, with_pollers
+from alert_limits import Figure, expressions, inhibition, silences, very_many, with_pollers
 from processes import GO_ALERTMANAGER
 
 from amfast import __version__
@@ -64,6 +64,7 @@ async def measure(*, quick: bool) -> Bench:
     await bench.part("pollers of few", with_pollers(50, 10.0, 0.8, polled_rounds, say))
     await bench.part("silences", silences(rules, alerts, rounds, say))
     await bench.part("inhibition", inhibition(rules, alerts, rounds, say))
+    await bench.part("expressions", expressions(rules, alerts, rounds, say))
     await bench.part("very many", very_many(many, say))
     return bench
 
@@ -194,7 +195,7 @@ def plot(table: Table) -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--quick", action="store_true", help="about two minutes instead of ten")
+    parser.add_argument("--quick", action="store_true", help="about three minutes instead of twenty")
     parser.add_argument(
         "--out", type=Path, help="where to write (default bench/results, with --quick the folder quick in it)"
     )

@@ -209,7 +209,10 @@ def main() -> None:
     for kind in arguments.kinds:
         alerts = _alerts(groups, arguments.alerts)
         costs = costs_us(list(kinds()), kind, alerts, arguments.seconds)
-        ours, theirs = costs["amfast"], costs.get("go")
+        ours, theirs = costs.get("amfast"), costs.get("go")
+        if ours is None:
+            print(f"| {kind} | does not start; is its extra installed? | - | - |", flush=True)
+            continue
         beside = f"{theirs:,.0f} µs | {ours / theirs:.2f}" if theirs else "- | -"
         print(f"| {kind} | {ours:,.0f} µs | {beside} |", flush=True)
 

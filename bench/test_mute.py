@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import itertools
 import logging
+import random
 import time
 from collections.abc import Callable, Iterator
 
@@ -17,11 +18,14 @@ from amfast.config.types import Route as RouteConfig
 from amfast.dispatch.route import build_routes
 from amfast.model.labels import Labels, make_labels
 from amfast.model.matcher import Matcher, MatchType
+from amfast.model.regex import Pattern
+from amfast.model.regex_threads import STEPS_MAX
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import Time
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from tests.support.alerts import Source
+from tests.support.expressions import words
 
 NOW_NS = 1_800_000_000_000_000_000
 HOUR_NS = 3600 * 10**9
@@ -192,3 +196,11 @@ def test_build_five_thousand_routes(benchmark: BenchmarkFixture) -> None:
     children = tuple(RouteConfig(matchers=equal(team=f"team-{n}")) for n in range(5000))
     config = RouteConfig(receiver="r", routes=children)
     assert len(benchmark(build_routes, config).children) == 5000
+
+
+@pytest.mark.parametrize("names", [100, 1000, 60_000])
+def test_one_of_many_names_is_searched_for_in_a_mebibyte(benchmark: BenchmarkFixture, names: int) -> None:
+    rng = random.Random(1)
+    hosts, message = words(rng, names), " ".join(rng.choices(words(rng, 5000), k=(1 << 20) // 9))
+    pattern = Pattern(f"(?i).*({'|'.join(hosts)}):[0-9]+.*")
+    assert benchmark(pattern.apart, f"{message} {hosts[-1]}:9100", STEPS_MAX)
