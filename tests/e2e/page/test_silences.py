@@ -55,6 +55,7 @@ def test_a_double_tap_expires_one_silence(node: OurAlertmanager, page: Page) -> 
     for host in ("db-1", "db-2"):
         matchers = [{"name": "instance", "value": host, "isRegex": False}]
         node.post_silence({"matchers": matchers, "createdBy": "mara", "comment": "New disks", **times})
+    page.clock.set_fixed_time(now + timedelta(minutes=1))  # however long the node takes to answer
     page.goto(f"{node.url}/#/silences")
     items, expire = page.locator(".silences li"), page.get_by_role("button", name="Expire", exact=True)
     expect(items).to_have_count(2)
