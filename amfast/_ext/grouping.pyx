@@ -64,7 +64,7 @@ cdef class Places(Router):
         if self.relevant is not None:
             for number in self.relevant:
                 self.table.pool.drop_name(number)
-        for i in range(OWN):
+        for i in range(<uint32_t>OWN):
             if self.examples[i] != NOTHING:
                 self.table.pool.drop(self.examples[i])
                 self.examples[i] = NOTHING
