@@ -295,7 +295,7 @@ def alerts(data: bytes) -> None:
     """A body, to a table that knows some alerts already; twice, the second time when what it knew has ended."""
     table = Table(7)
     places = Places(table)
-    places.begin(["a"])
+    places.begin(["a"], ["a"], lambda _name, value: (0, 1, 2, None)[sum(map(ord, value)) % 4])
     group = Members(places, "r", lambda _members: b'"labels":{}}')
     intake = AlertParser(table, classic_names=False, is_uri=lambda url: "x" not in url)
 
@@ -321,6 +321,7 @@ def alerts(data: bytes) -> None:
         _told(group, table, now_ns)
         post(KNOWN, now_ns)
     assert group.close()
+    places.close()
     _refused(data)
 
 

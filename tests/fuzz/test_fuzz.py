@@ -15,6 +15,7 @@ from tests.fuzz.seeds import seeds
 from tests.fuzz.targets import TARGETS
 
 RUNS = 20_000
+SEEDED_AND_QUICK = "-seed=1", "-entropic_scale_per_exec_time=1"
 
 
 @pytest.mark.parametrize("target", TARGETS)
@@ -43,7 +44,7 @@ def test_a_short_run_of_the_fuzzer_finds_nothing(target: str, build: Path) -> No
     artifacts = build / target
     artifacts.mkdir()
     # If it looked for new inputs every second, it would run the known ones again, perhaps after the last run.
-    options = f"-runs={RUNS}", "-reload=0", f"-artifact_prefix={artifacts}/"
+    options = f"-runs={RUNS}", "-reload=0", *SEEDED_AND_QUICK, f"-artifact_prefix={artifacts}/"
     output = _run("tests/fuzz/build", "--built", str(build), target, *options)
     assert f"Done {RUNS} runs" in output
     assert list(artifacts.iterdir()) == []
