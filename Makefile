@@ -1,6 +1,8 @@
 # Every target prepares what it needs: `make test` works in a fresh checkout.
 # Not PYTHON, which is the user's word for the interpreter that makes .venv.
 VENV_PYTHON := .venv/bin/python
+# The wheel that a test builds has the same C as `make build`.
+export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
 .PHONY: setup build lint types page test cluster bench soak wheel dist constraints clean
 
@@ -31,12 +33,12 @@ scripts/page/node_modules/ready: scripts/page/package-lock.json
 	npm --prefix scripts/page ci --silent --no-audit --no-fund
 	touch $@
 
-# Three at a time, also with two cores: most of what takes long waits for processes. A file's tests stay together, as
-# they share fixtures. In the order of their names, files that take minutes come before the short ones of tests/unit.
+# Four at a time, also with two cores: most of what takes long waits for processes. A file's tests stay together, as
+# they share fixtures. They keep the order of tests/conftest.py, in which files that take minutes come first.
 # Python may have been told to keep no bytecode. Then each of the hundreds of processes would compile all modules anew.
 test: lint types page
 	$(VENV_PYTHON) -m compileall -q amfast
-	$(VENV_PYTHON) -m pytest -n 3 --dist loadfile --no-loadscope-reorder
+	$(VENV_PYTHON) -m pytest -n 4 --dist loadfile --no-loadscope-reorder
 	scripts/lowest
 
 cluster: build

@@ -2,7 +2,8 @@
 
 AMFAST_BUILD chooses the variant: unset for production, ``debug`` for bounds checks and assertions,
 ``asan`` for the address and undefined-behaviour sanitizers, ``quick`` to try the packaging only, ``none`` to
-compile nothing, for a checkout where ``make build`` does that.
+compile nothing, for a checkout where ``make build`` does that. With CYTHON_CACHE_DIR, C that was made before is taken
+from there.
 """
 
 import os
@@ -90,7 +91,9 @@ class Build(build_ext):
 
 
 setup(
-    ext_modules=cythonize(extensions, compiler_directives=DIRECTIVES, nthreads=JOBS),
+    ext_modules=cythonize(
+        extensions, compiler_directives=DIRECTIVES, nthreads=JOBS, cache="CYTHON_CACHE_DIR" in os.environ
+    ),
     options={"build_ext": {"parallel": JOBS}},
     cmdclass={"build_ext": Build},
 )

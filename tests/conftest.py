@@ -3,6 +3,7 @@
 Nor does it matter how long something takes, as the machine may be busy.
 """
 
+import pytest
 from hypothesis import HealthCheck, settings
 
 from tests.support.loop_errors import no_loop_hides_an_error
@@ -12,3 +13,10 @@ __all__ = ["no_loop_hides_an_error", "pytest_configure", "pytest_report_header",
 
 settings.register_profile("patient", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("patient")
+
+LONG_FILES = "test_sim_contract.py", "test_sim.py", "test_queries_between_slices.py"
+"""Of ``tests/unit``, which comes last. They would leave one process at work for minutes when the others are done."""
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    items.sort(key=lambda item: item.path.parent.name == "unit" and item.path.name not in LONG_FILES)
