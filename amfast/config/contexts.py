@@ -72,16 +72,25 @@ def _server_context(server: ServerTls, texts: Texts) -> ssl.SSLContext:
         context.set_ciphers(suites)
     if server.only_tls13_suites:
         context.minimum_version = ssl.TLSVersion.TLSv1_3
-    if len(server.curve_preferences) == 1:
-        context.set_ecdh_curve(server.curve_preferences[0])
-    if len(server.curve_preferences) > 1 or client_auth == ANY:
+    has_curves = _set_curves(context, server.curve_preferences)
+    if not has_curves or client_auth == ANY:
         from amfast.config import openssl  # noqa: PLC0415 - seldom needed
 
-        if len(server.curve_preferences) > 1:
+        if not has_curves:
             openssl.set_curves(context, server.curve_preferences)
         if client_auth == ANY:
             openssl.take_any_certificate(context)
     return context
+
+
+def _set_curves(context: ssl.SSLContext, names: tuple[str, ...]) -> bool:
+    """Whether Python could do it. It sets one curve at most, and that of Debian 12 does not know X25519."""
+    if len(names) == 1:
+        try:
+            context.set_ecdh_curve(names[0])
+        except ssl.SSLError:
+            return False
+    return len(names) <= 1
 
 
 def configure(

@@ -5,6 +5,7 @@ import warnings
 
 import pytest
 
+from amfast.config import openssl
 from amfast.config.cluster_tls import load_cluster_tls
 from amfast.config.contexts import VERSIONS, server_source
 from tests.support.certificates import Authority
@@ -39,7 +40,7 @@ def client(authority, pair=None, version=None, curve=None):
     if pair is not None:
         context.load_cert_chain(*pair)
     if curve is not None:
-        context.set_ecdh_curve(curve)
+        openssl.set_curves(context, [curve])  # not every Python's own way knows X25519
     if version is not None:
         context.set_ciphers("DEFAULT:@SECLEVEL=0")
         with warnings.catch_warnings():
@@ -63,6 +64,14 @@ def handshake(server, client):
                 pass
     assert done == {ours, theirs}
     return ours
+
+
+@pytest.mark.parametrize(("name", "curve"), [("X25519", "X25519"), ("CurveP384", "secp384r1")])
+def test_one_curve_is_taken_and_no_other(server, authority, name, curve):
+    context = server(f"  curve_preferences: [{name}]\n")
+    handshake(context, client(authority, curve=curve))
+    with pytest.raises(ssl.SSLError):
+        handshake(context, client(authority, curve="prime256v1"))
 
 
 def test_several_curves_are_taken_and_no_others(server, authority):
