@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 import subprocess
 import sys
-import sysconfig
 from pathlib import Path
 
 import pytest
@@ -40,12 +40,26 @@ TWO_MODULES = """
 MODULE(first)
 MODULE(second)
 """
+CAN_BE_LINKED = """
+import os, sys, sysconfig
+facts = sysconfig.get_config_vars()
+library = f"{facts['LIBPL']}/libpython{facts['LDVERSION']}.a"
+if sys.version_info >= (3, 11) and os.path.exists(library) and sys.base_prefix != "/usr":
+    print(sys.executable, sysconfig.get_path("include"), facts["EXT_SUFFIX"], sep="\\n")
+"""
+
+
+def python_to_link() -> list[str]:
+    """Its program, the folder of its headers, and how its compiled modules end. It need not be the one that tests."""
+    for python in filter(None, (sys.executable, shutil.which("python3"))):
+        asked = subprocess.run([python, "-c", CAN_BE_LINKED], capture_output=True, text=True, check=False)
+        if asked.stdout:
+            return asked.stdout.splitlines()
+    pytest.skip("needs a Python of its own folder, with its static library")
 
 
 def test_a_program_of_one_file_needs_nothing_beside_it(tmp_path: Path) -> None:
-    library = Path(sysconfig.get_config_var("LIBPL")) / f"libpython{sysconfig.get_config_var('LDVERSION')}.a"
-    if not library.exists() or sys.base_prefix == "/usr":
-        pytest.skip("needs a Python of its own folder, with its static library")
+    python, include, suffix = python_to_link()
     package = tmp_path / "packages" / "amfast"
     (package / "_ext").mkdir(parents=True)
     (package / "texts").mkdir()
@@ -53,14 +67,13 @@ def test_a_program_of_one_file_needs_nothing_beside_it(tmp_path: Path) -> None:
     (package / "__main__.py").write_text(MAIN)
     for init in (package, package / "_ext"):
         (init / "__init__.py").touch()
-    modules = package / "_ext" / f"modules{sysconfig.get_config_var('EXT_SUFFIX')}"
-    include = sysconfig.get_path("include")
+    modules = package / "_ext" / f"modules{suffix}"
     subprocess.run(
         ["cc", "-shared", "-fPIC", f"-I{include}", "-xc", "-", "-o", modules],
         input=TWO_MODULES.encode(),
         check=True,
     )
-    build = [sys.executable, ROOT / "packaging" / "program" / "build.py", "--packages", tmp_path / "packages"]
+    build = [python, ROOT / "packaging" / "program" / "build.py", "--packages", tmp_path / "packages"]
     build += ["--linked", tmp_path / "linked", "--out", tmp_path / "program", "--notice", tmp_path / "NOTICE"]
     subprocess.run([str(word) for word in build], check=True, capture_output=True, timeout=300)
     alone = tmp_path / "alone"
