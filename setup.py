@@ -22,7 +22,7 @@ CHECKED = VARIANT in ("debug", "asan")
 COMPILE_FLAGS = {
     "": ["-O3", "-g0"],
     "quick": ["-O0", "-g0"],
-    "debug": ["-O1", "-g", "-DCYTHON_WITHOUT_ASSERTIONS=0"],
+    "debug": ["-O0", "-g", "-DCYTHON_WITHOUT_ASSERTIONS=0"],
     "asan": ["-O1", "-g", "-fsanitize=address,undefined", "-fno-omit-frame-pointer"],
 }
 LINK_FLAGS = {"asan": ["-fsanitize=address,undefined"]}
