@@ -4,7 +4,7 @@ VENV_PYTHON := .venv/bin/python
 # The wheel that a test builds has the same C as `make build`.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
-.PHONY: setup build lint types page test cluster bench soak wheel dist constraints clean
+.PHONY: setup build lint types page lowest test cluster bench soak wheel dist constraints clean
 
 setup: .venv/ready
 
@@ -33,13 +33,17 @@ scripts/page/node_modules/ready: scripts/page/package-lock.json
 	npm --prefix scripts/page ci --silent --no-audit --no-fund
 	touch $@
 
+# What uses libraries, with the lowest versions that pyproject.toml allows.
+lowest: build
+	scripts/lowest
+
 # Four at a time, also with two cores: most of what takes long waits for processes. A file's tests stay together, as
 # they share fixtures. They keep the order of tests/conftest.py, in which files that take minutes come first.
 # Python may have been told to keep no bytecode. Then each of the hundreds of processes would compile all modules anew.
-test: lint types page
+test: lint build
 	$(VENV_PYTHON) -m compileall -q amfast
+	$(MAKE) --jobs=2 --output-sync --no-print-directory --assume-old=build lowest types page
 	$(VENV_PYTHON) -m pytest -n 4 --dist loadfile --no-loadscope-reorder
-	scripts/lowest
 
 cluster: build
 	$(VENV_PYTHON) examples/cluster/run.py $(ARGS)
