@@ -1,5 +1,5 @@
 from collections.abc import Callable
-from typing import Self, final
+from typing import Self, final, overload
 
 from amfast._ext.table import Table
 
@@ -34,6 +34,7 @@ class AlertParser:
     def __new__(cls, table: Table, *, classic_names: bool, is_uri: Callable[[str], bool]) -> Self:
         """``is_uri`` is asked about the URLs that are not plainly right."""
 
+    @overload
     def post(
         self, body: bytes | memoryview, now_ns: int, offset_s: int, resolve_timeout_ns: int
     ) -> PostedAlerts:
@@ -42,5 +43,18 @@ class AlertParser:
         Raises BodyEmpty, BodyError and BodyInvalid, with nothing stored; MemoryError.
         """
 
-    def check(self, body: bytes | memoryview) -> None:
-        """Raise what :meth:`post` would, and store nothing."""
+    @overload
+    def post(
+        self, body: bytes | memoryview, now_ns: int, offset_s: int, resolve_timeout_ns: int, effort: int
+    ) -> PostedAlerts | None:
+        """None, with nothing stored, if that takes more effort.
+
+        Effort is counted in bytes that are read, of which alerts that come again have few.
+        """
+
+    def check_part(self, body: bytes, start: int, effort: int) -> tuple[int, int]:
+        """Read the alerts from ``start`` on until the effort is spent, one at least, and store nothing.
+
+        Gives their number, and where the next part starts, which is behind a comma, or 0 if there is none. The first
+        part starts at 0. Raises as :meth:`post` does, but of several faults it may name another.
+        """

@@ -8,7 +8,7 @@ next is known too: those that came next the last time. Then not even their end h
 
 cimport cython
 from cpython.buffer cimport PyBUF_SIMPLE, PyBuffer_Release, PyObject_GetBuffer
-from libc.stdint cimport int32_t, int64_t, uint8_t, uint16_t, uint32_t, uint64_t
+from libc.stdint cimport INT64_MAX, int32_t, int64_t, uint8_t, uint16_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memset
 
@@ -30,6 +30,10 @@ cdef enum:
     ITEMS_MAX = 250000  # alerts, and pairs of one alert
     LANES = 4  # fingerprints worked out side by side, since each waits for its multiplications
     END_TEXT_MAX = 64
+    # Effort is counted in bytes that are read and stored, each of which takes a few nanoseconds.
+    EFFORT_AN_ALERT = 200  # besides its bytes
+    EFFORT_A_PAIR = 100  # a label or annotation of a new alert, likewise
+    HASHED_FOR_ONE = 8  # bytes that were expected
 
 cdef enum Problem:
     NO_PROBLEM
@@ -122,6 +126,7 @@ cdef class AlertParser:
     cdef uint32_t items_size, items_room
     cdef Trouble trouble
     cdef bint has_trouble
+    cdef int64_t effort_left
     cdef uint32_t before  # the form of the last alert, also of the body before
     cdef uint8_t[END_TEXT_MAX] end_text  # of the last alert whose bytes were expected
     cdef uint32_t end_size
@@ -139,45 +144,93 @@ cdef class AlertParser:
     def __dealloc__(self):
         free(self.items)
 
-    def post(self, body, int64_t now_ns, int32_t offset_s, int64_t resolve_timeout_ns):
+    def post(self, body, int64_t now_ns, int32_t offset_s, int64_t resolve_timeout_ns, int64_t effort=INT64_MAX):
         cdef Instant now = near_instant(now_ns, offset_s)
         cdef Instant timeout = later(&now, resolve_timeout_ns)
-        return self._take(body, &now, &timeout)
-
-    def check(self, body):
-        self._take(body, NULL, NULL)
-
-    cdef PostedAlerts _take(self, body, Instant* now, Instant* timeout):
-        """Read a body and store it; without a time only look whether it is right."""
         cdef Py_buffer view
-        PyObject_GetBuffer(body, &view, PyBUF_SIMPLE)
+        self._open(body, &view, effort)
+        try:
+            if view.len // HASHED_FOR_ONE > effort:
+                return None
+            self._read(<const uint8_t*>view.buf, view.len, 0)
+            if self.effort_left < 0:
+                return None
+            self._check()
+            return self._store(&now, &timeout)
+        finally:
+            self._close(&view)
+
+    def check_part(self, body, Py_ssize_t start, int64_t effort):
+        cdef Py_buffer view
+        self._open(body, &view, effort)
+        try:
+            if not 0 <= start <= view.len:
+                raise IndexError("the part is outside of the body")
+            start = self._read(<const uint8_t*>view.buf, view.len, start)
+            self._check()
+            return self.items_size, start
+        finally:
+            self._close(&view)
+
+    cdef int _open(self, body, Py_buffer* view, int64_t effort) except -1:
+        PyObject_GetBuffer(body, view, PyBUF_SIMPLE)
         memset(&self.arena, 0, sizeof(Arena))
         self.items_size = 0
         self.has_trouble = False
+        self.effort_left = effort
         self.table.is_reading = True
-        try:
-            self._read(<const uint8_t*>view.buf, view.len)
-            self._check()
-            return None if now == NULL else self._store(now, timeout)
-        finally:
-            arena_free(&self.arena)
-            if self.items_room > 4096:
-                free(self.items)
-                self.items = NULL
-                self.items_room = 0
-            PyBuffer_Release(&view)
-            self.table.end_body()
+        return 0
+
+    cdef int _close(self, Py_buffer* view) except -1:
+        arena_free(&self.arena)
+        if self.items_room > 4096:
+            free(self.items)
+            self.items = NULL
+            self.items_room = 0
+        PyBuffer_Release(view)
+        self.table.end_body()
+        return 0
 
     # Reading
 
-    cdef int _read(self, const uint8_t* start, Py_ssize_t size) except -1:
+    cdef Py_ssize_t _read(self, const uint8_t* body, Py_ssize_t size, Py_ssize_t start) except -1:
+        """Read alerts until the effort is spent. Gives the place behind the comma there, or 0 if the array ended."""
         cdef Scan* scan = &self.scan
-        cdef Kind kind
         cdef uint32_t before = self.before
-        scan.at = start
-        scan.end = start + size
+        cdef const uint8_t* first
+        cdef Item* item
+        scan.at = body + start
+        scan.end = body + size
         scan.fault = NO_FAULT
         skip_space(scan)
+        if start == 0 and not self._enter_array():
+            return 0
+        while True:
+            first = scan.at
+            if self._expected(before):
+                self.effort_left -= EFFORT_AN_ALERT + (scan.at - first) // HASHED_FOR_ONE
+            else:
+                self._read_item()
+                self.effort_left -= EFFORT_AN_ALERT + (scan.at - first)
+            item = &self.items[self.items_size - 1]
+            before = item.form
+            if before == NOTHING:
+                self.effort_left -= EFFORT_A_PAIR * <int64_t>(item.labels.size + item.notes.size)
+            skip_space(scan)
+            if scan.at < scan.end and scan.at[0] == c"]":
+                return 0
+            if scan.at == scan.end or scan.at[0] != c",":
+                fail(scan, AFTER_ELEMENT)
+                self._refuse()
+            scan.at += 1
+            if self.effort_left < 0:
+                return scan.at - body
+            skip_space(scan)
+
+    cdef bint _enter_array(self) except -1:
+        """Go to the first alert of the body. Whether there is one."""
+        cdef Scan* scan = &self.scan
+        cdef Kind kind
         if scan.at == scan.end:
             raise BodyEmpty
         if scan.at[0] != c"[":
@@ -185,27 +238,10 @@ cdef class AlertParser:
                 self._refuse()
             if kind != NULL_VALUE:
                 raise BodyError(f"json: cannot unmarshal {_KINDS[kind]} into Go value of type models.PostableAlerts")
-            return 0
+            return False
         scan.at += 1
         skip_space(scan)
-        if scan.at < scan.end and scan.at[0] == c"]":
-            return 0
-        while True:
-            if not self._expected(before):
-                self._read_item()
-            before = self.items[self.items_size - 1].form
-            skip_space(scan)
-            if scan.at < scan.end and scan.at[0] == c",":
-                scan.at += 1
-                skip_space(scan)
-            elif scan.at < scan.end and scan.at[0] == c"]":
-                break
-            else:
-                fail(scan, AFTER_ELEMENT)
-                self._refuse()
-        if self.has_trouble:
-            raise BodyError(self._trouble_text())
-        return 0
+        return scan.at == scan.end or scan.at[0] != c"]"
 
     cdef Item* _new_item(self) except NULL:
         cdef void* grown
@@ -482,10 +518,12 @@ cdef class AlertParser:
     # Checking
 
     cdef int _check(self) except -1:
-        """Raise for the first alert whose URL is none or that has no labels."""
+        """Raise for the first value of a wrong type, or else the first alert whose URL is none or that has no labels."""
         cdef uint32_t i
         cdef Item* item
         cdef Text good  # mostly the next one is the same
+        if self.has_trouble:
+            raise BodyError(self._trouble_text())
         good.at, good.size = NULL, 0
         for i in range(self.items_size):
             item = &self.items[i]

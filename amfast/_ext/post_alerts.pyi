@@ -1,4 +1,5 @@
 from collections.abc import Callable
+from typing import overload
 
 from typing_extensions import disjoint_base
 
@@ -22,8 +23,13 @@ class Posting:
     ) -> None:
         """The offset of the local zone is asked for again in every stretch of ``zone_holds_ns`` of wall time."""
 
+    @overload
     def post(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
         """Store the valid alerts of a body. Raises BodyEmpty, BodyError and BodyInvalid, with nothing stored."""
+
+    @overload
+    def post(self, body: bytes | memoryview, resolve_timeout_ns: int, effort: int) -> PostedAlerts | None:
+        """None, with nothing stored, if that takes more effort, as the parser counts it."""
 
     def _offset_at(self, now_ns: int) -> int:
         """Seconds east of UTC at a wall time."""

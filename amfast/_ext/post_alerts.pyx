@@ -1,7 +1,7 @@
 # cython: freethreading_compatible=True
 """What is done with every body of alerts besides reading it, which is little most of the time."""
 
-from libc.stdint cimport int32_t, int64_t, uint64_t
+from libc.stdint cimport INT64_MAX, int32_t, int64_t, uint64_t
 
 from amfast._ext.alert_parser cimport PostedAlerts
 
@@ -25,14 +25,16 @@ cdef class Posting:
         self._zone_holds_ns = zone_holds_ns
         self._zone_from_ns = -zone_holds_ns
 
-    def post(self, body, resolve_timeout_ns):
+    def post(self, body, resolve_timeout_ns, effort=INT64_MAX):
         cdef int64_t started_ns = self._stopwatch_ns()
         cdef int64_t now_ns = self._now_ns()
         cdef PostedAlerts posted
         if not 0 <= now_ns - self._zone_from_ns < self._zone_holds_ns:
             self._zone_from_ns = now_ns - now_ns % self._zone_holds_ns
             self._offset_s = self._offset_at(now_ns)
-        posted = self._take(body, now_ns, self._offset_s, resolve_timeout_ns)
+        posted = self._take(body, now_ns, self._offset_s, resolve_timeout_ns, effort)
+        if posted is None:
+            return None
         if posted.has_sequel:
             self._follow_up(posted)
         self.stored += posted.stored

@@ -5,12 +5,12 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from itertools import pairwise
 from typing import Final
 
 from amfast._ext.alert_parser import AlertParser, PostedAlerts
 from amfast._ext.alert_rows import dump, restore
 from amfast._ext.allocator import give_back
-from amfast._ext.body_parts import next_part
 from amfast._ext.grouping import Places
 from amfast._ext.post_alerts import Posting
 from amfast._ext.table import StoredAlert, Table
@@ -29,8 +29,11 @@ SWEPT_A_SLICE = 500
 """Rows that are let go of in that time. Each may be the last to refer to a group."""
 NEW_A_SLICE = 25
 """New alerts, each of which takes some dozen microseconds."""
-PART_BYTES = 100_000
-"""Of a body that is read before the event loop gets its turn: a millisecond or two, unless one alert has more."""
+PART_EFFORT = 400_000
+"""What is read before the event loop gets its turn: a millisecond or two, unless one alert has more.
+
+The 256 alerts that Prometheus sends at a time are one part, unless most of them are new.
+"""
 ALERTS_MAX = 250_000
 """Of a body; the parser refuses one that has more."""
 GONE_MIN = 10_000
@@ -49,18 +52,10 @@ def _ignore(_news: object) -> None:
     """Stands for a callback that was not set."""
 
 
-def _parts(body: bytes) -> Iterator[bytes]:
-    """Smaller bodies with the same alerts. Raises ValueError where there are none, or too many."""
-    start, count = -1, 0
-    while start:
-        found = next_part(body, max(start, 0), PART_BYTES)
-        if found is None:
-            raise ValueError("this is no array of alerts")
-        part, more, start = found
-        count += more
-        if count > ALERTS_MAX:
-            raise ValueError("there are too many")
-        yield part
+def part_of(body: bytes, start: int, following: int) -> bytes:
+    """A part as a body of its own, given where it starts and where the following one does, or 0."""
+    opening = b"[" if start else b""
+    return opening + (body[start : following - 1] + b"]" if following else body[start:])
 
 
 class AlertStore(Posting):
@@ -85,7 +80,7 @@ class AlertStore(Posting):
     ) -> None:
         self.table = Table(seed)
         intake = AlertParser(self.table, classic_names=classic_names, is_uri=is_uri)
-        self._check = intake.check
+        self._check_part = intake.check_part
         super().__init__(intake, clock.now_ns, stopwatch_ns, OFFSET_HOLDS_NS)
         self._clock = clock
         self._log = log
@@ -128,28 +123,45 @@ class AlertStore(Posting):
         """All stored alerts, ended ones included, by fingerprint."""
         return iter(self.table)
 
-    def post_in_turns(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
-        """As :meth:`post`, but some of what follows from many new alerts may be left to :meth:`catch_up`."""
+    def post_in_turns(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts | None:
+        """As :meth:`post`, but some of what follows from many new alerts may be left to :meth:`catch_up`.
+
+        None, with nothing stored, for a body that needs :meth:`post_in_parts`.
+        """
         self._takes_turns = True
         try:
-            return self.post(body, resolve_timeout_ns)
+            return self.post(body, resolve_timeout_ns, PART_EFFORT)
         finally:
             self._takes_turns = False
 
     async def post_in_parts(self, body: bytes, resolve_timeout_ns: int) -> list[PostedAlerts]:
         """As :meth:`post`, of a large body, with a turn for others between its parts. All are checked first."""
         try:
-            for part in _parts(body):
-                self._check(part)
-                await self._clock.sleep(0)
+            starts = await self._check_parts(body)
         except ValueError:
             return [self.post(body, resolve_timeout_ns)]  # which says what is wrong
         posted = []
-        for part in _parts(body):
-            posted.append(self.post_in_turns(part, resolve_timeout_ns))
+        for start, following in pairwise(starts):
+            self._takes_turns = True
+            try:
+                posted.append(self.post(part_of(body, start, following), resolve_timeout_ns))
+            finally:
+                self._takes_turns = False
             await self.catch_up()
             await self._clock.sleep(0)
         return posted
+
+    async def _check_parts(self, body: bytes) -> list[int]:
+        """Where the parts of a body start, and a 0. Raises ValueError if it is to be refused."""
+        starts, count = [0], 0
+        while len(starts) == 1 or starts[-1]:
+            more, following = self._check_part(body, starts[-1], PART_EFFORT)
+            count += more
+            if count > ALERTS_MAX:
+                raise ValueError("there are too many")
+            starts.append(following)
+            await self._clock.sleep(0)
+        return starts
 
     @property
     def is_behind(self) -> bool:

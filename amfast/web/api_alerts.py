@@ -20,8 +20,6 @@ from amfast.web.ports import AlertFilter, AlertReader, AlertSink, StatusReader
 _EVERYTHING: Final = AlertFilter()
 _LIVE: Final = "&live=true"
 """The end of a query for a summary, from a client that was told of a change."""
-LARGE_BODY_BYTES: Final = 150_000
-"""Some hundred alerts, which is more than Prometheus sends at a time, or a few with large labels."""
 _WRONG: Final = BodyEmpty, BodyError, BodyInvalid
 
 
@@ -49,15 +47,15 @@ class AlertsApi:
     def post(self, request: Request) -> Response | Awaitable[Response]:
         """Store every valid alert; complain about the others. Raises RequestRefused."""
         timeout_ns = self._status.resolve_timeout_ns()
-        if len(request.body) > LARGE_BODY_BYTES:
-            request.body = body = bytes(request.body)  # which the connection keeps, too
-            storing = self._sink.post_in_parts(body, timeout_ns)
-            # Who has begun to store goes on, even if the client does not wait for the answer.
-            return asyncio.shield(asyncio.ensure_future(self._post_large(storing)))
         try:
             posted = self._sink.post_in_turns(request.body, timeout_ns)
         except _WRONG as error:
             raise _refusal(error) from None
+        if posted is None:
+            request.body = body = bytes(request.body)  # which the connection keeps, too
+            storing = self._sink.post_in_parts(body, timeout_ns)
+            # Who has begun to store goes on, even if the client does not wait for the answer.
+            return asyncio.shield(asyncio.ensure_future(self._post_large(storing)))
         if self._sink.is_behind:
             return asyncio.shield(asyncio.ensure_future(self._answer_later(posted)))
         return self._answer(posted)

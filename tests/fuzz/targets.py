@@ -323,6 +323,7 @@ def alerts(data: bytes) -> None:
     assert group.close()
     places.close()
     _refused(data)
+    _in_parts(data)
 
 
 def _told(group: Members, table: Table, now_ns: int) -> None:
@@ -349,6 +350,22 @@ def _written(told: Told) -> list[object]:
     alerts = json.loads(b"[" + written.alerts + b"]")
     assert len(alerts) == len(told)
     return [alerts, json.loads(written.common_labels), json.loads(written.common_annotations)]
+
+
+def _in_parts(data: bytes) -> None:
+    """A body that is cut behind every alert is refused if the whole is, and else has as many alerts."""
+    intake = AlertParser(Table(7), classic_names=False, is_uri=bool)
+    in_parts = whole = None
+    with contextlib.suppress(BodyEmpty, BodyError, BodyInvalid):
+        count, start = intake.check_part(data, 0, 0)
+        while start:
+            more, start = intake.check_part(data, start, 0)
+            count += more
+        in_parts = count
+    with contextlib.suppress(BodyEmpty, BodyError, BodyInvalid):
+        posted = intake.post(data, NOW_NS, 0, SECOND_NS)
+        whole = posted.firing + posted.resolved
+    assert in_parts == whole
 
 
 def _refused(data: bytes) -> None:

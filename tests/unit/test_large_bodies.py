@@ -9,11 +9,10 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
-from amfast._ext.alert_parser import BodyError
-from amfast._ext.body_parts import next_part
-from amfast.alerts.store import ALERTS_MAX, NEW_A_SLICE, PART_BYTES
+from amfast._ext.alert_parser import AlertParser, BodyEmpty, BodyError
+from amfast._ext.table import Table
+from amfast.alerts.store import ALERTS_MAX, NEW_A_SLICE, PART_EFFORT, part_of
 from amfast.model.alert import Alert
-from amfast.web.api_alerts import LARGE_BODY_BYTES
 from amfast.web.message import Request, Response, parse_target
 from tests.support.alert_side import FAR_NS, AlertSide, body_of, make_store, stored
 from tests.support.alerts import alert
@@ -29,29 +28,77 @@ ALERTS = [
 ]
 
 
+def ask(site: object, body: bytes) -> Response:
+    head = [(b"content-type", b"application/json")]
+    return site.handle(Request("POST", parse_target(b"/api/v2/alerts"), head, body))  # type: ignore[attr-defined]
+
+
+def parser() -> AlertParser:
+    return AlertParser(Table(1), classic_names=False, is_uri=bool)
+
+
 @pytest.mark.parametrize("seed", range(20))
 def test_the_parts_of_an_array_hold_its_elements_in_their_order(seed: int) -> None:
     rng = random.Random(seed)
-    values = ["1", '"a,]"', '{"a": [1, {}]}', "[]", "null", '"\\""', "-1.5e3", '{"labels":{"a":"é"}}']
-    elements = rng.choices(values, k=rng.randint(1, 30))
+    values = ["1", '"a,]"', '{"a": [1, {}]}', "[]", "null", '"\\""', "-1.5e3"]
+    elements = [f'{{"x": {one}, "labels":{{"a":"é"}}}}' for one in rng.choices(values, k=rng.randint(1, 30))]
     spaced = [f"{rng.choice(['', ' ', chr(10)])}{one}{rng.choice(['', chr(9)])}" for one in elements]
     body = f" [{','.join(spaced)}] behind it".encode()
-    start, found, counts = -1, [], 0
-    while start:
-        part = next_part(body, max(start, 0), rng.randint(1, 60))
-        assert part is not None
-        text, count, start = part
-        found += json.loads(text)
-        counts += count
+    intake = parser()
+    if seed % 2:
+        intake.post(body, 0, 0, FAR_NS)  # then they are expected
+    start, found, counts = 0, [], 0
+    while start or not found:
+        count, following = intake.check_part(body, start, rng.randint(1, 1000))
+        found += json.loads(part_of(body, start, following).removesuffix(b" behind it"))
+        start, counts = following, counts + count
     assert found == [json.loads(one) for one in elements]
     assert counts == len(elements)
 
 
 @pytest.mark.parametrize(
-    "body", ["", " ", "{}", "[", "[]", "[1", "[1,", "[1,]", "[1 2]", "1", "[tru]", '["a]']
+    "body", ["", " ", "{}", "[", "[A", "[A,", "[A,]", "[A, ]", "[A A]", "1", "[tru]", '["a]']
 )
-def test_what_is_no_array_with_elements_has_no_parts(body: str) -> None:
-    assert next_part(body.encode(), 0, 100) is None
+def test_what_is_no_array_of_alerts_is_refused_wherever_it_is_cut(body: str) -> None:
+    def check_all(text: bytes) -> None:
+        start = 0
+        while start := parser().check_part(text, start, 1)[1]:
+            pass
+
+    with pytest.raises((BodyEmpty, BodyError)):
+        check_all(body.replace("A", '{"labels":{"a":"1"}}').encode())
+
+
+def test_an_empty_array_is_one_part_without_alerts() -> None:
+    assert parser().check_part(b" [ ]", 0, 1) == (0, 0)
+
+
+@pytest.mark.parametrize(
+    "alerts",
+    [
+        ALERTS,
+        [{"labels": {"a": str(number)}} for number in range(3000)],
+        [{"labels": {"a": "x" * PART_EFFORT}}],
+        [{"labels": {f"l{number}": "1" for number in range(5000)}}],
+    ],
+    ids=["many", "small ones", "a large one", "many labels"],
+)
+def test_a_body_that_takes_long_is_not_stored_in_one_turn(alerts: list[object]) -> None:
+    store = make_store(RealClock())
+    assert store.post_in_turns(json.dumps(alerts).encode(), FAR_NS) is None
+    assert not stored(store)
+
+
+def test_a_batch_of_prometheus_is_answered_at_once_and_a_larger_one_if_its_alerts_are_known() -> None:
+    site = make_site(StandIns(RealClock()))
+    alerts = [{**one, "annotations": {"text": "x" * 800}} for one in ALERTS[:1000]]
+
+    async def main() -> None:
+        for body in json.dumps(alerts[:256]).encode(), json.dumps(alerts).encode():
+            assert (await ask(site, body)).status == 200  # they get their groups in turns
+            assert isinstance(ask(site, body), Response)
+
+    asyncio.run(main())
 
 
 def test_a_body_in_parts_is_stored_as_the_whole_and_others_have_turns() -> None:
@@ -71,7 +118,7 @@ def test_a_body_in_parts_is_stored_as_the_whole_and_others_have_turns() -> None:
         counting = asyncio.ensure_future(count_turns())
         posted = await parts.post_in_parts(body, FAR_NS)
         counting.cancel()
-        assert turns >= len(posted) >= len(body) // PART_BYTES > 5
+        assert turns >= len(posted) >= len(body) // PART_EFFORT > 5
         assert stored(parts) == stored(whole)
         assert sum(some.stored for some in posted) == at_once.stored
         assert sum(some.firing for some in posted) == at_once.firing
@@ -92,16 +139,12 @@ def test_a_body_in_parts_is_stored_as_the_whole_and_others_have_turns() -> None:
     ids=["no end", "a number", "no time", "no labels", "no URL"],
 )
 def test_one_wrong_alert_keeps_a_large_body_from_being_stored(spoil: Callable[[bytes], bytes]) -> None:
-    def ask(site: object, body: bytes) -> Response:
-        head = [(b"content-type", b"application/json")]
-        return site.handle(Request("POST", parse_target(b"/api/v2/alerts"), head, body))  # type: ignore[attr-defined]
-
     stand_ins = StandIns(RealClock())
     site = make_site(stand_ins)
 
     async def main() -> tuple[Response, Response]:
         body = spoil(json.dumps(ALERTS).encode())
-        assert len(body) > LARGE_BODY_BYTES
+        assert len(body) > PART_EFFORT
         large = await ask(site, body)  # type: ignore[misc]
         assert not stored(stand_ins.side.store)
         return large, ask(site, spoil(json.dumps(ALERTS[:1]).encode()))

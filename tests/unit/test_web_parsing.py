@@ -18,7 +18,7 @@ from amfast.model.matcher import MatcherMode
 from amfast.model.silence import SilenceRefused
 from amfast.model.timestamp import NS, Time
 from amfast.web import compression, json_in
-from amfast.web.api_alerts import LARGE_BODY_BYTES, AlertsApi
+from amfast.web.api_alerts import AlertsApi
 from amfast.web.compression import coding_for, takes_gzip
 from amfast.web.errors import RequestRefused
 from amfast.web.filters import BadParameter, parse_filter
@@ -60,7 +60,7 @@ def parse(body: bytes | str) -> Parsed:
     api = AlertsApi(sink=store, reader=None, status=Fixed(), mode=MatcherMode.FALLBACK)  # type: ignore[arg-type]
     target = Target("/api/v2/alerts", "/api/v2/alerts", "")
     request = Request("POST", target, [], body if isinstance(body, bytes) else body.encode())
-    answer = asyncio.run(_answer(api, request)) if len(request.body) > LARGE_BODY_BYTES else api.post(request)
+    answer = asyncio.run(_answer(api, request)) if len(request.body) > 20_000 else api.post(request)
     assert isinstance(answer, Response)
     assert (answer.status == 200) is (answer.body == b"")
     return Parsed(
