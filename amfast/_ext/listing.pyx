@@ -261,6 +261,8 @@ cdef class Listing:
             raise MemoryError
         self.passing = <uint8_t*>grown
         while self.passing_size < last and self.effort < PORTION_EFFORT:
+            if self.passing_size % BLOCK_ROWS == 0:
+                self._bring_labels_near(self.passing_size, min(last, self.passing_size + BLOCK_ROWS))
             self.passing[self.passing_size] = self._fulfils(self.passing_size)
             self.passing_size += 1
             self.effort += 1
@@ -270,6 +272,17 @@ cdef class Listing:
         if self.is_looking:
             end_turn(&self.turns)
         return not self.is_looking
+
+    cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept nogil:
+        """As :meth:`_bring_near`, with what conditions read."""
+        cdef uint64_t sum = 0
+        cdef uint32_t id
+        cdef Row* row
+        for id in range(first, min(last, self.table.rows_size)):
+            row = &self.table.rows[id]
+            if row.labels != NULL and row.labels_size:
+                sum += row.labels[0] + row.labels[row.labels_size - 1]
+        self.touched = sum
 
     cdef bint _fulfils(self, uint32_t id) except -1:
         """Ask the conditions about an alert, which may have gone with its row since somebody looked."""
