@@ -28,11 +28,13 @@ SAVED_A_SLICE = 500
 SWEPT_A_SLICE = 500
 """Rows that are let go of in that time. Each may be the last to refer to a group."""
 NEW_A_SLICE = 25
-"""New alerts, each of which takes some dozen microseconds."""
-PART_EFFORT = 400_000
-"""What is read before the event loop gets its turn: a millisecond or two, unless one alert has more.
+"""New alerts that may inhibit others, each of which takes some dozen microseconds."""
+PLACED_A_SLICE = 64
+"""Alerts whose groups are to be found, or made: about a millisecond."""
+PART_EFFORT = 650_000
+"""What is read before the event loop gets its turn: one to four milliseconds, unless one alert has more.
 
-The 256 alerts that Prometheus sends at a time are one part, unless most of them are new.
+The 256 alerts that Prometheus sends at a time are one part, unless they are large and most of them new.
 """
 ALERTS_MAX = 250_000
 """Of a body; the parser refuses one that has more."""
@@ -205,7 +207,7 @@ class AlertStore(Posting):
 
     def _place_some(self) -> Iterator[None]:
         """Find the groups of the alerts that are reported to have none."""
-        for number, some in enumerate(batches(self.places.take_unplaced(), NEW_A_SLICE)):
+        for number, some in enumerate(batches(self.places.take_unplaced(), PLACED_A_SLICE)):
             if number:
                 yield
             self.place(some)

@@ -11,7 +11,7 @@ import pytest
 
 from amfast._ext.alert_parser import AlertParser, BodyEmpty, BodyError
 from amfast._ext.table import Table
-from amfast.alerts.store import ALERTS_MAX, NEW_A_SLICE, PART_EFFORT, part_of
+from amfast.alerts.store import ALERTS_MAX, PART_EFFORT, PLACED_A_SLICE, part_of
 from amfast.model.alert import Alert
 from amfast.web.message import Request, Response, parse_target
 from tests.support.alert_side import FAR_NS, AlertSide, body_of, make_store, stored
@@ -79,7 +79,7 @@ def test_an_empty_array_is_one_part_without_alerts() -> None:
         ALERTS,
         [{"labels": {"a": str(number)}} for number in range(3000)],
         [{"labels": {"a": "x" * PART_EFFORT}}],
-        [{"labels": {f"l{number}": "1" for number in range(5000)}}],
+        [{"labels": {f"l{number}": "1" for number in range(7000)}}],
     ],
     ids=["many", "small ones", "a large one", "many labels"],
 )
@@ -118,7 +118,7 @@ def test_a_body_in_parts_is_stored_as_the_whole_and_others_have_turns() -> None:
         counting = asyncio.ensure_future(count_turns())
         posted = await parts.post_in_parts(body, FAR_NS)
         counting.cancel()
-        assert turns >= len(posted) >= len(body) // PART_EFFORT > 5
+        assert turns >= len(posted) > max(5, len(body) // PART_EFFORT)
         assert stored(parts) == stored(whole)
         assert sum(some.stored for some in posted) == at_once.stored
         assert sum(some.firing for some in posted) == at_once.firing
@@ -192,17 +192,17 @@ def test_what_follows_from_many_new_alerts_is_done_in_turns_and_then_told_of() -
         longest = [0]
         place = store.place
         store.place = lambda some: (longest.append(len(some)), place(some))  # type: ignore[assignment]
-        store.post_in_turns(body_of(*(alert(i=str(number)) for number in range(3 * NEW_A_SLICE))), FAR_NS)
+        store.post_in_turns(body_of(*(alert(i=str(number)) for number in range(3 * PLACED_A_SLICE))), FAR_NS)
         assert store.is_behind
-        assert len(list(side.dispatcher.groups())) == NEW_A_SLICE
+        assert len(list(side.dispatcher.groups())) == PLACED_A_SLICE
         catching_up = asyncio.ensure_future(store.catch_up())
         await clock.sleep(0)
         store.post_in_turns(body_of(alert(i="one more")), FAR_NS)
         assert store.is_behind, "it waits for the others"
         await store.catch_up()
         assert not store.is_behind
-        assert len(list(side.dispatcher.groups())) == len(told) == 3 * NEW_A_SLICE + 1
-        assert max(longest) == NEW_A_SLICE
+        assert len(list(side.dispatcher.groups())) == len(told) == 3 * PLACED_A_SLICE + 1
+        assert max(longest) == PLACED_A_SLICE
         await catching_up
 
     run_virtual(main)
