@@ -18,7 +18,7 @@ cdef class GroupRoute:
     cdef str receiver
     cdef object make_tail, make_alert, labels
     cdef bint keeps_tail
-    cdef long long period_us, longest_us, repeat_ns
+    cdef long long wait_us, period_us, longest_us, repeat_ns
 
 cdef class PlainGroup:
     cdef readonly GroupRoute _way
@@ -31,7 +31,7 @@ cdef class PlainGroup:
     cdef public uint32_t slot
     cdef str _key
     cdef object _labels
-    cdef readonly long long _first_starts_us
+    cdef long long _first_starts_us  # when the first alert began, by the wall clock
     cdef long long _due_us, _flushed_us  # both are ``NEVER_US`` while there is none
 
     cpdef double put_off_s(self, has_met) except -1

@@ -59,8 +59,6 @@ class PlainGroup:
     """Monotonic time of the next flush, once it is set."""
     flushed_us: int | None
     """Monotonic time at which the last flush began."""
-    _first_starts_us: int
-    """When the first alert began, by the wall clock."""
     _beat_us: int
     """A time at which it was or would have been due; neither a start nor what delays a flush changes the beat.
 
@@ -100,6 +98,12 @@ class PlainGroup:
     @property
     def is_flushing(self) -> bool:
         """Whether a flush is under way."""
+
+    def start(self, now_ns: int, now_us: int) -> None:
+        """Set the timer of the first flush, at a wall and a monotonic time. Alerts that join never shorten the wait.
+
+        If the first alert has fired for longer than ``group_wait``, the flush is due at once.
+        """
 
     def tick(self) -> None:
         """Flush, and set the timer of the next flush.

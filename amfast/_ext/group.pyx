@@ -40,6 +40,7 @@ cdef class GroupRoute:
         self.keeps_tail = not options.labels_are_templates
         self.has_receivers = pipeline.has_receivers
         self.renders_labels = self.has_receivers and options.labels_are_templates
+        self.wait_us = options.group_wait_ns // 1000
         self.period_us = options.group_interval_ns // 1000
         self.repeat_ns = options.repeat_interval_ns
         self.longest_us = options.flush_limit_us
@@ -108,6 +109,14 @@ cdef class PlainGroup:
         return self._flushing is not None
 
     # A flush begins
+
+    def start(self, long long now_ns, long long now_us):
+        context = self._way.context
+        cdef long long due_us = self._due_us, wait_us = self._way.wait_us
+        if due_us == NEVER_US:
+            self._beat_us = now_us if self._first_starts_us + wait_us < now_ns // 1000 else now_us + wait_us
+            due_us = max(self._beat_us, <long long>context.not_before_us)
+        context.flush_timers.put(due_us, self)
 
     def tick(self):
         if self._is_halted:

@@ -1,6 +1,6 @@
 # An open-addressed hash table from a tag to the number of a record that somebody else keeps.
 #
-# Linear probing, removal by shifting back (Knuth, TAOCP 6.4, algorithm R), three fifths to three quarters full. A tag belongs to
+# Linear probing, removal by shifting back (Knuth, TAOCP 6.4, algorithm R), at most three quarters full. A tag belongs to
 # a slot by its highest bits, so tables of any size will do, and a larger one is filled from one end to the other. Whoever
 # looks something up walks the slots of a tag and compares the records:
 #
@@ -21,6 +21,7 @@ cdef extern from *:
 
 cdef enum:
     NOTHING = 0xFFFFFFFFU
+    STEP_MIN = 256  # slots by which a table grows, unless that is more than it has: each step moves all records
 
 cdef struct Slot:
     uint32_t tag
@@ -84,7 +85,7 @@ cdef inline void slots_expect(Slots* slots, uint32_t tag) noexcept nogil:
 cdef inline int slots_add(Slots* slots, uint32_t tag, uint32_t id) except -1:
     cdef uint32_t place
     if <size_t>slots.used * 4 >= <size_t>slots.size * 3:
-        slots_resize(slots, slots.size + slots.size // 4)
+        slots_resize(slots, slots.size + max(slots.size // 4, min(slots.size, <uint32_t>STEP_MIN)))
     place = slots_home(slots, tag)
     while slots.at[place].id != NOTHING:
         place = slots_next(slots, place)

@@ -142,16 +142,6 @@ class Group(PlainGroup):
         """By what groups are listed: their labels, then the receiver."""
         return labels_order(self.labels), self.members.receiver
 
-    def start(self, now_ns: int, now_us: int) -> None:
-        """Set the timer of the first flush, at a wall and a monotonic time. Alerts that join never shorten the wait."""
-        due_us = self.due_us
-        if due_us is None:
-            wait_us = self.route.options.group_wait_ns // 1000
-            already_late = self._first_starts_us + wait_us < now_ns // 1000
-            self._beat_us = now_us if already_late else now_us + wait_us
-            due_us = max(self._beat_us, self._context.not_before_us)
-        self._context.flush_timers.put(due_us, self)
-
     def succeed(self, old: Group, *, at_once: bool = False) -> None:
         """Before the start: go on where a halted group of the same labels stopped, if the route is what it was.
 
