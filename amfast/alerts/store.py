@@ -29,6 +29,8 @@ SWEPT_A_SLICE = 500
 """Rows that are let go of in that time. Each may be the last to refer to a group."""
 NEW_A_SLICE = 25
 """New alerts that may inhibit others, each of which takes some dozen microseconds."""
+SOURCE_EFFORT = 4
+"""One of these counts as so many that turn out to inhibit none."""
 PLACED_A_SLICE = 64
 """Alerts whose groups are to be found, or made: about a millisecond."""
 PART_EFFORT = 650_000
@@ -189,12 +191,17 @@ class AlertStore(Posting):
     def _sequel(self, posted: PostedAlerts) -> Iterator[None]:
         """What follows from new alerts. Each may be the first of a group, and inhibit others."""
         yield from self._place_some()
-        for number, stored in enumerate(self.table.take_news(), 1):
+        effort = 0
+        for stored in self.table.take_news():
+            if effort >= NEW_A_SLICE * SOURCE_EFFORT:
+                effort = 0
+                yield
             if stored.may_inhibit:
                 self.on_news(stored)
                 self._news += 1
-            if number % NEW_A_SLICE == 0:
-                yield
+                effort += SOURCE_EFFORT
+            else:
+                effort += 1
         if self._on_told is not None:
             if unplaced := self.places.take_unplaced():  # which came meanwhile, and will be told of, too
                 self.place(unplaced)
