@@ -52,7 +52,7 @@ cdef class Places(Router):
                 Py_XDECREF(self.places[i].names)
         numbers_free(&self.place_numbers, self.places, sizeof(Place))
         free(self.is_relevant)
-        free(self.kinds.by_pair)
+        free(self.kinds.by_id)
         sections_free(&self.by_pairs)
 
     def begin(self, names, tested=(), kind_of=None):
@@ -68,8 +68,8 @@ cdef class Places(Router):
             if self.examples[i] != NOTHING:
                 self.table.pool.drop(self.examples[i])
                 self.examples[i] = NOTHING
-        free(self.kinds.by_pair)
-        self.kinds.by_pair, self.kinds.size = NULL, 0
+        free(self.kinds.by_id)
+        self.kinds.by_id, self.kinds.size = NULL, 0
         self.relevant, self.tested, self.kind_of = None, set(), kind_of
         if names is not None:
             numbers = {text: self._name_number(text.encode()) for text in set(names)}
@@ -113,7 +113,7 @@ cdef class Places(Router):
         if UNSEEN < kind < OWN and self.examples[kind] == NOTHING:
             self.examples[kind] = pair
             pool.pairs[pair].refs += 1
-        self.kinds.by_pair[pair] = kind
+        self.kinds.by_id[pair] = kind
         return kind
 
     cdef uint32_t _project(self, uint32_t id, uint32_t* pairs, bint may_ask) except? 0xFFFFFFFF:
@@ -128,7 +128,7 @@ cdef class Places(Router):
         for i in range(row.labels_size):
             pair = row.labels[i]
             relevance = self.is_relevant[self.table.pool.pairs[pair].name]
-            kind = self.kinds.by_pair[pair] if relevance == TESTED else OWN if relevance else UNSEEN
+            kind = self.kinds.by_id[pair] if relevance == TESTED else OWN if relevance else UNSEEN
             if kind == UNASKED:
                 if not may_ask:
                     return NOTHING

@@ -69,11 +69,12 @@ cdef class Listing:
     cdef void _tag_alert(self, uint32_t id, bytes receivers, bytes status) noexcept
     cdef int _write_alert(self, uint32_t id, bytes receivers, bytes status) except -1
     cdef void _bring_near(self, const uint32_t* ids, uint32_t count) noexcept nogil
-    cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept nogil
+    cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept
     cdef int _begin_portion(self) except -1
     cdef int _refresh(self) except -1
     cdef bint _look_through(self) except -1
     cdef bint _fulfils(self, uint32_t id) except -1
+    cdef inline bint _is_known(self, uint32_t id) noexcept
     cdef bint _is_out(self, uint32_t id) noexcept
     cdef bint _passes(self, uint32_t id) except -1
     cdef tuple _status(self, uint32_t id)

@@ -17,13 +17,13 @@ from libc.string cimport memcpy
 
 from amfast._ext.grouping cimport Members, Place, Places
 from amfast._ext.instant cimport Instant, Second, instant_of, is_before, is_unset, write_ms
-from amfast._ext.pair_tests cimport Condition, Wanted
+from amfast._ext.pair_tests cimport NO, UNKNOWN, YES, Condition, Wanted
 from amfast._ext.pieces cimport put, put_hex, put_pairs
 from amfast._ext.pool cimport NO_TARGET, SILENCE_ANCHOR, TARGET, TARGET_ANCHOR, Pair
 from amfast._ext.slots cimport NOTHING
 from amfast._ext.table cimport STORED, Form, Ordered, Row, Table, notes_of
 from amfast._ext.turns cimport Turns, begin_turn, end_turn, has_lasted, is_late, make_it_worth, should_give_way
-from amfast._ext.verdicts cimport verdicts_refresh
+from amfast._ext.verdicts cimport verdicts_follow, verdicts_refresh
 from amfast._ext.text_search cimport TextSearch
 from amfast._ext.xxh64 cimport xxh64_with
 
@@ -233,6 +233,7 @@ cdef class Listing:
         begin_turn(&self.turns)
         for test in self.tests:
             verdicts_refresh(&test.verdicts, self.table.pool)
+            verdicts_follow(&test.of_rows, self.table.rows_size, self.table.rows_reused, self.table.last_reused)
         for word in self.words:
             word.refresh(self.table.pool)
         self.effort = 0
@@ -273,14 +274,15 @@ cdef class Listing:
             end_turn(&self.turns)
         return not self.is_looking
 
-    cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept nogil:
-        """As :meth:`_bring_near`, with what conditions read."""
+    cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept:
+        """As :meth:`_bring_near`, with what the first condition has yet to read."""
+        cdef const uint8_t* known = (<Condition>self.tests[0]).of_rows.by_id if self.tests else NULL
         cdef uint64_t sum = 0
         cdef uint32_t id
         cdef Row* row
         for id in range(first, min(last, self.table.rows_size)):
             row = &self.table.rows[id]
-            if row.labels != NULL and row.labels_size:
+            if (known == NULL or known[id] == UNKNOWN) and row.labels != NULL and row.labels_size:
                 sum += row.labels[0] + row.labels[row.labels_size - 1]
         self.touched = sum
 
@@ -291,14 +293,17 @@ cdef class Listing:
         cdef TextSearch word
         cdef uint32_t asked
         cdef bint takes
-        if id >= self.table.rows_size or row.labels == NULL:
+        if id >= self.table.rows_size:
             return False
         for test in self.tests:
-            asked = test.asked
-            takes = test.takes(self.table.pool, row)
-            self.effort += (test.asked - asked) * MATCH_EFFORT
-            if not takes:
+            if test.of_rows.by_id[id] == UNKNOWN and row.labels != NULL:
+                asked = test.asked
+                test.of_rows.by_id[id] = YES if test.takes(self.table.pool, row) else NO
+                self.effort += (test.asked - asked) * MATCH_EFFORT
+            if test.of_rows.by_id[id] != YES:
                 return False
+        if row.labels == NULL:
+            return False
         for word in self.words:
             asked = word.effort
             takes = word.is_said_by(self.table, row)
@@ -307,15 +312,19 @@ cdef class Listing:
                 return False
         return True
 
+    cdef inline bint _is_known(self, uint32_t id) noexcept:
+        """Whether the conditions were asked about the alert that has this row now."""
+        return id < self.passing_size and self.rows_reused == self.table.rows_reused
+
     cdef bint _is_out(self, uint32_t id) noexcept:
         """Whether the conditions are known to leave a row out."""
-        return id < self.passing_size and self.rows_reused == self.table.rows_reused and not self.passing[id]
+        return self._is_known(id) and not self.passing[id]
 
     cdef bint _passes(self, uint32_t id) except -1:
         """Whether the conditions take an alert, and it is not over."""
         cdef Row* row
         if self.tests_size:
-            if id < self.passing_size and self.rows_reused == self.table.rows_reused:
+            if self._is_known(id):
                 if not self.passing[id]:
                     return False
             elif not self._fulfils(id):
@@ -433,7 +442,8 @@ cdef class Listing:
                 place += 1
                 if self._is_out(at.row) or not self.table.states[at.row] & STORED:
                     continue
-                if self.tests_size == 0 or self._passes(at.row):
+                # What is known to pass is not looked at before its memory was brought near.
+                if self.tests_size == 0 or self._is_known(at.row) or self._passes(at.row):
                     block[count] = at.row
                     count += 1
             self.last_fingerprint = self.table.rows[self.last_row].fingerprint

@@ -22,6 +22,7 @@ cdef class Condition:
     cdef bint wants_equal
     cdef bint without  # the verdict on an alert that lacks the label
     cdef Verdicts verdicts
+    cdef Verdicts of_rows  # so that who asks again, as dashboards do, reads no labels
     cdef uint32_t asked  # how often, so far
     cdef uint32_t label_at  # where the last alert had the label
 
@@ -31,13 +32,13 @@ cdef class Condition:
         cdef uint32_t i
         cdef uint8_t verdict
         if self.label_at < row.labels_size:  # the next alert mostly has it there, too
-            verdict = self.verdicts.by_pair[row.labels[self.label_at]]
+            verdict = self.verdicts.by_id[row.labels[self.label_at]]
             if verdict == YES or verdict == NO:
                 return verdict == YES
         for i in range(row.labels_size):
-            verdict = self.verdicts.by_pair[row.labels[i]]
+            verdict = self.verdicts.by_id[row.labels[i]]
             if verdict == UNKNOWN:
-                verdict = self.verdicts.by_pair[row.labels[i]] = self._work_out(pool, row.labels[i])
+                verdict = self.verdicts.by_id[row.labels[i]] = self._work_out(pool, row.labels[i])
             if verdict != OTHER_NAME:
                 self.label_at = i
                 return verdict == YES

@@ -19,7 +19,7 @@ cdef enum:
 
 @cython.final
 cdef class Condition:
-    """One matcher of a filter; what it says of a pair is worked out once."""
+    """One matcher of a filter; what it says of a pair, and of a row, is worked out once."""
 
     def __cinit__(self, str name, value, bint wants_equal, bint without, matches):
         self.name = name.encode()
@@ -30,7 +30,8 @@ cdef class Condition:
         self.matches = matches
 
     def __dealloc__(self):
-        free(self.verdicts.by_pair)
+        free(self.verdicts.by_id)
+        free(self.of_rows.by_id)
 
     cdef Verdict _work_out(self, Pool pool, uint32_t id) except *:
         cdef Pair* pair = pool.pairs[id]
@@ -61,24 +62,24 @@ cdef class Wanted(PairTest):
         self.added = []
 
     def __dealloc__(self):
-        free(self.verdicts.by_pair)
+        free(self.verdicts.by_id)
 
     cdef bint has_any(self, Pool pool, const uint32_t* pairs, uint32_t count) except -1:
         cdef uint32_t i
         cdef uint8_t verdict, latest = <uint8_t>(NO + len(self.added))
         verdicts_refresh(&self.verdicts, pool)
         for i in range(count):
-            verdict = self.verdicts.by_pair[pairs[i]]
+            verdict = self.verdicts.by_id[pairs[i]]
             if verdict == latest:
                 continue
             if verdict == UNKNOWN:
                 self.asked += 1
                 name = pool.name_texts[pool.pairs[pairs[i]].name]
                 verdict = YES if self.wants(name, pool.value_text(pairs[i])) else latest
-                self.verdicts.by_pair[pairs[i]] = verdict
+                self.verdicts.by_id[pairs[i]] = verdict
             elif verdict != YES:
                 verdict = self._ask_added(pool, pairs[i], verdict)
-                self.verdicts.by_pair[pairs[i]] = verdict
+                self.verdicts.by_id[pairs[i]] = verdict
             if verdict == YES:
                 return True
         return False

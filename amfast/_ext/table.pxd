@@ -5,7 +5,7 @@ from libc.stdint cimport uint8_t, uint16_t, uint32_t, uint64_t
 
 from amfast._ext.instant cimport Instant
 from amfast._ext.numbers cimport Numbers
-from amfast._ext.pool cimport PairNumbers, Pool, numbers_of
+from amfast._ext.pool cimport RECYCLED_KNOWN, PairNumbers, Pool, numbers_of
 from amfast._ext.sections cimport Sections
 from amfast._ext.slots cimport NOTHING
 
@@ -98,6 +98,7 @@ cdef class Table:
     cdef size_t order_size, order_room, sorted_size
     cdef readonly uint32_t stored
     cdef uint64_t rows_reused  # grows when a row comes to hold another label set
+    cdef uint32_t[RECYCLED_KNOWN] last_reused  # those rows, in turns
     cdef uint64_t turns  # grows when an alert comes to fire, ends or is to end sooner, but not when it just ends in time
     cdef uint64_t seed, factor  # of the hash of bytes
     cdef public object make_room

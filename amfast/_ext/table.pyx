@@ -203,6 +203,7 @@ cdef class Table:
         if id == self.rows_size:
             self.rows_size += 1
         else:
+            self.last_reused[self.rows_reused % RECYCLED_KNOWN] = id
             self.rows_reused += 1
         slots_add(section_of(&self.by_labels, tag), tag, id)
         row.fingerprint = fingerprint
@@ -576,7 +577,7 @@ cdef class Table:
         cdef uint32_t end = numbers_end(&self.row_numbers)
         if is_roomy(self.row_numbers.room, end):
             self.rows_size = end
-            self.rows_reused += 1  # numbers that are cut off will be given again
+            self.rows_reused += RECYCLED_KNOWN + 1  # any number may be among those that are cut off and given again
             self._resize_rows(end + end // 2 + 64)
         numbers_empty(&self.row_numbers, self.rows, sizeof(Row))
         yield

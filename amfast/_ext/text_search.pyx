@@ -38,7 +38,7 @@ cdef class TextSearch:
         self.upper = b"".join([big if len(big) == len(small) else small for big, small in zip(upper, lower)])
 
     def __dealloc__(self):
-        free(self.verdicts.by_pair)
+        free(self.verdicts.by_id)
 
     cdef int refresh(self, Pool pool) except -1:
         return verdicts_refresh(&self.verdicts, pool)
@@ -61,7 +61,7 @@ cdef class TextSearch:
         return False
 
     cdef uint8_t _look_into(self, Pool pool, uint32_t id) noexcept:
-        cdef uint8_t verdict = self.verdicts.by_pair[id]
+        cdef uint8_t verdict = self.verdicts.by_id[id]
         cdef Pair* pair
         cdef uint8_t* value
         if verdict == UNKNOWN:
@@ -73,7 +73,7 @@ cdef class TextSearch:
                 if pair.value_size > 8 and memcmp(value, b"http", 4) == 0:
                     if memcmp(value + 4, b"://", 3) == 0 or memcmp(value + 4, b"s://", 4) == 0:
                         verdict = IN_ADDRESS
-            self.verdicts.by_pair[id] = verdict
+            self.verdicts.by_id[id] = verdict
         return verdict
 
     cdef bint is_in(self, Pair* pair) noexcept:

@@ -409,6 +409,33 @@ def test_sources_and_targets_with_the_same_fingerprint_are_told_apart() -> None:
     run_virtual(main)
 
 
+@pytest.mark.parametrize("seed", range(4))
+def test_a_filter_that_is_asked_again_takes_no_alert_for_the_one_that_had_its_row(seed: int) -> None:
+    rng = random.Random(seed)
+    wanted = AlertFilter((Matcher(MatchType.EQUAL, "team", "a"), Matcher(MatchType.REGEXP, "zone", "eu.*")))
+
+    async def scenario(clock: VirtualClock) -> None:
+        side = AlertSide(
+            clock, "route: {receiver: d, group_wait: 1s, group_interval: 1s}\nreceivers: [{name: d}]"
+        )
+        await side.dispatcher.run()
+        numbers = itertools.count()
+        for count in rng.sample((5, 50, 50, 500, 5000, 5000), 6):
+            some = [
+                {"team": rng.choice("ab"), "zone": rng.choice(("eu1", "us1")), "n": str(next(numbers))}
+                for _ in range(count)
+            ]
+            side.store.post(json.dumps([{"labels": labels} for labels in some]).encode(), 10 * NS)
+            listed = json.loads(b"".join(side.queries.alerts(wanted)))
+            taken = {labels["n"] for labels in some if (labels["team"], labels["zone"]) == ("a", "eu1")}
+            assert {one["labels"]["n"] for one in listed} == taken
+            await clock.sleep(20)
+            await side.store.collect_garbage()
+            assert side.store.table.held == 0
+
+    run_virtual(scenario)
+
+
 @pytest.mark.parametrize("seed", range(10))
 def test_a_list_shows_what_silences_and_rules_say_whatever_came_before(seed: int) -> None:
     """It asks only about alerts with a pair that somebody asks for."""
