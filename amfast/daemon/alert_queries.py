@@ -31,7 +31,7 @@ from amfast.web.ports import AlertFilter, LabelsAsked, Page
 T = TypeVar("T")
 
 CONDITIONS_REMEMBERED: Final = 16
-"""How many conditions of filters are kept, as dashboards repeat them. Each takes a byte for every alert and label pair."""
+"""Conditions of filters that are kept, as dashboards repeat them. Each takes a byte for every alert and label pair."""
 SUMMARIES_KEPT: Final = 32
 SUMMARY_KEPT_US: Final = 10_000_000
 """How long an answer is given again to the same query.
