@@ -15,8 +15,6 @@ from tests.fuzz.seeds import seeds
 from tests.fuzz.targets import TARGETS
 
 RUNS = 20_000
-FEWER_RUNS = {"alerts": 6_000, "expressions": 10_000}
-"""Of targets that take milliseconds for an input."""
 SEEDED_AND_QUICK = "-seed=1", "-entropic_scale_per_exec_time=1"
 
 
@@ -45,11 +43,10 @@ def build(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_a_short_run_of_the_fuzzer_finds_nothing(target: str, build: Path) -> None:
     artifacts = build / target
     artifacts.mkdir()
-    runs = FEWER_RUNS.get(target, RUNS)
     # If it looked for new inputs every second, it would run the known ones again, perhaps after the last run.
-    options = f"-runs={runs}", "-reload=0", *SEEDED_AND_QUICK, f"-artifact_prefix={artifacts}/"
+    options = f"-runs={RUNS}", "-reload=0", *SEEDED_AND_QUICK, f"-artifact_prefix={artifacts}/"
     output = _run("tests/fuzz/build", "--built", str(build), target, *options)
-    assert f"Done {runs} runs" in output
+    assert f"Done {RUNS} runs" in output
     assert list(artifacts.iterdir()) == []
 
 
