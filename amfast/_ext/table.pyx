@@ -28,7 +28,7 @@ cdef struct Fingerprinted:
 cdef enum:
     FORMS_MAX = 4  # of one row: as many senders may say the same alert in their own words
     TAIL_MAX = 8192  # rows that wait to be sorted
-    HEAP_BITS = 12  # at most, of a fingerprint, by which they are put on heaps first
+    BUCKET_BITS = 12  # at most, of a fingerprint, by which they are put into buckets first
 
 
 cdef extern from *:
@@ -46,25 +46,25 @@ cdef extern from *:
 
 
 cdef void sort_into(Fingerprinted* out, const Fingerprinted* rows, size_t count) noexcept nogil:
-    """Fingerprints are spread evenly, so that their first bits nearly sort them. That takes a fifth of the time."""
-    cdef uint32_t[(1 << HEAP_BITS) + 1] starts
-    cdef uint32_t bits = 1, heap, start = 0
+    """Fingerprints are spread evenly, so that their first bits nearly sort them."""
+    cdef uint32_t[(1 << BUCKET_BITS) + 1] starts
+    cdef uint32_t bits = 1, bucket, start = 0
     cdef size_t i
-    while bits < HEAP_BITS and count >> bits:
+    while bits < BUCKET_BITS and count >> bits:
         bits += 1
     memset(starts, 0, ((1 << bits) + 1) * sizeof(uint32_t))
     for i in range(count):
         starts[(rows[i].fingerprint >> (64 - bits)) + 1] += 1
-    for heap in range(<uint32_t>1 << bits):
-        starts[heap + 1] += starts[heap]
+    for bucket in range(<uint32_t>1 << bits):
+        starts[bucket + 1] += starts[bucket]
     for i in range(count):
-        heap = <uint32_t>(rows[i].fingerprint >> (64 - bits))
-        out[starts[heap]] = rows[i]
-        starts[heap] += 1
-    for heap in range(<uint32_t>1 << bits):  # each has become the start of the next
-        if starts[heap] - start > 1:
-            amf_sort_order(out + start, starts[heap] - start, sizeof(Fingerprinted))
-        start = starts[heap]
+        bucket = <uint32_t>(rows[i].fingerprint >> (64 - bits))
+        out[starts[bucket]] = rows[i]
+        starts[bucket] += 1
+    for bucket in range(<uint32_t>1 << bits):  # each has become the start of the next
+        if starts[bucket] - start > 1:
+            amf_sort_order(out + start, starts[bucket] - start, sizeof(Fingerprinted))
+        start = starts[bucket]
 
 
 cdef inline uint32_t tag_of(uint64_t hash) noexcept nogil:
