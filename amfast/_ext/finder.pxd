@@ -9,6 +9,7 @@ cdef enum:
     MIDDLE = 128  # ways to file a piece, from here on by its length; what is below is for those at the edges
     WIDTH_MAX = 8
     WIDTHS = 6
+    GLANCE_BYTES = 256  # of the longest value that may be ruled out at once
 
 cdef struct Entry:
     uint64_t hash  # of the piece; for one of the middle its bytes
@@ -33,6 +34,7 @@ cdef class Finder:
     cdef uint32_t* first  # by the number of an expression, its entries
     cdef uint32_t* seen  # in which round it was looked at last
     cdef uint32_t round, room
+    cdef uint32_t comparisons  # that may still be made in this round; what is beyond them is left to try
     cdef list keys, globs, tests, free_numbers
     cdef dict numbers, always, known
     cdef RegexSet without_text  # or with none but what many others have
@@ -53,6 +55,7 @@ cdef class Finder:
     cdef void _set_mark(self, uint32_t tag) noexcept nogil
     cpdef tuple matching(self, str value)
     cdef int remember(self, name, found) except -1
+    cpdef bint rules_out(self, bytes text) except -1
     cpdef tuple candidates(self, str value)
     cdef tuple _search(self, str value)
     cdef list _look_for_pieces(self, bytes text, bint compares, list to_try)

@@ -24,6 +24,8 @@ class Finder(Generic[_T]):
         """Raises KeyError."""
     def matching(self, value: str) -> tuple[_T, ...]:
         """The keys of all expressions that match, in no order."""
+    def rules_out(self, text: bytes) -> bool:
+        """Whether a glance at a short value in UTF-8 shows that none matches: nothing is compiled or tested for it."""
     def candidates(self, value: str) -> tuple[_T, ...]:
         """Those of which the value has a piece, in no order, without comparing or testing any.
 

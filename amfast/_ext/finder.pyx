@@ -32,6 +32,7 @@ cdef enum:
     PLACES_MAX = 64  # in the middle of a text, of which the best is chosen
     REMEMBERED = 4096  # values
     REMEMBERED_CHARS = 256  # of one
+    FEW_COMPARISONS = 32  # of globs with a value that is to be ruled out at once
     SHORT = 1024  # bytes for which no memory is asked
     WORD = 8  # bytes that are read at once, also at the end of a value
     LONG = 1 << 15  # bytes for which it is worth while to prepare a sieve
@@ -360,6 +361,19 @@ cdef class Finder:
     def finds_in_short(self, otherwise not None, str value not None):
         return otherwise(value) if len(value) > AT_ONCE else bool(self._search(value))
 
+    cpdef bint rules_out(self, bytes text) except -1:
+        cdef const uint8_t* at = <const uint8_t*>PyBytes_AS_STRING(text)
+        cdef size_t size = len(text)
+        cdef uint8_t[GLANCE_BYTES + WORD] folded
+        cdef list found = []
+        if size > GLANCE_BYTES or self.always or not self.without_text.rules_out(at, size):
+            return False
+        if self.entries_size:
+            self.round += 1
+            self.comparisons = FEW_COMPARISONS
+            self._look_through(folded, fold(at, size, folded), text, found, found)
+        return not found
+
     cpdef tuple candidates(self, str value):
         cdef list to_try = list(self.always), found = self._look_for_pieces(utf8_of(value), False, to_try)
         for number in to_try:
@@ -393,6 +407,7 @@ cdef class Finder:
                 if folded == NULL:
                     raise MemoryError
             self.round += 1
+            self.comparisons = NOTHING
             try:
                 self._look_through(folded, fold(at, size, folded), text if compares else None, found, to_try)
             finally:
@@ -482,13 +497,14 @@ cdef class Finder:
         if text is None and self.keys[number] is None:
             found.append(glob)
             return 0
-        if text is None or self.tests[number] is not None:
+        if text is None or self.tests[number] is not None or self.comparisons == 0:
             self.seen[number] = self.round
             if text is None:
                 found.append(self.keys[number])
             else:
                 to_try.append(number)
             return 0
+        self.comparisons -= 1
         at, start = <const uint8_t*>PyBytes_AS_STRING(text), <const uint8_t*>PyBytes_AS_STRING(glob)
         if glob_matches(start, start + PyBytes_GET_SIZE(glob), at, at + PyBytes_GET_SIZE(text)):
             self.seen[number] = self.round

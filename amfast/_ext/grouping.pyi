@@ -1,6 +1,7 @@
 from collections.abc import Callable, Generator, Iterable
 from typing import Self, final
 
+from amfast._ext.pair_tests import Sieve
 from amfast._ext.table import Router, StoredAlert, Table
 
 @final
@@ -20,11 +21,13 @@ class Places(Router):
         names: Iterable[str] | None,
         tested: Iterable[str] = (),
         kind_of: Callable[[str, str], int | None] | None = None,
+        sieve: Sieve | None = None,
     ) -> None:
         """Route everything anew, by these labels only, or by all.
 
         Of those among them that are ``tested``, values with the same ``kind_of(name, value)`` count as one: 0 as no
         value at all, and None as no other. Numbers beyond 253 count as None, and none is that of two names.
+        What the ``sieve`` rules out is of kind 0, without a question.
         """
 
     def close(self) -> None:

@@ -2,6 +2,8 @@ from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from types import GenericAlias
 from typing import Any, Generic, Protocol, Self, TypeAlias, TypeVar, final
 
+from amfast._ext.finder import Finder
+
 _T = TypeVar("_T", bound=Hashable)
 
 class _Pattern(Protocol):
@@ -47,6 +49,9 @@ class Index(Generic[_T]):
     @property
     def tried(self) -> int:
         """How often a thing was tried, whether it matched or not."""
+    @property
+    def finders(self) -> dict[str, Finder[Any]]:
+        """The patterns by the name of their label. It is the same dictionary whatever comes and goes."""
     @classmethod
     def __class_getitem__(cls, item: object, /) -> GenericAlias: ...
     def __new__(

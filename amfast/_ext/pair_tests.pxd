@@ -44,8 +44,15 @@ cdef class Condition:
                 return verdict == YES
         return self.without
 
+@cython.final
+cdef class Sieve:
+    cdef dict finders, named  # by the name of a label
+
+    cdef bint rules_out(self, Pool pool, uint32_t id) except -1
+
 cdef class Wanted(PairTest):
     cdef object wants
+    cdef Sieve sieve
     cdef list added  # names in UTF-8, and patterns that are wanted besides since it was made
     cdef Verdicts verdicts
     cdef uint32_t asked  # how often, so far

@@ -2,11 +2,12 @@
 """What somebody asks of alerts, worked out once for each pair of a name and a value that any of them has."""
 
 cimport cython
-from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
+from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from libc.stdint cimport uint8_t, uint32_t
 from libc.stdlib cimport free
 from libc.string cimport memcmp
 
+from amfast._ext.finder cimport GLANCE_BYTES, Finder
 from amfast._ext.globs cimport glob_matches
 from amfast._ext.pool cimport Name, Pair, Pool, is_name
 from amfast._ext.table cimport PairTest, Row
@@ -51,14 +52,35 @@ cdef class Condition:
 
 
 @cython.final
+cdef class Sieve:
+    """Most values of new alerts match nothing. That is seen from their bytes, without a call of Python."""
+
+    def __cinit__(self, dict finders not None, dict named=None):
+        self.finders = finders
+        self.named = {} if named is None else named
+
+    cdef bint rules_out(self, Pool pool, uint32_t id) except -1:
+        cdef Pair* pair = pool.pairs[id]
+        name = pool.name_texts[pair.name]
+        cdef Finder finder = self.finders.get(name)
+        cdef set named = self.named.get(name)
+        if finder is None and named is None:
+            return True
+        if pair.value_size > GLANCE_BYTES:
+            return False
+        value = PyBytes_FromStringAndSize(<const char*>pair.bytes + pair.value_at, pair.value_size)
+        return (named is None or value not in named) and (finder is None or finder.rules_out(value))
+
+
+@cython.final
 cdef class Wanted(PairTest):
     """Which label pairs somebody asks for; what is found of a pair is noted.
 
     A pair that nobody asks for is noted as ``NO`` and the number of patterns that were added by then.
     """
 
-    def __cinit__(self, wants):
-        self.wants = wants
+    def __cinit__(self, wants, Sieve sieve=None):
+        self.wants, self.sieve = wants, sieve
         self.added = []
 
     def __dealloc__(self):
@@ -74,8 +96,10 @@ cdef class Wanted(PairTest):
                 continue
             if verdict == UNKNOWN:
                 self.asked += 1
-                name = pool.name_texts[pool.pairs[pairs[i]].name]
-                verdict = YES if self.wants(name, pool.value_text(pairs[i])) else latest
+                verdict = latest
+                if self.sieve is None or not self.sieve.rules_out(pool, pairs[i]):
+                    if self.wants(pool.name_texts[pool.pairs[pairs[i]].name], pool.value_text(pairs[i])):
+                        verdict = YES
                 self.verdicts.by_id[pairs[i]] = verdict
             elif verdict != YES:
                 verdict = self._ask_added(pool, pairs[i], verdict)

@@ -42,6 +42,7 @@ cdef class RegexSet:
     cpdef bint add(self, uint32_t number, str text) except -1
     cpdef int remove(self, uint32_t number) except -1
     cdef int collect(self, const uint8_t* at, size_t size, list found) except -1
+    cdef bint rules_out(self, const uint8_t* at, size_t size) noexcept
     cdef int _make_room(self, uint32_t size) except -1
     cdef uint32_t _charset(self, const Charset* charset) except? 0xFFFFFFFFU
     cdef void _split_kinds(self, const Charset* charset) noexcept

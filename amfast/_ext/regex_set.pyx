@@ -303,6 +303,23 @@ cdef class RegexSet:
                 found.append(state.numbers[i])
         return 0
 
+    cdef bint rules_out(self, const uint8_t* at, size_t size) noexcept:
+        """Whether the states that are known show that none matches a text in UTF-8."""
+        cdef uint32_t number = self.first
+        cdef size_t i
+        if self.count == 0:
+            return True
+        if number == NOTHING:
+            return False
+        for i in range(size):
+            if self.states[number].size == 0:
+                return True
+            if at[i] & 0xC0 != 0x80:
+                number = self.states[number].next[self.kinds[at[i] if at[i] < 0x80 else OTHER]]
+                if number == UNKNOWN:
+                    return False
+        return self.states[number].matching_size == 0
+
     def candidates(self, str value not None):
         cdef bytes text = utf8_of(value)
         cdef list found = []

@@ -8,7 +8,7 @@ from functools import lru_cache, partial
 from typing import Any, Final
 
 from amfast._ext.listing import ask_rules_again
-from amfast._ext.pair_tests import Wanted
+from amfast._ext.pair_tests import Sieve, Wanted
 from amfast._ext.table import ALL_MARKS, SILENCE_ANCHOR, SOURCE_ANCHOR, TARGET_ANCHOR, Table
 from amfast.model.clock import Clock
 from amfast.model.json_text import encode_for_html, receivers_json
@@ -233,7 +233,7 @@ class Mutes:
 
 def _unmarked(index: Index[Any], *, everything: bool) -> bool | Wanted:
     """Which alerts without a marked pair a silence or rule may match: all, none, or those with a wanted pair."""
-    return Wanted(index.wants) if everything and not index.tries_always else everything
+    return Wanted(index.wants, Sieve(index.finders)) if everything and not index.tries_always else everything
 
 
 @lru_cache(STATUSES_REMEMBERED)

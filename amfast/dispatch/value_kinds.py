@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from amfast._ext.pair_tests import Sieve
 from amfast.dispatch.route import Route
 from amfast.model.matcher_conditions import Index, Need, filed_by
 from amfast.model.regex import Pattern
@@ -27,19 +28,21 @@ class ValueKinds:
         needs = {} if self.names is None else _needs(root)
         self.tested = frozenset(name for name, _ in needs)
         """Those of them whose values have kinds."""
-        self._named: dict[str, set[str]] = {name: set() for name in self.tested}
+        self._named: dict[str, set[bytes]] = {name: set() for name in self.tested}
         self._patterns: Index[int] = Index()
         for number, (name, wanted) in enumerate(needs):
             if isinstance(wanted, str):
-                self._named[name].add(wanted)
+                self._named[name].add(wanted.encode("utf-8", "surrogatepass"))
             else:
                 self._patterns.file([number], [(((name, wanted),),)])
         self._kinds: dict[tuple[str, tuple[Pattern, ...]], int] = {}
         """By the name and the patterns that match."""
+        self.sieve = Sieve(self._patterns.finders, self._named)
+        """Knows most values of kind 0."""
 
     def of(self, name: str, value: str) -> int | None:
         """The kind of a value: 0 if it is as good as none, None if no other value is known to be like it."""
-        if len(value) > CHARS_MAX or value in self._named[name]:
+        if len(value) > CHARS_MAX or value.encode() in self._named[name]:
             return None
         found = self._patterns.patterns_of(name, value)
         if not found:

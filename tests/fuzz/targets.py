@@ -233,6 +233,7 @@ def expressions(data: bytes) -> None:
         expressions = RegexSet()
         assert not expressions.add(0, text) or text not in matching or expressions.candidates(value)
     assert set(finder.matching(value)) == matching <= set(finder.candidates(value))
+    assert not (matching and finder.rules_out(value.encode()))
     for text in list(patterns)[::2]:
         finder.remove(text)
         matching.discard(text)

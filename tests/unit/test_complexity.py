@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from amfast._ext.table import StoredAlert
 from amfast.dispatch.destination import Destinations
 from amfast.model.matcher import MatcherMode, parse_matchers
 from amfast.model.timestamp import NS, format_nano
@@ -107,6 +108,22 @@ def test_the_routes_are_asked_once_for_all_values_that_their_matchers_do_not_tel
         post(side, range(1000), 100)
         assert len(asked) == 2
         assert sorted(map(len, side.dispatcher.sorted_members())) == [1, 999]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    "matcher", ["instance=host-000007", "instance=~.*-000007", "instance=~[a-z]+.0+[7x]"]
+)
+def test_values_that_match_no_route_are_placed_without_a_call_of_python(matcher: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        route = {"receiver": "a", "routes": [{"receiver": "b", "matchers": [matcher]}]}
+        side = AlertSide(clock, json.dumps({"route": route, "receivers": [{"name": "a"}, {"name": "b"}]}))
+        post(side, range(100, 200), 100)
+        unplaced: list[StoredAlert] = []
+        side.store.place = unplaced.extend
+        post(side, [7, *range(200, 700)], 100)
+        assert [one.labels["instance"] for one in unplaced] == ["host-000007"]
 
     run_virtual(main)
 

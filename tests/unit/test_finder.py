@@ -157,6 +157,41 @@ def test_many_patterns_without_text_cost_no_test_where_none_matches() -> None:
     assert len(tried) < 5, "of 1000"
 
 
+def finder_of(*texts: str) -> Finder[str]:
+    finder: Finder[str] = Finder()
+    for text in texts:
+        pattern = Pattern(text)
+        finder.add(text, pattern.globs, None if pattern.is_plain else pattern.matches, text)
+    return finder
+
+
+def test_a_short_value_is_ruled_out_at_a_glance_also_where_it_begins_as_patterns_do() -> None:
+    finder = finder_of(*[f"api-.*-{number:04}" for number in range(1000)])
+    assert finder.rules_out(b"web-a-0007")
+    assert finder.rules_out(b"api-a-7777")
+    assert not finder.rules_out(b"api-a-0007")
+    assert not finder.rules_out(b"w" * 257), "a glance does not go through a long one"
+
+
+def test_a_glance_follows_only_ways_that_the_automaton_has_gone() -> None:
+    finder = finder_of(r"[a-z]+\d", r"\d.\d")
+    assert not finder.rules_out(b"abc")
+    assert [finder.finds(value) for value in ("abc", "abc1", "1é1", "1éé")] == [False, True, True, False]
+    assert finder.rules_out(b"wxyz")
+    assert finder.rules_out("2üü".encode())
+    assert not finder.rules_out(b"xy2")
+    assert not finder.rules_out("2ü2".encode())
+
+
+def test_a_glance_gives_up_where_many_patterns_would_have_to_be_compared() -> None:
+    finder = finder_of(*[f".*{word}.*{word}.*" for word in range(1000, 1060)])
+    value = "-".join(map(str, range(1000, 1050)))
+    assert finder.rules_out(value[:50].encode())
+    assert not finder.rules_out(value.encode())
+    assert finder.matching(value) == ()
+    assert finder.matching(f"{value}-1049") == (".*1049.*1049.*",)
+
+
 @pytest.mark.parametrize("seed", range(20))
 def test_of_many_patterns_those_are_found_that_match_also_after_removals(seed: int) -> None:
     rng = random.Random(seed)
@@ -176,7 +211,9 @@ def test_of_many_patterns_those_are_found_that_match_also_after_removals(seed: i
             finder.add(text, pattern.globs, None if pattern.is_plain else pattern.matches, text)
         value = "".join(rng.choices(WORDS, k=rng.randint(0, 7)))
         expected = sorted(text for text in here if re2_says(text, value))
+        assert not (expected and finder.rules_out(value.encode()))
         assert sorted(finder.matching(value)) == sorted(finder.matching(value)) == expected
+        assert not (expected and finder.rules_out(value.encode())), "also when the automaton has seen it"
         assert finder.finds(value) is bool(expected)
     for text in here:
         finder.remove(text)

@@ -7,7 +7,8 @@ import random
 
 import pytest
 
-from amfast._ext.pair_tests import Wanted
+from amfast._ext.finder import Finder
+from amfast._ext.pair_tests import Sieve, Wanted
 from amfast._ext.table import ALL_MARKS, SILENCE_ANCHOR
 from amfast.config.load import loads
 from amfast.model.flush import Flush
@@ -127,6 +128,19 @@ def test_a_pattern_that_comes_later_is_asked_about_no_pair_but_its_own(seed: int
             new = [(rng.choice(["host", "alertname", "team"]), Pattern(rng.choice(PATTERNS)))]
             assert test.add(new)
             wanted += new
+
+    run_virtual(scenario)
+
+
+def test_nobody_is_asked_about_pairs_that_a_sieve_rules_out() -> None:
+    async def scenario(clock: VirtualClock) -> None:
+        side, pipeline = await flushed(clock)
+        asked: list[tuple[str, str]] = []
+        finder: Finder[int] = Finder()
+        finder.add(0, Pattern("db-1.*").globs, None)
+        side.store.table.silences_want = Wanted(lambda *pair: asked.append(pair), Sieve({"host": finder}))
+        assert not list(pipeline.alerts.marked(0, len(HOSTS), SILENCE_ANCHOR))
+        assert sorted(asked) == [("host", host) for host in HOSTS if host.startswith("db-1")]
 
     run_virtual(scenario)
 
