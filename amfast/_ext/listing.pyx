@@ -33,6 +33,10 @@ cdef extern from "Python.h":
     int _PyBytes_Resize(PyObject**, Py_ssize_t) except -1
 
 
+cdef extern from *:
+    void prefetch "__builtin_prefetch"(const void*) nogil
+
+
 cdef enum:
     LINE_BYTES = 64  # of the processor's cache
     BLOCK_ROWS = 32  # whose memory is waited for side by side
@@ -43,6 +47,15 @@ cdef enum:
     STATUS_EFFORT = 20  # of writing how an alert is muted, which many others are by the same
     COMPARISONS = 30000  # while a group is sorted
     WHOLE_GROUP = 1024  # members that are shown in one portion, unless they have large labels
+
+
+cdef inline uint32_t bring_text_near(Pair* pair) noexcept nogil:
+    """Touch a pair, and ask for the rest of it, or for so much that the processor goes on by itself."""
+    cdef uint32_t at = 0, size = min(pair.json_size, <uint32_t>(16 * LINE_BYTES))
+    while at < size:
+        at += LINE_BYTES
+        prefetch(pair.bytes + min(at, size))
+    return size
 
 
 def ask_rules_again(Table table not None, rows):
@@ -175,15 +188,14 @@ cdef class Listing:
         """Touch all that is soon read of some alerts, which lies scattered over the memory.
 
         Each alert leads from one place to the next, and each place has to be waited for. For many alerts side by side,
-        the waiting is done at the same time. (Prefetch instructions did not do: some processors drop them where the
-        address is not in the translation buffer, and these seldom are.)
+        the waiting is done at the same time. Prefetch instructions alone do not do: some processors drop them where the
+        address is not in the translation buffer, and these seldom are.
         """
         cdef Pair** pairs = self.table.pool.pairs
         cdef uint64_t sum = 0
-        cdef uint32_t i, j, at
+        cdef uint32_t i, j
         cdef Row* row
         cdef Form* form
-        cdef Pair* pair
         for i in range(count):
             row = &self.table.rows[ids[i]]
             sum += row.fingerprint + row.labels_size + row.rules_seen
@@ -194,27 +206,35 @@ cdef class Listing:
             row = &self.table.rows[ids[i]]
             form = &self.table.forms[row.said]
             sum += row.labels[0] + form.notes_size + form.is_known
+            prefetch(row.labels + row.labels_size)
             if row.place != NOTHING:
                 sum += self.places.places[row.place].refs
-        for i in range(count):
-            form = &self.table.forms[self.table.rows[ids[i]].said]
-            if form.notes_size:
-                sum += notes_of(form)[0]
         for i in range(count):
             row = &self.table.rows[ids[i]]
             form = &self.table.forms[row.said]
             for j in range(form.notes_size):
-                sum += pairs[notes_of(form)[j]].json_size
+                prefetch(&pairs[notes_of(form)[j]])
+            for j in range(row.labels_size):
+                prefetch(&pairs[row.labels[j]])
+        for i in range(count):
+            row = &self.table.rows[ids[i]]
+            form = &self.table.forms[row.said]
+            for j in range(form.notes_size):
+                prefetch(pairs[notes_of(form)[j]])
+            for j in range(row.labels_size):
+                prefetch(pairs[row.labels[j]])
+                prefetch(<uint8_t*>pairs[row.labels[j]] + LINE_BYTES)
+            if form.url != NOTHING:
+                prefetch(pairs[form.url])
+        for i in range(count):
+            row = &self.table.rows[ids[i]]
+            form = &self.table.forms[row.said]
+            for j in range(form.notes_size):
+                sum += bring_text_near(pairs[notes_of(form)[j]])
             for j in range(row.labels_size):
                 sum += pairs[row.labels[j]].json_size
-        for i in range(count):
-            form = &self.table.forms[self.table.rows[ids[i]].said]
-            for j in range(form.notes_size):
-                pair = pairs[notes_of(form)[j]]
-                at = 0
-                while at < pair.json_size:
-                    sum += pair.bytes[at]
-                    at += LINE_BYTES
+            if form.url != NOTHING:
+                sum += bring_text_near(pairs[form.url])
         self.touched = sum
 
     # What is true of an alert now

@@ -13,18 +13,18 @@ cdef inline uint8_t* put(uint8_t* out, const char* text, size_t size) noexcept n
 
 cdef inline uint8_t* put_pairs(uint8_t* out, Pair** pairs, const uint32_t* ids, uint32_t size) noexcept nogil:
     # Needs room for one word more than what it writes: most texts are so short that whole words cost less than a call.
-    cdef uint32_t i, at
+    cdef uint32_t i, at, end
     cdef Pair* pair
     for i in range(size):
         if i:
             out[0] = c","
             out += 1
         pair = pairs[ids[i]]
-        at = 0
-        while at < pair.json_size:
+        at, end = 0, pair.json_size
+        while at < end:
             memcpy(out + at, pair.bytes + at, WORD_BYTES)
             at += WORD_BYTES
-        out += pair.json_size
+        out += end
     return out
 
 
