@@ -92,7 +92,7 @@ cdef class Index:
     cdef set things  # all that is in it, if it is a shelf
     cdef dict shelves  # label name -> value -> shelf: a thing that is alone, several, or an index of their own
     cdef dict patterned  # the same by patterns in place of values
-    cdef readonly dict finders  # label name -> the patterns there are for it, here or in an index within; only of the outermost
+    cdef readonly dict finders  # label name -> its patterns, here or in an index within; only of the outermost
     cdef dict held  # how many shelves there are of a pair with a pattern; only of the outermost
     cdef dict free  # things to try always
     cdef dict lists  # thing -> its lists of conditions; only of the outermost index, and once they are needed
