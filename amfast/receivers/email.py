@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import re
 import socket
-from collections import Counter
-from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final
 
@@ -25,6 +23,7 @@ from amfast.receivers.mime import body, header
 from amfast.receivers.notifier import Notifier, hidden, secrets_of
 from amfast.receivers.payload import Pause
 from amfast.receivers.requests import cut_to_chars
+from amfast.receivers.smtp_refusals import PerhapsTooManyError
 from amfast.receivers.texts import Texts
 from amfast.template.gotime import Time
 from amfast.template.rendering import Renderer
@@ -32,8 +31,6 @@ from amfast.template.zones import Zone
 
 FEW: Final = 500
 """Alerts that are told of where all of them are too many for a template or the server."""
-PUT_OFF_MAX: Final = 12
-"""How often in a row a recipient may be refused for the time being while others have the mail: two minutes."""
 
 _ALERTS_AT_ONCE: Final = 100
 """That a mail may have to be written without letting other things go on: some milliseconds."""
@@ -56,7 +53,6 @@ class Email(Notifier[EmailConfig]):
     ) -> None:
         super().__init__(config, index, templates, pause)
         self._mail = mail
-        self._put_off: Counter[str] = Counter()
         self._login = (
             Login(config.auth_username, config.auth_identity, self._password, self._auth_secret)
             if config.auth_username
@@ -64,43 +60,38 @@ class Email(Notifier[EmailConfig]):
         )
 
     async def send(self, texts: Texts) -> None:
+        """Mail those who lack the mail. The attempt fails while one of them is refused for the time being.
+
+        A recipient who is refused for good fails it only if nobody has the mail.
+        """
         config, has_it = self.config, texts.notification.done
         sender, recipients, problems = envelope(config, texts)
-        waiting = [one for one in recipients if one not in has_it]
         errors: list[str] = []
 
         async def letter(size_max: int) -> bytes:
             written, errors[:] = await self._letter(texts, size_max)
             return written
 
-        mail = Mail(sender, waiting, letter, self._login)
-        refused = await self._mail.send(config, mail, self._pause)
-        for recipient in waiting:
-            if recipient not in refused:
-                has_it.add(recipient)
-                self._put_off.pop(recipient, None)
+        refused: dict[str, NotifyError] = {}
+        waiting = [one for one in recipients if one not in has_it]
+        while waiting:
+            left = await self._mail.send(config, Mail(sender, waiting, letter, self._login), self._pause)
+            has_it.update(one for one in waiting if one not in left)
+            refused = {one: error for one, error in {**refused, **left}.items() if one not in has_it}
+            if len(left) == len(waiting):
+                break  # the server took nobody, so it was not their number that it refused
+            waiting = [one for one, error in left.items() if isinstance(error, PerhapsTooManyError)]
+
+        trouble = "; ".join([*map(str, refused.values()), *errors, *problems])
+        trouble = trouble and cut_to_chars(hidden(trouble, secrets_of(config)), _TROUBLE_CHARS)
         if refused:
-            self._judge(refused, is_told=bool(has_it))
-        errors += [*problems, *map(str, refused.values())]
-        if errors:
-            trouble = hidden("; ".join(errors), secrets_of(config))
-            texts.notification.trouble = cut_to_chars(trouble, _TROUBLE_CHARS)
-
-    def _judge(self, refused: Mapping[str, NotifyError], *, is_told: bool) -> None:
-        """Raise NotifyError where another attempt should follow.
-
-        Where some have the mail, the others are given up on in the end: a notification that fails is made anew, and
-        would go to all of them again and again.
-        """
-        if not is_told:
-            raise min(refused.values(), key=lambda error: error.after_s)
-        again = []
-        for recipient, error in refused.items():
-            self._put_off[recipient] += 1
-            if not error.after_s and self._put_off[recipient] <= PUT_OFF_MAX:
-                again.append(error)
-        if again:
-            raise again[0]
+            soonest = min(refused.values(), key=lambda error: error.after_s)
+            if len(refused) == len(recipients):
+                raise soonest
+            if not soonest.after_s:
+                text = f"{len(recipients) - len(refused)} of {len(recipients)} recipients got the mail: {trouble}"
+                raise NotifyError(text, retry=True, reason=soonest.reason)
+        texts.notification.trouble = trouble
 
     async def _letter(self, texts: Texts, size_max: int) -> tuple[bytes, list[str]]:
         """See :func:`letter_of`."""

@@ -12,7 +12,7 @@ from amfast.model.notification import NotifyError
 from amfast.receivers.mime import ascii_address
 from amfast.receivers.payload import Pause
 from amfast.receivers.smtp_connection import ANSWER_S
-from amfast.receivers.smtp_refusals import FINAL, GONE, ConnectionOverError, refusal
+from amfast.receivers.smtp_refusals import FINAL, GONE, ConnectionOverError, recipient_refusal, refusal
 from amfast.receivers.smtp_session import Session
 
 THERE_S: Final = 2.0
@@ -156,7 +156,7 @@ class Server:
         is_about_address = answer.said.startswith(b"5.1.")
         is_final = answer.code // 100 == FINAL
         hint = _STRANGER if self._wants_login and is_final and not is_about_address else ""
-        return refusal(self._where, what, answer, hint)
+        return (recipient_refusal if place else refusal)(self._where, what, answer, hint)
 
     async def _send(self, letter: bytes, pause: Pause) -> Sequence[Reply]:
         """Send a mail in pieces that begin lines, as it may have megabytes. Returns the verdict, if there is one."""

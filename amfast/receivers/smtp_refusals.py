@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from amfast._ext.smtp_replies import Reply
@@ -24,10 +25,17 @@ _HINTS: Final = {
     552: "group by more labels, or say less in html and text",
 }
 _AUTH_CODES: Final = (530, 534, 535, 538)
+_TOO_MANY_CODES: Final = (452, 552)
+"""A server answers these to one recipient too many (RFC 5321, 4.5.3.1.10), and also where a mailbox is full."""
+_SAYS_TOO_MANY: Final = re.compile(r"^[45]\.5\.3\b|too many recipients", re.IGNORECASE)
 
 
 class ConnectionOverError(NotifyError):
     """The connection is over, or nobody answers on it, and nobody has the mail: another one may do better."""
+
+
+class PerhapsTooManyError(NotifyError):
+    """A recipient is refused whom the server may take in another mail that has fewer recipients."""
 
 
 def words(answer: Reply) -> str:
@@ -49,3 +57,14 @@ def refusal(where: HostPort, what: str, answer: Reply, hint: str = "") -> Notify
     text = f"{where} refuses {what}: {words(answer)}{hint and f' ({hint})'}"
     kind = ConnectionOverError if code == GONE else NotifyError
     return kind(text, retry=True, reason=reason, after_s=REFUSED_S if is_final else 0.0)
+
+
+def recipient_refusal(where: HostPort, what: str, answer: Reply, hint: str = "") -> NotifyError:
+    """As :func:`refusal`, for a recipient. Too many recipients is no refusal for good, whatever its code."""
+    says_too_many = _SAYS_TOO_MANY.search(answer.text) is not None
+    if not says_too_many and answer.code not in _TOO_MANY_CODES:
+        return refusal(where, what, answer, hint)
+    text = f"{where} refuses {what}: {words(answer)}"
+    if answer.code // 100 == FINAL and not says_too_many:
+        return PerhapsTooManyError(text, retry=True, reason="clientError", after_s=REFUSED_S)
+    return PerhapsTooManyError(text, retry=True, reason="serverError")

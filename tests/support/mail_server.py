@@ -51,6 +51,11 @@ class MailServer:
 
     refused: Mapping[str, str | list[str]] = field(default_factory=dict)
     mails: list[Mail] = field(default_factory=list)
+    recipients_max: int = 100
+    """Of one mail; each further one is answered with ``too_many``."""
+    too_many: str = "452 4.5.3 too many recipients"
+    refusals: int = 0
+    """How often a recipient was refused."""
     port: int = 0
     quits: int = 0
     silent: int = 0
@@ -98,9 +103,11 @@ class MailServer:
     async def handle_RCPT(  # noqa: N802
         self, _server: SMTP, _session: Any, envelope: Any, address: str, _options: Sequence[str]
     ) -> str:
-        answer = self._answer(address)
+        answer = self._answer(address) if len(envelope.rcpt_tos) < self.recipients_max else self.too_many
         if answer.startswith("250"):
             envelope.rcpt_tos.append(address)
+        else:
+            self.refusals += 1
         return answer
 
     def _answer(self, address: str) -> str:

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import socket
 import ssl
+import subprocess
+import sys
 from contextlib import suppress
 from contextvars import copy_context
 from dataclasses import replace
@@ -20,7 +23,7 @@ from amfast.config.receivers.email import EmailConfig
 from amfast.config.tls import TlsConfig
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
 from amfast.receivers import mail_client, smtp, smtp_session
-from amfast.receivers.email import PUT_OFF_MAX, Email
+from amfast.receivers.email import Email
 from amfast.receivers.mail_client import NetworkMail
 from amfast.receivers.payload import Pause
 from tests.support.alerts import alert
@@ -299,32 +302,121 @@ def test_who_was_refused_for_the_time_being_gets_the_mail_later_and_the_others_d
     assert (mails, error, told.trouble) == ([["b@x.example"], ["a@x.example"]], "", "")
 
 
-def test_who_is_put_off_again_and_again_is_given_up_on() -> None:
-    refusals = {"a@x.example": "452 4.2.2 mailbox full"}
-    assert "mailbox full" in sent(PUT_OFF_MAX, refusals)[1]
-    mails, error, told = sent(PUT_OFF_MAX + 1, refusals)
-    assert (mails, error) == ([["b@x.example"]], "")
-    assert "mailbox full" in told.trouble
+@pytest.mark.parametrize("said", ["450 4.2.0 greylisted", "452 4.2.2 mailbox full"])
+def test_every_attempt_fails_while_a_recipient_is_refused_for_the_time_being(said: str) -> None:
+    mails, error, _ = sent(30, {"a@x.example": said})
+    assert mails == [["b@x.example"]]
+    assert error.startswith("1 of 2 recipients got the mail: ")
+    assert error.endswith(f"refuses the recipient a@x.example: {said}")
 
 
-def test_who_was_put_off_and_got_the_mail_is_waited_for_as_long_the_next_time() -> None:
-    async def main() -> list[int]:
-        putting_off = ["451 4.7.1 greylisted"] * PUT_OFF_MAX
-        attempts = []
-        async with mail_server(refused={"a@x.example": [*putting_off, "250 yes", *putting_off]}) as there:
+def test_a_recipient_who_is_refused_in_many_notifications_gets_each_of_them() -> None:
+    async def main() -> list[list[str]]:
+        async with mail_server(refused={"a@x.example": ["450 4.2.0 greylisted"] * 20}) as there:
             receiver = email(there, **TWO)
-            for _ in range(2):
-                told, count = notification(alert(alertname="X")), 0
-                while "a@x.example" not in told.done:
-                    count += 1
-                    with suppress(NotifyError):
-                        await receiver.notify(told)
-                        break
-                attempts.append(count)
-        assert [mail.recipients for mail in there.mails] == [["b@x.example"], ["a@x.example"]] * 2
-        return attempts
+            notifications = [notification(alert(alertname="X", n=str(n))) for n in range(20)]
+            for one in notifications:
+                with pytest.raises(NotifyError, match="greylisted"):
+                    await receiver.notify(one)
+            for one in notifications:
+                await receiver.notify(one)
+        return [mail.recipients for mail in there.mails]
 
-    assert asyncio.run(main()) == [PUT_OFF_MAX + 1] * 2
+    assert asyncio.run(main()) == [["b@x.example"]] * 20 + [["a@x.example"]] * 20
+
+
+THREE = {"to": "a@x.example, b@x.example, c@x.example"}
+
+
+def test_who_is_refused_for_good_is_named_while_another_is_waited_for_and_afterwards() -> None:
+    _, error, _ = sent(1, {"a@x.example": "550 5.1.1 gone", "b@x.example": "450 busy"}, THREE)
+    assert "a@x.example: 550 5.1.1 gone" in error
+    assert "b@x.example: 450 busy" in error
+    mails, error, told = sent(2, {"a@x.example": "550 5.1.1 gone", "b@x.example": ["450 busy"]}, THREE)
+    assert (mails, error) == ([["c@x.example"], ["b@x.example"]], "")
+    assert told.trouble.endswith("a@x.example: 550 5.1.1 gone")
+
+
+def test_who_is_refused_for_good_does_not_delay_the_next_attempt_for_another() -> None:
+    error = refused(refused={"a@x.example": "550 5.1.1 gone", "b@x.example": "450 busy"}, config=TWO)
+    assert (error.retry, error.reason, error.after_s) == (True, "serverError", 0)
+
+
+@pytest.mark.parametrize("said", ["452 4.5.3 too many recipients", "552 5.5.3 no more", "552 enough"])
+def test_who_is_one_too_many_for_a_mail_gets_another_in_the_same_attempt(said: str) -> None:
+    mails, error, told = sent(1, {}, THREE, recipients_max=1, too_many=said)
+    assert (mails, error, told.trouble) == ([["a@x.example"], ["b@x.example"], ["c@x.example"]], "", "")
+
+
+@pytest.mark.parametrize("said", ["552 5.5.3 no more", "552 Too many recipients", "550 5.5.3 no more"])
+def test_too_many_recipients_is_no_refusal_for_good_whatever_its_code(said: str) -> None:
+    assert sent(1, {"b@x.example": said})[1].endswith(f"b@x.example: {said}")
+    mails, error, told = sent(2, {"b@x.example": [said] * 2})
+    assert (mails, error, told.trouble) == ([["a@x.example"], ["b@x.example"]], "", "")
+
+
+def test_a_mailbox_that_is_full_for_good_is_not_taken_for_one_recipient_too_many() -> None:
+    mails, error, told = sent(1, {"b@x.example": "552 5.2.2 mailbox full"})
+    assert (mails, error) == ([["a@x.example"]], "")
+    assert told.trouble.endswith("refuses the recipient b@x.example: 552 5.2.2 mailbox full")
+
+
+def test_where_the_server_goes_amid_the_recipients_all_get_the_mail_in_the_next_attempt() -> None:
+    mails, error, _ = sent(2, {"b@x.example": ["421 4.3.2 closing"]}, THREE)
+    assert (mails, error) == ([["a@x.example", "b@x.example", "c@x.example"]], "")
+
+
+def test_who_has_the_mail_does_not_get_it_again_where_the_server_goes_before_the_rest_have_it() -> None:
+    mails, error, _ = sent(2, {"b@x.example": ["421 4.3.2 closing"]}, recipients_max=1)
+    assert (mails, error) == ([["a@x.example"], ["b@x.example"]], "")
+
+
+def test_who_was_accepted_for_a_mail_that_is_then_refused_gets_it_in_the_next_attempt() -> None:
+    refusals = {"a@x.example": ["450 busy"], "": ["451 4.3.0 cannot queue"]}
+    mails, error, _ = sent(2, refusals)
+    assert (mails[-1], error) == (["a@x.example", "b@x.example"], "")
+
+
+def test_a_recipient_who_is_refused_on_a_kept_connection_gets_the_mail_later() -> None:
+    async def main() -> list[list[str]]:
+        async with mail_server(refused={"a@x.example": ["250 yes", "450 busy"]}) as there:
+            receiver, second = email(there, **TWO), notification(alert(alertname="Y"))
+            await receiver.notify(notification(alert(alertname="X")))
+            with pytest.raises(NotifyError, match="450 busy"):
+                await receiver.notify(second)
+            assert there.connections == 1
+            await receiver.notify(second)
+        return [mail.recipients for mail in there.mails]
+
+    assert asyncio.run(main()) == [["a@x.example", "b@x.example"], ["b@x.example"], ["a@x.example"]]
+
+
+@pytest.mark.parametrize(
+    ("server", "status", "says"),
+    [
+        (
+            {"refused": {"a@x.example": "450 busy"}},
+            1,
+            r"failed .* 1 of 2 .* 450 busy \(a node would try again",
+        ),
+        ({"refused": {"a@x.example": "550 gone"}}, 0, r"delivered .* not all of it worked: .* 550 gone$"),
+        ({"recipients_max": 1}, 0, r"delivered in \S+ s$"),
+    ],
+)
+def test_the_tool_says_who_lacks_the_mail(server: dict, status: int, says: str, tmp_path: Path) -> None:
+    async def main() -> subprocess.CompletedProcess[str]:
+        async with mail_server(**server) as there:
+            file = tmp_path / "alertmanager.yml"
+            file.write_text(
+                "route: {receiver: team}\nreceivers: [{name: team, email_configs: [{require_tls: false, "
+                f"to: '{TWO['to']}', from: am@x.example, smarthost: '127.0.0.1:{there.port}'}}]}}]"
+            )
+            command = [sys.executable, "-m", "amfast.tool", "receivers", "test", f"--config.file={file}"]
+            return await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True)
+
+    ended = asyncio.run(main())
+    assert ended.returncode == status
+    assert re.search(says, ended.stdout)
 
 
 def test_an_entry_that_is_no_address_keeps_no_other_from_the_mail() -> None:
