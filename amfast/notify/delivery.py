@@ -58,6 +58,12 @@ class Delivery(RetryingDelivery):
         settled = self._succeed(telling)
         return self.owed(telling.flush) if settled is None else await self._settle(telling.flush, settled)
 
+    def _end(self, flush: Flush) -> frozenset[int]:
+        """With nothing left to say, the next notification is a new one for all recipients."""
+        if partial := self.context.nflog.partial:
+            partial.pop(self._key(flush), None)
+        return super()._end(flush)
+
     async def _settle(self, flush: Flush, settled: Awaitable[None]) -> frozenset[int]:
         await settled  # the group forgets the end that was told; a crash must not
         return self.owed(flush)

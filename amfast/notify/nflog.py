@@ -15,11 +15,13 @@ from amfast._ext.pb import EntryFields, decode_entries, in_portions
 from amfast._ext.request_timer import Timed
 from amfast.model.clock import Clock
 from amfast.model.expiry import Expiry
+from amfast.model.flush import Flush
+from amfast.model.flush_alerts import Alerts
 from amfast.model.metric import Family, Histogram, single
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.persistence import NoPersistence, Persistence
 from amfast.model.slices import batches, completed, emptying, portions
-from amfast.notify.pending_resolved import Key, PendingResolved
+from amfast.notify.pending_resolved import KEPT_US, Key, PendingResolved
 
 PORTION_BYTES: Final = 64 << 10
 """So much of what a peer sends is read before the event loop may go on: a millisecond."""
@@ -37,6 +39,19 @@ class LogKey(NamedTuple):
     idx: int
 
 
+class PartialNotification(NamedTuple):
+    """A notification that some recipients of an integration have got, while others are still refused."""
+
+    recipients: frozenset[str]
+    """Those who have got it."""
+    sent: EntryFields
+    """What they have got, and when."""
+    logged: EntryFields | None
+    """The entry of the log at that time. A newer one says that all recipients were notified since."""
+    until_us: int
+    """When to forget it, as its group is no longer flushed."""
+
+
 class NotificationLog(PlainLog):
     """The latest entry of every key."""
 
@@ -50,6 +65,8 @@ class NotificationLog(PlainLog):
         self._met_us = 0
         self._expiry: Expiry[Key] = Expiry(clock)
         self._query_times = Histogram()
+        self.partial: dict[Key, PartialNotification] = {}
+        """These are no entries: peers and files do not get them, and their groups count as not notified."""
         self.persistence: Persistence
         self.find: Timed = Timed(
             self._logged.get, stopwatch_ns or (lambda: clock.monotonic_us() * 1000), self._query_times
@@ -70,6 +87,35 @@ class NotificationLog(PlainLog):
         logged = self._logged.get(key)
         told = self.left_out(key).union(() if logged is None else logged.entry.firing).intersection(muted)
         self.pending_resolved.keep(key, told | self.pending_resolved.of(key).intersection(others), next_us)
+
+    def record_partial(
+        self, key: Key, flush: Flush, alerts: Alerts, recipients: Collection[str], *, send_resolved: bool
+    ) -> None:
+        """Remember that a flush has ended with only these recipients notified of the alerts.
+
+        They must hear of every change from there, also of one that leads back to what the entry of the log says.
+        """
+        before = self.partial_of(key, flush, alerts)
+        sent_ns = flush.now_ns if before is None else before.sent.timestamp_ns
+        sent = EntryFields(*key, sent_ns, alerts.firing, alerts.resolved, b"", b"", 0)
+        if (entry := self.peek(key)) is not None:
+            self._doubt(key, sent, entry)
+        if send_resolved:
+            self.pending_resolved.keep(key, self.pending_resolved.of(key).union(sent.firing), flush.next_us)
+        until_us = (flush.next_us or flush.deadline_us) + KEPT_US
+        self.partial[key] = PartialNotification(frozenset(recipients), sent, self.peek(key), until_us)
+
+    def partial_of(self, key: Key, flush: Flush, alerts: Alerts) -> PartialNotification | None:
+        """What an earlier flush has sent to some recipients, if these alerts are neither news nor a repeat to them."""
+        partial = self.partial.get(key)
+        if partial is None or self.is_newer(key, partial.logged):
+            return None
+        sent = partial.sent
+        is_known = set(sent.firing).issuperset(alerts.firing) and set(sent.resolved).issuperset(
+            alerts.resolved
+        )
+        is_repeat = alerts.firing and abs(flush.now_ns - sent.timestamp_ns) > flush.repeat_interval_ns
+        return partial if is_known and not is_repeat else None
 
     def part(self, keys: Iterable[Key], clock: Clock) -> NotificationLog:
         """A log of its own that knows of these keys what this one does, and goes by another clock."""
@@ -210,6 +256,12 @@ class NotificationLog(PlainLog):
         """Do as :meth:`collect_garbage` does, a slice at each step."""
         now_ns = self._clock.now_ns()
         yield from self.pending_resolved.collecting()
+        now_us = self._clock.monotonic_us()
+        for keys in batches(list(self.partial), ENTRIES_A_SLICE):
+            for key in keys:
+                if key in self.partial and self.partial[key].until_us <= now_us:
+                    del self.partial[key]
+            yield
         over: list[Key] = large_list(())
         for keys in portions(self._logged, ENTRIES_A_SLICE):
             for key in keys:

@@ -20,7 +20,8 @@ Key: TypeAlias = tuple[bytes, str, str, int]
 class PendingResolved(dict[Key, frozenset[int]]):
     """Per integration and group, the hashes of alerts that are muted now and were told to fire before.
 
-    The log alone does not say: its entry goes with the next notification of the group, and with time.
+    The log alone does not say: its entry goes with the next notification of the group, and with time. Alerts of which
+    only some recipients were notified are here too, because the log has no entry for that.
     """
 
     def __init__(self, clock: Clock) -> None:

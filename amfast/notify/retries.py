@@ -55,6 +55,7 @@ class RetryingDelivery(PlainDelivery):
         """
         error: NotifyError | None = None
         news, nflog = telling.news, self.context.nflog
+        self._resume_partial(telling)
         try:
             if telling.request is None:
                 if (turn := self.breaker.turn()) is not None:
@@ -126,6 +127,24 @@ class RetryingDelivery(PlainDelivery):
         telling.counts.failures[reason] += 1
         self._note_failure(telling, why)
         self._keep_failure(telling, why)
+        self._record_partial(telling)
+
+    def _record_partial(self, telling: Telling) -> None:
+        """Remember which recipients have a notification that was given up, or each flush would send them a copy."""
+        news, notification, nflog = telling.news, telling.notification, self.context.nflog
+        if notification is not None and notification.done and not nflog.is_newer(news.key, news.entry):
+            ends = self.integration.send_resolved
+            nflog.record_partial(
+                news.key, telling.flush, notification.alerts, notification.done, send_resolved=ends
+            )
+
+    def _resume_partial(self, telling: Telling) -> None:
+        """Leave out the recipients who have got the same from an earlier flush."""
+        notification, nflog = telling.notification, self.context.nflog
+        if notification is not None and (
+            partial := nflog.partial_of(telling.news.key, telling.flush, notification.alerts)
+        ):
+            notification.done.update(partial.recipients)
 
     def _keep_failure(self, telling: Telling, error: str, *, goes_on: bool = False) -> None:
         """Have the history know."""

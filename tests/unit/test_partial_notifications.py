@@ -1,0 +1,174 @@
+"""Whole nodes that mail two recipients, one of whom the server refuses for longer than a flush lasts."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Mapping
+
+import pytest
+
+from amfast._ext.smtp_replies import Reply
+from amfast.config.receivers.email import EmailConfig
+from amfast.daemon import app
+from amfast.model.notification import NotifyError
+from amfast.notify.nflog import LogKey
+from amfast.notify.pending_resolved import KEPT_US
+from amfast.receivers.mail import Mail
+from amfast.receivers.payload import Pause
+from amfast.receivers.smtp_refusals import refusal
+from tests.support.nodes import Nodes
+
+ANN, BOB = "ann@x.example", "bob@x.example"
+CONFIG = f"""
+route: {{receiver: team, group_by: [team], group_wait: 10s, group_interval: 5m, repeat_interval: 4h}}
+receivers:
+- name: team
+  email_configs:
+  - to: {ANN}, {BOB}
+    from: am@x.example
+    smarthost: mail.invalid:25
+    send_resolved: true
+    html: ''
+    headers: {{Subject: '{{{{ range .Alerts }}}}{{{{ .Labels.n }}}} {{{{ .Status }}}};{{{{ end }}}}'}}
+"""
+KEY = LogKey(b'{}:{team="a"}', "team", "email", 0)
+ONE, TWO = {"team": "a", "n": "1"}, {"team": "a", "n": "2"}
+FLUSHES_S = 1000
+"""Time for three flushes."""
+
+
+class Mailboxes:
+    """A mail client that keeps the subjects for each recipient, unless the mailbox is full."""
+
+    def __init__(self) -> None:
+        self.full = {ANN}
+        self.subjects: defaultdict[str, list[str]] = defaultdict(list)
+
+    async def send(self, config: EmailConfig, mail: Mail, _pause: Pause) -> Mapping[str, NotifyError]:
+        assert mail.recipients, "servers refuse a mail to nobody"
+        subject = re.findall("Subject: (.*);", (await mail.letter(0)).decode())[0]
+        for one in set(mail.recipients) - self.full:
+            self.subjects[one].append(subject)
+        error = refusal(config.smarthost, "the recipient", Reply(450, b"4.2.2 mailbox full"))
+        return {one: error for one in mail.recipients if one in self.full}
+
+
+@pytest.fixture
+def boxes(monkeypatch: pytest.MonkeyPatch) -> Mailboxes:
+    made = Mailboxes()
+    monkeypatch.setattr(app, "NetworkMail", lambda: made)
+    return made
+
+
+def fire(nodes: Nodes, *alerts: Mapping[str, str]) -> None:
+    nodes.post(*alerts, ends_in_s=1_000_000)
+    nodes.pass_s(FLUSHES_S)
+
+
+def resolve(nodes: Nodes, *alerts: Mapping[str, str]) -> None:
+    nodes.post(*alerts, ends_in_s=0, began_s=FLUSHES_S)
+    nodes.pass_s(FLUSHES_S)
+
+
+def test_each_recipient_gets_one_mail_and_the_log_is_written_when_all_have_it(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG) as nodes:
+        log = nodes.nodes[0].app.nflog
+        fire(nodes, ONE)
+        assert (boxes.subjects, log.peek(KEY)) == ({BOB: ["1 firing"]}, None)
+        boxes.full.clear()
+        nodes.pass_s(FLUSHES_S)
+        assert boxes.subjects == {ANN: ["1 firing"], BOB: ["1 firing"]}
+        assert log.peek(KEY) is not None
+
+
+def test_the_others_hear_of_every_change_meanwhile(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG) as nodes:
+        fire(nodes, ONE)
+        fire(nodes, TWO)
+        resolve(nodes, ONE)
+        resolve(nodes, TWO)
+        fire(nodes, ONE)
+        assert boxes.subjects[BOB] == [
+            "1 firing",
+            "1 firing;2 firing",
+            "1 resolved;2 firing",
+            "1 resolved;2 resolved",
+            "1 firing;2 resolved",
+        ]
+        boxes.full.clear()
+        nodes.pass_s(FLUSHES_S)
+        assert (boxes.subjects[ANN], len(boxes.subjects[BOB])) == (["1 firing;2 resolved"], 5)
+
+
+def test_who_heard_that_an_alert_is_resolved_hears_that_it_fires_again(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG) as nodes:
+        boxes.full.clear()
+        fire(nodes, ONE)
+        boxes.full.add(ANN)
+        resolve(nodes, ONE)
+        fire(nodes, ONE)
+        assert boxes.subjects[BOB] == ["1 firing", "1 resolved", "1 firing"]
+
+
+def test_an_alert_that_fires_again_is_mailed_again_where_its_end_is_not_sent(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG.replace("send_resolved: true", "send_resolved: false")) as nodes:
+        fire(nodes, ONE, TWO)
+        resolve(nodes, TWO)
+        resolve(nodes, ONE)
+        fire(nodes, ONE)
+        assert boxes.subjects[BOB] == ["1 firing;2 firing", "1 firing"]
+
+
+def test_an_alert_that_ends_while_it_is_silenced_is_resolved_for_the_others_afterwards(
+    boxes: Mailboxes,
+) -> None:
+    with Nodes(CONFIG) as nodes:
+        fire(nodes, ONE)
+        nodes.silence('n="1"', for_s=2 * FLUSHES_S)
+        resolve(nodes, ONE)
+        assert boxes.subjects[BOB] == ["1 firing"]
+        nodes.pass_s(2 * FLUSHES_S)
+        assert boxes.subjects[BOB] == ["1 firing", "1 resolved"]
+
+
+def test_the_others_get_repeats_of_what_fires_and_none_of_what_is_resolved(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG.replace("4h", "30m")) as nodes:
+        fire(nodes, ONE)
+        nodes.pass_s(3600)
+        resolve(nodes, ONE)
+        nodes.pass_s(3600)
+        assert boxes.subjects[BOB] == ["1 firing"] * 3 + ["1 resolved"]
+
+
+def test_a_reload_sends_no_copy_and_one_that_drops_the_recipient_ends_the_attempts(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG) as nodes:
+        fire(nodes, ONE)
+        nodes.reload()
+        nodes.pass_s(FLUSHES_S)
+        nodes.config = CONFIG.replace(f"{ANN}, ", "")
+        nodes.reload()
+        nodes.pass_s(FLUSHES_S)
+        assert boxes.subjects == {BOB: ["1 firing"]}
+        assert nodes.nodes[0].app.nflog.peek(KEY) is not None
+
+
+def test_each_node_of_a_cluster_mails_the_others_once(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG, nodes=3) as nodes:
+        fire(nodes, ONE)
+        boxes.full.clear()
+        nodes.pass_s(FLUSHES_S)
+        assert boxes.subjects == {ANN: ["1 firing"], BOB: ["1 firing"] * 3}
+
+
+def test_who_has_the_mail_of_a_group_that_is_gone_is_forgotten_in_the_end(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG) as nodes:
+        log = nodes.nodes[0].app.nflog
+        fire(nodes, ONE)
+        nodes.config = CONFIG.replace("group_by: [team]", "group_by: [n]")
+        boxes.full.add(BOB)
+        nodes.reload()
+        resolve(nodes, ONE)
+        assert list(log.partial) == [KEY]
+        nodes.pass_s(KEPT_US / 1e6 + 3600)
+        assert not log.partial
