@@ -5,70 +5,94 @@
 /** @typedef {{ name: string, op: Operator, value: string }} Matcher */
 /** @typedef {"=" | "!=" | "=~" | "!~"} Operator */
 
-const NAME = /^[^\s{}!=~,\\"'`]+/;
-const OPERATOR = /^\s*(=~|!~|!=|==|=)\s*/;
+/** A text in quotes. Phones and chats make curly ones of those that were typed, and not always a pair. */
+export const QUOTED = [
+  /"(?:[^"\\]|\\.)*"/,
+  /'(?:[^'\\]|\\.)*'/,
+  /[“”„«»](?:[^“”«»"\\]|\\.)*[“”«»"]/,
+  /[‘’‚](?:[^‘’'\\]|\\.)*[‘’']/,
+]
+  .map(({ source }) => source)
+  .join("|");
+export const OPERATOR = "=~|!~|!=|==|=";
+const QUOTE = `"'“”„«»‘’‚`;
+const NAME = String.raw`[\p{L}\p{N}_:][\p{L}\p{M}\p{N}_:./-]*`;
+/** A value without quotes. It has nothing that may be a slip in the operator, a further matcher, or invisible. */
+const BARE = String.raw`(?![!~])[^\s\p{Cf}{}=,\x60${QUOTE}]+`;
+const HEAD = String.raw`(${QUOTED}|${NAME})\s*(${OPERATOR})\s*`;
+/** Behind a value without quotes, a word that begins no matcher may be a part of the value or a remark. */
+const MATCHER = new RegExp(String.raw`^${HEAD}(${QUOTED}|${BARE}(?=\s*(?:[,}]|$)|\s+${HEAD}))[\s,]*`, "su");
+const BEGUN = new RegExp(`^${HEAD}`, "su");
+const IN_QUOTES = new RegExp(`^(?:${QUOTED})$`, "s");
 const SIMPLE = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
 
 /**
- * What can be read of `{a="b", c=~"d"}`, with or without braces, quotes, blanks and a comma at the end.
+ * What can be read of `{a="b", c=~"d"}`, with or without braces, quotes, blanks and commas.
  *
  * @param {string} text
- * @returns {{ matchers: Matcher[], unread: string }} with what cannot be read, from where it begins
+ * @returns {{ matchers: Matcher[], unread: string, advice: string }} with what cannot be read, from where it begins, and
+ *   what to write there
  */
 export function readMatchers(text) {
-  let rest = behindCommas(text.trim().replace(/^\{/, "").replace(/\}$/, ""));
+  const whole = text.trim();
+  const isBraced = whole.startsWith("{");
+  let rest = whole.replace(/^\{?[\s,]*/, "");
   /** @type {Matcher[]} */
   const matchers = [];
-  while (rest) {
-    const name = /^["']/.test(rest) ? readQuoted(rest) : readBare(rest, NAME);
-    const operator = name && OPERATOR.exec(name.rest);
-    if (!name || !operator) {
-      return { matchers, unread: rest };
-    }
-    const behind = name.rest.slice(operator[0].length);
-    const value = /^["']/.test(behind) ? readQuoted(behind) : readBare(behind, /^[^,]*/);
-    if (!value) {
-      return { matchers, unread: rest };
-    }
-    const op = /** @type {Operator} */ (operator[1] === "==" ? "=" : operator[1]);
-    matchers.push({ name: name.text, op, value: value.text });
-    rest = behindCommas(value.rest);
+  for (let found = MATCHER.exec(rest); found; found = MATCHER.exec(rest)) {
+    matchers.push(matcherOf(found[1], found[2], found[3]));
+    rest = rest.slice(found[0].length);
   }
-  return { matchers, unread: "" };
+  if (isBraced && rest === "") {
+    // Chats end a link at the first blank, and the matchers behind it are lost.
+    return { matchers, unread: whole, advice: "The closing brace is missing, and perhaps matchers before it." };
+  }
+  if (isBraced && rest.startsWith("}")) {
+    const unread = rest.slice(1).trim();
+    return { matchers, unread, advice: unread && "Nothing may follow the closing brace." };
+  }
+  const unread = isBraced ? rest.replace(/\}$/, "") : rest;
+  return { matchers, unread, advice: unread && adviceOn(unread) };
 }
 
-/** @param {string} text */
-function behindCommas(text) {
-  return text.replace(/^[\s,]+/, "");
+/** @param {string} unread */
+function adviceOn(unread) {
+  const begun = BEGUN.exec(unread);
+  if (!begun) {
+    return 'Write a name, one of = != =~ !~ and a value, as in instance="db-1", with commas between matchers.';
+  }
+  const value = unread.slice(begun[0].length);
+  if (/^(,|$)/.test(value)) {
+    return 'The value is missing. An empty one is written "".';
+  }
+  if (/^[=!~]/.test(value)) {
+    return "The operator is one of = != =~ !~.";
+  }
+  return QUOTE.includes(value[0])
+    ? "The closing quote is missing, or is of another kind than the first."
+    : 'Put a value with blanks or signs in double quotes, as in job="a b", with commas between matchers.';
 }
 
 /**
- * @param {string} text
- * @param {RegExp} what
+ * A matcher of its parts as they were written.
+ *
+ * @param {string} name
+ * @param {string} op
+ * @param {string} value
+ * @returns {Matcher}
  */
-function readBare(text, what) {
-  const found = what.exec(text);
-  return found && { text: found[0].trim(), rest: text.slice(found[0].length) };
+export function matcherOf(name, op, value) {
+  return { name: unquoted(name), op: /** @type {Operator} */ (op === "==" ? "=" : op), value: unquoted(value) };
 }
 
-/** @param {string} text */
-function readQuoted(text) {
-  const quote = text[0];
-  let value = "";
-  for (let at = 1; at < text.length; at++) {
-    const char = text[at];
-    if (char === quote) {
-      return { text: value, rest: text.slice(at + 1) };
-    }
-    if (char === "\\" && at + 1 < text.length) {
-      at++;
-      const escaped = text[at];
-      value += escaped === "n" ? "\n" : escaped === quote || escaped === "\\" ? escaped : `\\${escaped}`;
-    } else {
-      value += char;
-    }
-  }
-  return null;
+/**
+ * A text without its quotes and escapes. As at the node, other backslashes stay, which regular expressions need.
+ *
+ * @param {string} text
+ */
+function unquoted(text) {
+  const [inner, quote] = IN_QUOTES.test(text) ? [text.slice(1, -1), text.slice(-1)] : [text, ""];
+  return inner.replace(/\\(.)/gs, (all, char) => (char === "n" ? "\n" : `\\"${quote}`.includes(char) ? char : all));
 }
 
 /** @param {Matcher} matcher */

@@ -2,13 +2,12 @@
  * Reads what people type to find alerts: matchers, and words from anywhere in an alert.
  */
 
-import { readMatchers } from "./matchers.js";
+import { matcherOf, OPERATOR, QUOTED } from "./matchers.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
 
-const QUOTED = `"(?:[^"\\\\]|\\\\.)*"|'(?:[^'\\\\]|\\\\.)*'`;
 const PIECE = new RegExp(
-  `(?<matcher>(?:${QUOTED}|[^\\s{}!=~,"'\`]+)\\s*(?:=~|!~|!=|=)\\s*(?:${QUOTED}|[^\\s,}]*))|(?<phrase>${QUOTED})|(?<word>[^\\s,{}]+)`,
+  `(?<name>${QUOTED}|[^\\s{}!=~,"'\`]+)\\s*(?<op>${OPERATOR})\\s*(?<value>${QUOTED}|[^\\s,}]*)|(?<phrase>${QUOTED})|(?<word>[^\\s,{}]+)`,
   "g",
 );
 
@@ -21,8 +20,8 @@ export function readSearch(text) {
   const matchers = [];
   const words = [];
   for (const { groups } of text.matchAll(PIECE)) {
-    if (groups?.matcher) {
-      matchers.push(...readMatchers(groups.matcher).matchers);
+    if (groups?.op) {
+      matchers.push(matcherOf(groups.name, groups.op, groups.value));
     } else if (groups) {
       words.push(groups.phrase?.slice(1, -1) ?? groups.word);
     }

@@ -16,11 +16,24 @@ const UNITS = [
 ];
 /** Those that were made. To make one takes a phone milliseconds. @type {Map<string, Intl.DateTimeFormat>} */
 const FORMATS = new Map();
-const PARTS = /(\d+(?:\.\d+)?)\s*(w|d|h|m|s)[a-z]*/gi;
-const LENGTHS = /** @type {Record<string, number>} */ ({
-  ...Object.fromEntries(UNITS.map(([ms, unit]) => [unit, ms])),
-  s: 1000,
-});
+/**
+ * How the units of a typed duration are spelled, the largest first. A year has 365 days, as in Prometheus.
+ *
+ * @type {[number, string][]}
+ */
+const SPELLINGS = [
+  [365 * DAY, "y|yrs?|years?"],
+  [7 * DAY, "w|wks?|weeks?"],
+  [DAY, "d|days?"],
+  [HOUR, "h|hrs?|hours?"],
+  [MINUTE, "m|mins?|minutes?"],
+  [1000, "s|secs?|seconds?"],
+];
+/** Three digits behind a point or a comma may be thousands, so a fraction has two at most. */
+const DURATION = new RegExp(
+  `^${SPELLINGS.map(([, unit]) => String.raw`(?:(\d+(?:[.,]\d\d?)?)\s*(?:${unit})\s*)?`).join("")}$`,
+  "i",
+);
 
 /**
  * A duration in its two largest units: `2d 4h`.
@@ -43,20 +56,32 @@ export function short(ms) {
 }
 
 /**
- * The milliseconds of `1h 30m`, `2d` or `90` (minutes); undefined if the text is no duration.
+ * A duration to the minute, which {@link readDuration} can read: `9d 4h 30m`.
+ *
+ * @param {number} ms
+ */
+export function writeDuration(ms) {
+  const minutes = Math.max(Math.round(ms / MINUTE), 1);
+  const counts = { d: Math.floor(minutes / (24 * 60)), h: Math.floor(minutes / 60) % 24, m: minutes % 60 };
+  return Object.entries(counts)
+    .flatMap(([unit, count]) => (count > 0 ? `${count}${unit}` : []))
+    .join(" ");
+}
+
+/**
+ * The milliseconds of `1h 30m`, `1.5h` or `2 days`; undefined unless all of the text is a duration with one meaning.
  *
  * @param {string} text
  */
 export function readDuration(text) {
-  if (/^\s*\d+\s*$/.test(text)) {
-    return Number(text) * MINUTE;
+  // Keyboards for Chinese and Japanese type digits and letters of full width.
+  const plain = text.trim().replace(/[\uff01-\uff5e]/g, (char) => char.normalize("NFKC"));
+  const counts = DURATION.exec(plain)?.slice(1);
+  if (!counts || /M(?![a-zA-Z])/.test(plain)) {
+    return undefined; // a capital M is a month in Grafana and elsewhere
   }
-  let total = 0;
-  const rest = text.replace(PARTS, (_all, count, unit) => {
-    total += Number(count) * LENGTHS[unit.toLowerCase()];
-    return "";
-  });
-  return rest.trim() === "" && total > 0 ? total : undefined;
+  const ms = SPELLINGS.reduce((sum, [length], at) => sum + length * Number(counts[at]?.replace(",", ".") ?? 0), 0);
+  return Math.round(ms) || undefined;
 }
 
 /**

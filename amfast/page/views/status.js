@@ -58,11 +58,11 @@ export async function open(place) {
   /** @param {Event} event */
   async function find(event) {
     event.preventDefault();
-    const { matchers, unread } = readMatchers(labels.value);
+    const { matchers, unread, advice } = readMatchers(labels.value);
     try {
       const root = await api.routes(matchers);
       tree.replaceChildren(
-        unread ? h("p", { class: "problem" }, `This cannot be read: ${unread}`) : "",
+        unread ? h("p", { class: "problem" }, `This cannot be read: ${unread}\n${advice}`) : "",
         h("ul", {}, branch(root)),
       );
     } catch (error) {
