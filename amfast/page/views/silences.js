@@ -188,7 +188,7 @@ function item(silence, left, count) {
  */
 export function actions(silence) {
   const id = silence.id ?? "";
-  const again = { ...silence, id: undefined, startsAt: new Date().toISOString() };
+  const again = { ...silence, id: undefined }; // the node moves a start in the past to the present
   if (silence.status?.state === "expired") {
     const address = `#/silences/${id}/edit`;
     return h("p", { class: "actions" }, h("a", { class: "button", href: address }, "Silence again"));
