@@ -16,14 +16,17 @@ import { readSearch, writeWords } from "./search.js";
  * @property {{ active: boolean, silenced: boolean, inhibited: boolean, muted: boolean }} shown
  * @property {string} comment
  * @property {string} from the id of the group that a new silence is to cover
- * @property {string} unread what could not be read of the address, empty if all was
+ * @property {string} unread what could not be read of the filter, empty if all was
+ * @property {string[]} unused the parameters, with their values, that a silence has no place for
  */
 
 const PARAMETERS = new Set(
   "filter search receiver active silenced inhibited muted group customGrouping comment from".split(" "),
 );
+/** These select alerts, but not by their labels. */
+const NO_MATCHERS = new Set(["search", "receiver"]);
 /** An unescaped plus is a blank, unless it belongs to a regular expression. */
-const BLANK = /(?<![.\])}]|%5D|%29|%7D|%2E)\+/gi;
+const BLANK = /(?<![.\])}]|%5D|%29|%7D|%2E|(?:\\|%5C)[dsw])\+/gi;
 
 /**
  * @param {string} hash as the browser has it, with `#`
@@ -36,13 +39,15 @@ export function readAddress(hash) {
     .replace(/&amp;/g, "&");
   const [path, ...query] = text.replace(/^.*\/#(?=\/)/, "").split("?"); // two templates in a row make two links: the second one counts
   const [, view = "", id = "", more = ""] = path.replace(/\/+$/, "").split("/");
-  const given = readParameters(query.join("?"));
-  const filter = readMatchers(decoded(given.get("filter") ?? ""));
+  const parameters = readParameters(query.join("?"));
+  const given = new Map(parameters);
+  // The API takes a filter for each matcher, and some links are written like that.
+  const filters = parameters.filter(([name]) => name === "filter").map(([, value]) => readFilter(value));
   /** @type {Address} */
   const address = {
     view: view || "alerts",
     id: decoded(id),
-    matchers: filter.matchers,
+    matchers: filters.flatMap(({ matchers }) => matchers),
     words: readSearch(decoded(given.get("search") ?? "")).words,
     receiver: decoded(given.get("receiver") ?? ""),
     shown: {
@@ -53,7 +58,10 @@ export function readAddress(hash) {
     },
     comment: decoded(given.get("comment") ?? ""),
     from: decoded(given.get("from") ?? ""),
-    unread: filter.unread,
+    unread: filters.flatMap(({ unread }) => unread || []).join(", "),
+    unused: parameters
+      .filter(([name, value]) => (NO_MATCHERS.has(name) ? value : name && !PARAMETERS.has(name)))
+      .map(([name, value]) => decoded(value ? `${name}=${value}` : name)),
   };
   if (address.view === "silences" && id) {
     address.view = id === "new" ? "new" : more === "edit" ? "edit" : "silence";
@@ -63,19 +71,25 @@ export function readAddress(hash) {
 
 /** @param {string} text */
 function readParameters(text) {
-  /** @type {Map<string, string>} */
-  const found = new Map();
-  let last = "";
-  for (const piece of text.split("&")) {
+  /** @type {[name: string, value: string][]} */
+  const found = [];
+  for (const piece of text ? text.split("&") : []) {
     const [name, ...value] = piece.split("=");
-    if (PARAMETERS.has(name)) {
-      last = name;
-      found.set(name, value.join("="));
-    } else if (last) {
-      found.set(last, `${found.get(last)}&${piece}`); // the value had an unescaped `&`
+    const last = found.at(-1);
+    // A filter keeps whatever follows it, and says if that cannot be read. Other values would swallow a parameter.
+    if (last && !PARAMETERS.has(name) && (last[0] === "filter" || last[1].includes("?") || value.length === 0)) {
+      last[1] += `&${piece}`; // the value had an unescaped `&`
+    } else {
+      found.push([name, value.join("=")]);
     }
   }
   return found;
+}
+
+/** @param {string} text as it stands in the address */
+function readFilter(text) {
+  const hasExpression = /~|%(25)*7E/i.test(text);
+  return readMatchers(decoded(hasExpression ? text : text.replaceAll("+", " ")));
 }
 
 /**
@@ -84,19 +98,27 @@ function readParameters(text) {
  * @param {string} text
  */
 function decoded(text) {
-  let value = text.replace(BLANK, " ");
-  for (let layer = 0; layer < 3; layer++) {
-    try {
-      const once = decodeURIComponent(value);
-      if (once === value || (layer > 0 && !/%(25|7B|22|3D)/i.test(value))) {
-        return value;
-      }
-      value = once;
-    } catch {
-      return value; // a percent sign in it is no escape
-    }
+  let value = unescaped(text.replace(BLANK, " "));
+  // Once an operator and its quote are plain, what looks like an escape belongs to the value of a label.
+  for (let layer = 1; layer < 3 && /%(25|7B|22|3D)/i.test(value) && !/[=~]\s*"/.test(value); layer++) {
+    value = unescaped(value);
   }
   return value;
+}
+
+/**
+ * A text without one layer of escapes. A percent sign that begins none stays.
+ *
+ * @param {string} text
+ */
+function unescaped(text) {
+  return text.replace(/(%[0-9a-f]{2})+/gi, (escapes) => {
+    try {
+      return decodeURIComponent(escapes);
+    } catch {
+      return escapes;
+    }
+  });
 }
 
 /**
@@ -142,11 +164,14 @@ export function groupAddress(id, { matchers = [], words = [] } = {}) {
  * The form for a new silence.
  *
  * @param {Matcher[]} matchers
- * @param {string} [from] the id of the group that they are to cover
+ * @param {object} [more]
+ * @param {string} [more.from] the id of the group that they are to cover
+ * @param {string[]} [more.words] by which the alerts were selected, too; the form says that a silence cannot have them
+ * @param {string} [more.receiver] likewise
  */
-export function newSilenceAddress(matchers, from = "") {
+export function newSilenceAddress(matchers, { from = "", words = [], receiver = "" } = {}) {
   const filter = matchers.length > 0 && writeMatchers(matchers);
-  return withParameters("#/silences/new", { filter, from });
+  return withParameters("#/silences/new", { filter, from, search: writeWords(words), receiver });
 }
 
 /**

@@ -49,6 +49,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string} endsAt
  * @property {string} createdBy
  * @property {string} comment
+ * @property {Texts} [annotations]
  * @property {{ state: string }} [status]
  * @property {string} [updatedAt]
  */

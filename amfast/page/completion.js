@@ -91,8 +91,9 @@ export function completing(field, { choose, among, group } = {}) {
    * @param {boolean} goesOn whether there is more to suggest
    */
   function write(text, goesOn) {
-    close();
     field.value = text;
+    field.dispatchEvent(new Event("input", { bubbles: true })); // others follow the text of the field, too
+    close();
     if (goesOn) {
       field.focus();
       look();

@@ -8,6 +8,7 @@ import { h } from "./dom.js";
 import { alertCount } from "./labels.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
+/** @typedef {{ matchers: Matcher[], unread: string }} Typed what is in the field for another matcher */
 
 const PAUSE_MS = 250;
 const NAMED = 5;
@@ -22,29 +23,40 @@ export function coverage(first, from) {
   const element = h("p", { class: "covers", role: "status" });
   const wanted = first.filter(({ name, op }) => name === "alertname" && op === "=").map(({ value }) => value);
   let turn = 0;
-  let alerts = 0;
+  /** Whether the matchers that were added cover no alert. One that is half typed mostly covers none, and is left out. */
+  let isEmpty = true;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let waiting;
-  return { element, count, change, isEmpty: () => alerts === 0 };
+  return { element, count, change, isEmpty: () => isEmpty };
 
-  /** @param {Matcher[]} matchers other ones than before, of which the number is not known yet */
-  function change(matchers) {
+  /**
+   * @param {Matcher[]} added
+   * @param {Typed} typed with them other matchers than before, of which the number is not known yet
+   */
+  function change(added, typed) {
     element.className = "covers";
     element.textContent = "Counting…";
-    count(matchers);
+    count(added, typed);
   }
 
-  /** @param {Matcher[]} matchers */
-  function count(matchers) {
+  /**
+   * @param {Matcher[]} added
+   * @param {Typed} typed
+   */
+  function count(added, typed) {
     const current = ++turn;
+    const matchers = [...added, ...typed.matchers];
     clearTimeout(waiting);
-    if (matchers.length === 0) {
-      element.textContent = "Say which alerts: a silence needs a matcher.";
+    if (typed.unread || matchers.length === 0) {
+      element.textContent = typed.unread
+        ? "Not counted: the text in the field is no matcher yet."
+        : "Say which alerts: a silence needs a matcher.";
       return;
     }
     waiting = setTimeout(async () => {
-      const said = await say(matchers).catch((error) => ({ isWide: false, words: [error.message] }));
+      const said = await say(matchers).catch((error) => ({ alerts: 0, isWide: false, words: [error.message] }));
       if (current === turn) {
+        isEmpty = typed.matchers.length === 0 ? said.alerts === 0 : isEmpty;
         element.className = said.isWide ? "covers wide" : "covers";
         element.replaceChildren(...said.words);
       }
@@ -57,7 +69,7 @@ export function coverage(first, from) {
       api.summary({ matchers }, { limit: from ? GROUPS : 1 }),
       api.labels({ matchers, name: "alertname" }),
     ]);
-    alerts = sum(total.alerts);
+    const alerts = sum(total.alerts);
     const names = labels.map(({ value }) => value);
     const isOther = wanted.length > 0 && names.some((name) => !wanted.includes(name));
     // Other groups may have the same alerts, for other receivers.
@@ -65,6 +77,7 @@ export function coverage(first, from) {
     const isMore = from !== "" && alerts > (group ? sum(group.alerts) : 0);
     const all = { active: true, silenced: true, inhibited: true, muted: true };
     return {
+      alerts,
       isWide: isOther || isMore,
       words: [
         `Covers ${alertCount(alerts)} now`,

@@ -32,6 +32,7 @@ const FIRST_OF_NAME = 5;
 export function alertList(id, wanted) {
   const narrow = narrowing(id, wanted, () => ask().catch(() => {}));
   const found = h("p", { class: "facts", role: "status" });
+  const silence = h("a", {}, "Silence these");
   const list = h("ul", { class: "alerts" });
   const more = h("button", { class: "more", onclick: showAll }, "");
   const section = h("section", { hidden: true }, h("h2", {}, "Alerts"), narrow.element, found, list, more);
@@ -44,6 +45,7 @@ export function alertList(id, wanted) {
   let turn = 0;
   /** @type {OpenGroup | undefined} */
   let group;
+  narrow.element.addEventListener("input", aimSilence);
   return { section, update, search: () => narrow.element.hidden || narrow.focus() };
 
   /**
@@ -108,7 +110,9 @@ export function alertList(id, wanted) {
       const matchers = matchersFor({ ...group.labels, alertname: name });
       const actions = [
         isLarge && !isNarrow && listed.length < count && h("button", { onclick: () => find(name) }, "Show these"),
-        !isNarrow && count > 1 && h("a", { class: "button", href: newSilenceAddress(matchers, id) }, "Silence these"),
+        !isNarrow &&
+          count > 1 &&
+          h("a", { class: "button", href: newSilenceAddress(matchers, { from: id }) }, "Silence these"),
       ].filter((one) => one !== false);
       return [
         heading({ name, severity: some[0] && (some[0].labels.severity ?? ""), count, common, ofGroup, actions }),
@@ -129,12 +133,17 @@ export function alertList(id, wanted) {
    * @param {number} count of the alerts that are wanted
    */
   function result(group, count) {
-    const { matchers } = narrow.wanted();
-    const address = newSilenceAddress([...matchersFor(group.labels), ...matchers], id);
+    aimSilence();
     return [
       `${alertCount(count)} of ${withCommas(countOf(group))}. `,
-      count > 0 && matchers.length > 0 ? h("a", { href: address }, "Silence these") : "",
+      count > 0 && narrow.wanted().matchers.length > 0 ? silence : "",
     ];
+  }
+
+  /** Have the link to the form take along all that was typed, whether it was entered or not. */
+  function aimSilence() {
+    const { matchers, words } = narrow.written();
+    silence.href = newSilenceAddress([...matchersFor(group?.labels ?? {}), ...matchers], { from: id, words });
   }
 }
 

@@ -149,11 +149,16 @@ const zone = /** @type {HTMLButtonElement} */ (document.getElementById("zone"));
 function showZone() {
   zone.textContent = isUtc() ? "UTC" : "Local time";
 }
-zone.addEventListener("click", () => {
-  remember("zone", recall("zone") === "UTC" ? "" : "UTC");
+function changeZone() {
   showZone();
   shown?.showTimes ? shown.showTimes() : route();
+}
+zone.addEventListener("click", () => {
+  remember("zone", recall("zone") === "UTC" ? "" : "UTC");
+  changeZone();
 });
+// All tabs share the zone. A time that is typed here must be read in the zone that is shown here.
+addEventListener("storage", ({ key }) => key === "zone" && changeZone());
 
 history.scrollRestoration = "manual";
 addEventListener("hashchange", ({ oldURL }) => {

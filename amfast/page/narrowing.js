@@ -54,7 +54,19 @@ export function narrowing(id, first, onChange) {
     chips,
   );
   showChips();
-  return { element, add, wanted: () => ({ matchers, words: [...words, ...typed] }), focus: () => field.focus() };
+  return {
+    element,
+    add,
+    written,
+    wanted: () => ({ matchers, words: [...words, ...typed] }),
+    focus: () => field.focus(),
+  };
+
+  /** What was entered, and all that is still in the field. */
+  function written() {
+    const more = readSearch(field.value);
+    return { matchers: [...matchers, ...more.matchers], words: [...words, ...more.words] };
+  }
 
   /** @param {Event} event */
   function submit(event) {

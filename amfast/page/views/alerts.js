@@ -244,8 +244,14 @@ function search(address, look) {
     ...words.map((word) => chip(word, `Without ${word}`, { words: words.filter((one) => one !== word) })),
     receiver && chip(`receiver ${receiver}`, "For all receivers", { receiver: "" }),
   ];
-  const silence =
-    matchers.length > 0 && h("a", { class: "button", href: newSilenceAddress(matchers) }, "Silence these");
+  const silence = h("a", { class: "button" }, "Silence these");
+  /** Have the link to the form take along all that was typed, whether it was entered or not. */
+  const aimSilence = () => {
+    const more = readSearch(field.value);
+    silence.href = newSilenceAddress([...matchers, ...more.matchers], { words: [...words, ...more.words], receiver });
+  };
+  aimSilence();
+  field.addEventListener("input", aimSilence);
   return h(
     "form",
     { class: "search", role: "search", onsubmit: submit },
@@ -254,7 +260,7 @@ function search(address, look) {
       choose: (matcher) => add({ matchers: [matcher], words: readSearch(field.value).words }),
     }),
     chips,
-    silence,
+    matchers.length > 0 && !address.unread && silence,
   );
 }
 

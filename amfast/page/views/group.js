@@ -191,7 +191,9 @@ function about({ group, worst, silences, silencedBy, inhibitors, inhibitedBy }) 
 function silenceAddress({ id, labels, commonLabels }) {
   const isNamed = Object.keys(labels).length > 0;
   const { alertname } = commonLabels;
-  return newSilenceAddress(matchersFor(isNamed ? { ...labels, ...(alertname && { alertname }) } : commonLabels), id);
+  return newSilenceAddress(matchersFor(isNamed ? { ...labels, ...(alertname && { alertname }) } : commonLabels), {
+    from: id,
+  });
 }
 
 /** @param {string} fingerprint of an alert that inhibits others */

@@ -8,14 +8,14 @@ import { coverage } from "../coverage.js";
 import { h } from "../dom.js";
 import { fromSilence, readMatchers, toSilence, writeMatcher } from "../matchers.js";
 import { recall, remember } from "../memory.js";
+import { messageFor } from "../messages.js";
 import { notice } from "../notices.js";
-import { forInput, fromInput, next, readDuration, said, short, utc } from "../times.js";
+import { silenceEnd } from "../silence_end.js";
+import { said } from "../times.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../matchers.js").Matcher} Matcher */
 
-const HOUR = 3_600_000;
-const MORNING = 9;
 /** Alertmanager's page uses the same key, so nobody has to type their name again. */
 const AUTHOR = "defaultCreator";
 
@@ -28,7 +28,6 @@ export async function open(place, address) {
   /** The silence that is changed. One that has ended is only the pattern of another. */
   const old = known?.status?.state === "expired" ? undefined : known;
   let matchers = known ? known.matchers.map(fromSilence) : address.matchers;
-  let ends = old ? new Date(old.endsAt) : new Date(Date.now() + 4 * HOUR);
 
   const chips = h("p", { class: "chips" });
   const field = h("input", {
@@ -39,10 +38,9 @@ export async function open(place, address) {
     autocapitalize: "none",
     spellcheck: "false",
   });
+  const message = messageFor(field);
   const covers = coverage(matchers, address.from);
-  const end = h("input", { type: "datetime-local", required: true, "aria-label": "End" });
-  const duration = h("input", { type: "text", "aria-label": "Duration", class: "short" });
-  const endWords = h("span", { class: "facts" });
+  const end = silenceEnd(old);
   const author = h("input", {
     type: "text",
     required: true,
@@ -53,26 +51,16 @@ export async function open(place, address) {
   });
   const comment = h("textarea", { required: true, rows: 2 }, known?.comment ?? (address.comment || "I am on it"));
   const send = h("button", { type: "submit", class: "main" }, old ? "Save" : "Silence");
-  const problem = h(
-    "p",
-    { class: "problem", role: "alert", hidden: !address.unread },
-    address.unread && `This part of the link cannot be read: ${address.unread}`,
-  );
-
-  const choices = [
-    choice("1 h", () => new Date(Date.now() + HOUR)),
-    choice("4 h", () => new Date(Date.now() + 4 * HOUR)),
-    choice("1 day", () => new Date(Date.now() + 24 * HOUR)),
-    choice(untilMorning(), () => next(MORNING)),
-  ];
+  const problem = h("p", { class: "problem", role: "alert", hidden: true });
 
   place.append(
     h("h1", {}, old ? "Edit silence" : "Silence"),
     h(
       "form",
       { class: "silence", onsubmit: submit },
-      problem,
+      address.unused.length > 0 && consent(address.unused),
       chips,
+      message.element, // above the field, because suggestions cover what is below
       h(
         "p",
         { class: "adding" },
@@ -80,10 +68,10 @@ export async function open(place, address) {
         h("button", { type: "button", onclick: add }, "Add"),
       ),
       covers.element,
-      h("p", { class: "choices" }, choices),
-      h("p", { class: "end" }, h("label", {}, "For ", duration), h("label", {}, "until ", end), endWords),
+      end.elements,
       h("p", {}, h("label", {}, "Your name ", author)),
       h("p", {}, h("label", {}, "Why ", comment)),
+      problem,
       h("p", {}, send),
     ),
   );
@@ -94,62 +82,47 @@ export async function open(place, address) {
       add();
     }
   });
-  duration.addEventListener("change", () => {
-    const ms = readDuration(duration.value);
-    duration.setCustomValidity(ms ? "" : "A duration as 2h, 1d 12h or 30m");
-    if (ms) {
-      setEnd(new Date(Date.now() + ms));
-    }
-  });
-  end.addEventListener("change", () => end.value && setEnd(fromInput(end.value)));
-  setEnd(ends, old ? undefined : choices[1]);
+  field.addEventListener("input", () => covers.change(matchers, readMatchers(field.value)));
+  // Without this part the silence would cover more than the link means, so the user has to correct or delete it.
+  field.value = address.unread.replaceAll("\n", "\\n");
   showMatchers();
-  return {
-    title: "Silence",
-    refresh: (/** @type {string} */ what) => what === "alerts" && covers.count(matchers),
-    showTimes,
-  };
-
-  /** Show the times in another time zone, and keep what was typed. */
-  function showTimes() {
-    choices[3].textContent = untilMorning();
-    const chosen = choices.find((button) => button.ariaPressed === "true");
-    setEnd(ends, chosen);
+  if (address.unread) {
+    const { advice } = readMatchers(field.value);
+    message.show(`This part of the link cannot be read: ${address.unread}\n${advice} Correct or delete it below.`);
   }
+  return { title: "Silence", refresh, showTimes: end.showTimes };
 
-  /**
-   * @param {string} text
-   * @param {() => Date} time
-   */
-  function choice(text, time) {
-    const button = h("button", { type: "button", onclick: () => setEnd(time(), button) }, text);
-    return button;
-  }
-
-  /**
-   * @param {Date} time
-   * @param {Element} [chosen] the choice that it is
-   */
-  function setEnd(time, chosen) {
-    for (const button of choices) {
-      button.setAttribute("aria-pressed", String(button === chosen));
+  /** @param {string} what */
+  function refresh(what) {
+    if (what === "alerts") {
+      covers.count(matchers, readMatchers(field.value));
+    } else if (what === "minute") {
+      end.follow();
     }
-    ends = time;
-    end.value = forInput(time);
-    duration.value = short(time.getTime() - Date.now() + 30_000);
-    duration.setCustomValidity("");
-    endWords.textContent = utc(time);
+  }
+
+  /** The matchers that were added and those in the field. If its text cannot be read, the field says why. */
+  function allMatchers() {
+    const { matchers: typed, unread, advice } = readMatchers(field.value);
+    if (unread) {
+      message.refuse(`This cannot be read: ${unread}\n${advice}`);
+      return undefined;
+    }
+    const all = [...matchers, ...typed];
+    if (all.length === 0) {
+      message.refuse('A silence needs a matcher, such as instance="db-1".');
+      return undefined;
+    }
+    return [...new Map(all.map((one) => [writeMatcher(one), one])).values()];
   }
 
   function add() {
-    const { matchers: read, unread } = readMatchers(field.value);
-    field.setCustomValidity(unread || read.length === 0 ? `Not a matcher: ${unread || field.value}` : "");
-    if (!field.reportValidity()) {
-      return;
+    const all = allMatchers();
+    if (all) {
+      matchers = all;
+      field.value = "";
+      showMatchers();
     }
-    matchers = [...matchers, ...read];
-    field.value = "";
-    showMatchers();
   }
 
   /** @param {Matcher} matcher */
@@ -159,6 +132,7 @@ export async function open(place, address) {
   }
 
   function showMatchers() {
+    message.clear();
     chips.replaceChildren(
       ...matchers.map((matcher) =>
         h(
@@ -177,32 +151,45 @@ export async function open(place, address) {
         ),
       ),
     );
-    send.disabled = matchers.length === 0;
-    covers.change(matchers);
+    covers.change(matchers, readMatchers(field.value));
   }
 
   /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
+    problem.hidden = true;
+    const all = allMatchers();
+    const times = all && end.take();
+    if (!all || !times) {
+      return;
+    }
     const here = location.hash;
     send.disabled = true;
     try {
       const id = await api.setSilence({
         ...(old && { id: old.id }),
-        matchers: matchers.map(toSilence),
-        startsAt: old?.startsAt ?? new Date().toISOString(),
-        endsAt: ends.toISOString(),
+        matchers: all.map(toSilence),
+        ...times,
         createdBy: author.value,
         comment: comment.value,
+        annotations: known?.annotations,
       });
       remember(AUTHOR, author.value);
-      notice(`Silenced until ${said(ends)}`, { label: "Undo", act: () => (old ? restore(old, id) : api.expire(id)) });
+      notice(`Silenced until ${said(new Date(times.endsAt))}`, {
+        label: "Undo",
+        act: () => (old ? restore(old, id) : api.expire(id)),
+      });
       if (location.hash === here) {
         location.hash = old || history.length < 2 ? `#/silences/${id}` : "#/alerts";
       }
     } catch (error) {
-      problem.hidden = false;
-      problem.textContent = error instanceof Error ? error.message : "That did not work.";
+      const text = error instanceof Error ? error.message : "That did not work.";
+      if (text.includes("matcher")) {
+        message.refuse(text); // only the node can judge a regular expression
+      } else {
+        problem.hidden = false;
+        problem.textContent = text;
+      }
       send.disabled = false;
     }
   }
@@ -221,6 +208,17 @@ async function restore(old, id) {
   }
 }
 
-function untilMorning() {
-  return `until ${said(next(MORNING))}`;
+/**
+ * Keeps the form from being sent until the user agrees to a silence without these parts of its address.
+ *
+ * @param {string[]} unused
+ */
+function consent(unused) {
+  const text = `The silence will not have ${unused.join(", ")}. It has only the matchers and the end below.`;
+  return h(
+    "div",
+    {},
+    h("p", { class: "problem", role: "alert" }, text),
+    h("p", {}, h("label", {}, h("input", { type: "checkbox", required: true }), " Go on without that")),
+  );
 }
