@@ -117,8 +117,8 @@ class Options:
         "history.size",
         "size",
         "100MB",
-        "How much of the disk the history of alerts and notifications may take; 0 for no history. Alertmanager "
-        "does not have this flag.",
+        "How much of the disk the history of alerts and notifications may take, at least 384KB; 0 for no "
+        "history. Alertmanager does not have this flag.",
     )
     history_retention_s: float = flag(
         "history.retention",

@@ -116,10 +116,13 @@ class App:
         self._recorder_http = NetworkClient(clock, rng, os.environ, dials=self._dials)
         self._recorder = parts.event_recorder(options, clock, self._recording, self._recorder_http)
         self._peer = parts.peer(options, clock, rng, environment, self._slices)
+        history_store = parts.history_store(options)
         self._folder = parts.data_folder(
-            options, clock, environment, self._nflog, self._silences, self._store, self.timers
+            options, clock, environment, self._nflog, self._silences, self._store, self.timers, history_store
         )
-        self._history = parts.history(options, clock, environment, self._recording, self._store)
+        self._history = parts.history(
+            options, clock, environment, self._recording, self._store, history_store
+        )
         if self._history is not None:
             self._folder.on_taken = partial(_keep, self._history)
         self._muted_by = LastMutes(), LastMutes()

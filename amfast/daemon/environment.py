@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
 
@@ -12,12 +13,12 @@ from amfast.cluster.network import Network
 from amfast.config.load import load
 from amfast.config.places import TemplateProblem
 from amfast.config.types import Config
+from amfast.history.worker import Worker
 from amfast.model.dataclass import dataclass
 from amfast.model.matcher import MatcherMode
 from amfast.model.slices import RunInThread
 from amfast.receivers.mail_client import MailClient
 from amfast.storage.atomic_files import take_folder
-from amfast.storage.disk import MACHINE as MACHINE_DISK
 from amfast.storage.disk import Disk
 from amfast.storage.disk_threads import DiskThreads
 
@@ -35,7 +36,7 @@ class Http(HttpClient, Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Environment:
-    """What the node reaches outside. None stands for the machine's own: its sockets, its clients."""
+    """What the node reaches outside. None stands for the machine's own: its sockets, its clients, its disk."""
 
     network: Network | None = None
     http: Http | None = None
@@ -47,7 +48,7 @@ class Environment:
     Gives a file descriptor to close at the end, or a negative number if there is none. None while another process has
     the folder.
     """
-    disk: Disk = MACHINE_DISK
+    disk: Disk | None = None
     """The disk with the data folder."""
     run: RunInThread = asyncio.to_thread
     """Runs work that waits for the disk."""
@@ -55,10 +56,4 @@ class Environment:
     """Makes the thread for the history's database, which needs real files. None where no history is kept."""
 
 
-def _worker() -> RunInThread:
-    from amfast.history.worker import Worker  # noqa: PLC0415 - loaded after the start
-
-    return Worker("history")
-
-
-MACHINE: Final = Environment(run=DiskThreads(), history=_worker)
+MACHINE: Final = Environment(run=DiskThreads(), history=partial(Worker, "history"))

@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from amfast._ext.changes import Changes
 from amfast.alerts.store import AlertStore
 from amfast.cli.flags import Options
 from amfast.client.dial_metrics import CALLER
@@ -26,7 +27,9 @@ from amfast.config.tls import TlsConfig
 from amfast.daemon.config_file import log_lines, matcher_mode
 from amfast.daemon.environment import Environment
 from amfast.daemon.loop_clock import local_offset_s
+from amfast.history.history import FILE as HISTORY_FILE
 from amfast.history.history import History
+from amfast.history.store import Store as HistoryStore
 from amfast.model.clock import Clock
 from amfast.model.errors import AmfastError
 from amfast.model.events import Recording
@@ -38,6 +41,7 @@ from amfast.notify.nflog import NotificationLog
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
 from amfast.storage.alerts import AlertsFile, Contents
+from amfast.storage.disk import Machine
 from amfast.storage.folder import DataFolder
 from amfast.storage.snapshot import SnapshotFile
 from amfast.web.message import Handler
@@ -45,7 +49,6 @@ from amfast.web.server import Server
 from amfast.web.uri import is_request_uri
 
 if TYPE_CHECKING:
-    from amfast._ext.changes import Changes
     from amfast.web.settings import Settings
 
 LOG_SPACING_S: Final = 0.25
@@ -143,10 +146,12 @@ def data_folder(
     its_silences: Silences,
     store: AlertStore,
     timers: Callable[[], Iterator[tuple[GroupName, int]]],
+    history_store: HistoryStore,
 ) -> DataFolder:
     """The data folder. ``timers`` gives the next flushes of all groups, which are saved there."""
     path = Path(options.storage_path)
-    file = partial(SnapshotFile, path, clock=clock, run=environment.run, disk=environment.disk)
+    disk = environment.disk or Machine(history_store.reclaim)
+    file = partial(SnapshotFile, path, clock=clock, run=environment.run, disk=disk)
     files = (
         file("nflog", nflog, log=logger("nflog"), spacing_s=LOG_SPACING_S),
         file("silences", its_silences, log=logger("silences")),
@@ -157,7 +162,7 @@ def data_folder(
         clock=clock,
         log=logger("provider"),
         run=environment.run,
-        disk=environment.disk,
+        disk=disk,
     )
     return DataFolder(
         path,
@@ -170,28 +175,31 @@ def data_folder(
     )
 
 
+def history_store(options: Options) -> HistoryStore:
+    """The history on disk. Also if it is switched off, the file of an earlier run gives its room to other files."""
+    return HistoryStore(Path(options.storage_path) / HISTORY_FILE, options.history_size)
+
+
 def history(
-    options: Options, clock: Clock, environment: Environment, recording: Recording, store: AlertStore
+    options: Options,
+    clock: Clock,
+    environment: Environment,
+    recording: Recording,
+    store: AlertStore,
+    its_store: HistoryStore,
 ) -> History | None:
     """The history; None if it is switched off."""
     if not options.history_size or environment.history is None:
         return None
     return History(
-        Path(options.storage_path),
+        its_store,
         recording,
-        partial(_changes_of, store),
+        lambda: Changes(store.places),
         environment.history,
-        size_max=options.history_size,
         retention_ns=int(options.history_retention_s * 1e9),
         clock=clock,
         log=logger("history"),
     )
-
-
-def _changes_of(store: AlertStore) -> Changes:
-    from amfast._ext.changes import Changes  # noqa: PLC0415 - loaded after the start
-
-    return Changes(store.places)
 
 
 def event_recorder(

@@ -1,16 +1,20 @@
-"""The file of the history. Only the history's thread uses it, as a disk may be slow and nobody else should wait."""
+"""The database of the history. It is used in threads only, as a disk may be slow and nobody else should wait.
+
+It has a rollback journal and no write-ahead log. New rows then take their room once, and a long change is cut into
+transactions whose journals fit into the room that is kept for them.
+"""
 
 from __future__ import annotations
 
 import contextlib
-import os
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from amfast.history.batch import Batch, Changes, Row
+from amfast.history.files import Files, Room
 from amfast.history.packing import hash_bytes, number_bytes, numbers
-from amfast.history.pruning import forget_alerts, forget_old, forget_oldest
+from amfast.history.pruning import Pruner
 from amfast.history.rows import FULL_BYTES, Block, SaidAlerts, changes, group_json, lines
 from amfast.history.schema import APPLICATION, STORE_ALERTS, STORE_ENTRIES, TABLES, VERSION
 from amfast.history.version1 import move_from_version_1
@@ -18,11 +22,11 @@ from amfast.history.version1 import move_from_version_1
 if TYPE_CHECKING:
     import sqlite3
 
-ASIDE: Final = ".aside"
-"""Ends the name of a file that could not be used. There is one only, as a disk may damage files again and again."""
 _DAMAGE: Final = ("SQLITE_CORRUPT", "SQLITE_NOTADB")
-_ROOM_SHARE: Final = 2
-"""The file may take one part in so many of what the disk has left: others need it more."""
+_JOURNAL_SHARE: Final = 4
+"""A transaction is committed when its journal takes a quarter of its room, as the next row may take the rest."""
+_ROW_PAGES: Final = 4
+"""Storing a row may take so many pages beyond its own, where SQLite splits the pages above it."""
 _FREE_SHARE: Final = 4
 """If more than one part in so many of the file is free, the disk gets it back."""
 ALERTS_MAX: Final = 200_000
@@ -30,8 +34,13 @@ ALERTS_MAX: Final = 200_000
 _NOTIFICATIONS_TOGETHER: Final = 300
 _CACHE_KIB: Final = 256
 """SQLite keeps so much of the file in memory. The system has the rest, and nearly every write only adds rows."""
-_CHECKED_BYTES: Final = 65_536
-"""After so many bytes, the size of the file and the room on the disk are looked at again."""
+_LAST_NUMBER: Final = """
+SELECT max(
+  ifnull((SELECT last FROM entries ORDER BY number DESC LIMIT 1), 0),
+  ifnull((SELECT last FROM alerts ORDER BY number DESC LIMIT 1), 0)
+)
+"""
+"""Selects the number of the newest entry. Its alerts may have outlived it."""
 _ALERTS_BEFORE: Final = """
 SELECT hashes, since FROM alerts WHERE number < (SELECT ifnull(min(number), 0) FROM entries) ORDER BY number
 """
@@ -61,8 +70,11 @@ class Database:
     """An open file. It raises OSError where the disk fails, and Unusable, as its methods do."""
 
     def __init__(self, path: Path, size_max: int) -> None:
-        self._path = path
-        self._size_max = size_max
+        self._files = Files(path, size_max)
+        self._room = Room(size_max)
+        """The room for the change that is under way."""
+        self._aside_size = 0
+        self._too_large = 0
         self._block: Block | None = None
         """The last row, to which later entries are added."""
         self._alerts: SaidAlerts | None = None
@@ -70,17 +82,13 @@ class Database:
         """Since when alerts fire. It is known as long as the node hears again of alerts from before its start."""
         self._oldest_ns = 0
         """No row is old enough to be forgotten until this time is."""
-        self._size = 0
         self._alerts_count = ALERTS_MAX + 1
         """At most so many alerts are in the file; they are counted when that is too many."""
-        self._unchecked = _CHECKED_BYTES
-        """The bytes written since the room was last looked at."""
-        self.keep_from_ns = 0
-        """What happened before is not shown, even if it is still there."""
         import sqlite3  # noqa: PLC0415 - as above
 
         with telling_errors():
             self.connection = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
+        self._pruner = Pruner(self.connection, self._commit_if_large)
         try:
             with telling_errors():
                 self._prepare()
@@ -101,9 +109,10 @@ class Database:
             raise Unusable("it is the database of another program")
         elif not 1 <= version <= VERSION:
             raise Unusable(f"it has version {version}, and this program keeps version {VERSION}")
-        ask("PRAGMA journal_mode = WAL")
         ask("PRAGMA synchronous = NORMAL")
+        ask("PRAGMA secure_delete = OFF")  # Overwriting a deleted row would copy all of it into the journal.
         if is_new or version < VERSION:
+            self._use(self._files.room())
             with self._at_once():
                 for table in TABLES:
                     ask(table)
@@ -130,9 +139,10 @@ class Database:
     # Writing
 
     def write(self, batch: Batch, keep_from_ns: int) -> int:
-        """Add what happened, and forget what is too old or has no room. Gives the size of what is kept."""
-        self.keep_from_ns = keep_from_ns
+        """Add what happened, and forget what is too old or has no room. Returns how many entries were too large."""
+        self._too_large = 0
         with telling_errors():
+            self._use(self._files.room()._replace(is_disk_full=False))
             with self._at_once():
                 for item in batch:
                     if isinstance(item, list):
@@ -144,31 +154,59 @@ class Database:
                     else:
                         self._add_changes(self._news(item))
                 self._store_block()
-                self._store_alerts()
                 if self._oldest_ns < keep_from_ns:
-                    self._oldest_ns = forget_old(self.connection, keep_from_ns)
+                    self._oldest_ns = self._pruner.forget_old(keep_from_ns)
                     self._begin_rows()
-            if self._unchecked >= _CHECKED_BYTES or self._alerts_count > ALERTS_MAX:
-                self._make_room()
-            return self._size + self._unchecked
+                if self._alerts_count > ALERTS_MAX:
+                    self._alerts_count = self._pruner.forget_alerts(ALERTS_MAX)
+                    self._begin_rows()
+            if self._number("PRAGMA freelist_count") * _FREE_SHARE > self._number("PRAGMA page_count"):
+                self._give_back()
+            return self._too_large
+
+    def shrink(self, room: Room) -> None:
+        """Forget the oldest entries until the file fits into the room. The disk gets each part back at once."""
+        with telling_errors():
+            self._use(room)
+            self._begin_rows()
+            self._give_back()
+            has_more = True
+            while has_more and self.size > room.database:
+                with self._at_once():
+                    has_more = self._pruner.forget_oldest()
+                self._give_back()
 
     def rest(self) -> None:
         """Let go of what only writes that follow one another need."""
         self._known = None
 
-    def _make_room(self) -> None:
-        while (size := self.size) > self._room():
-            self._begin_rows()
-            with self._at_once():
-                if not forget_oldest(self.connection):
-                    break
-        if self._alerts_count > ALERTS_MAX:
-            self._begin_rows()
-            with self._at_once():
-                self._alerts_count = forget_alerts(self.connection, ALERTS_MAX)
-            size = self.size
-        self._give_back()
-        self._size, self._unchecked = size, 0
+    def _use(self, room: Room) -> None:
+        """Keep the next changes within this room.
+
+        On a full disk the journal is in memory, or nothing could be deleted. A crash then may damage the database.
+        """
+        self._room, self._aside_size = room, self._files.aside_size()
+        self.connection.execute(f"PRAGMA journal_mode = {'MEMORY' if room.is_disk_full else 'TRUNCATE'}")
+
+    def _make_room(self, size: int) -> None:
+        """Forget the oldest entries until so many bytes can be stored."""
+        while self.size + size + self._aside_size > self._room.database:
+            if self._aside_size:
+                self._files.remove_aside()
+                self._aside_size = 0
+            elif self._pruner.forget_oldest():
+                self._commit()  # Pages that this transaction has freed would be journaled when they are used again.
+            else:
+                return
+
+    def _commit_if_large(self) -> None:
+        if self._files.journal_size() * _JOURNAL_SHARE > self._room.journal:
+            self._commit()
+
+    def _commit(self) -> None:
+        """Commit what is done so far, and go on in a new transaction."""
+        self.connection.execute("COMMIT")
+        self.connection.execute("BEGIN")
 
     @contextlib.contextmanager
     def _at_once(self) -> Iterator[None]:
@@ -206,25 +244,32 @@ class Database:
     def _open_block(self) -> Block:
         """Give the row in which the next entry belongs."""
         if self._block is None:
-            self._block = Block(self._number("SELECT last FROM entries ORDER BY number DESC LIMIT 1") + 1)
+            self._block = Block(self._number(_LAST_NUMBER) + 1)
         elif self._block.size >= FULL_BYTES:
             self._store_block()
             self._block = Block(self._block.last + 1)
         return self._block
 
     def _store_block(self) -> None:
+        self._store_alerts()  # If the process is killed in between, no entry is left without the labels of its alerts.
         if self._block is not None and not self._block.is_stored:
-            self._store(STORE_ENTRIES, self._block.values())
+            self._store(STORE_ENTRIES, self._block)
             self._block.is_stored = True
 
     def _store_alerts(self) -> None:
         if self._alerts is not None and not self._alerts.is_stored:
-            self._store(STORE_ALERTS, self._alerts.values())
+            self._store(STORE_ALERTS, self._alerts)
             self._alerts.is_stored = True
 
-    def _store(self, how: str, values: tuple[int | bytes, ...]) -> None:
+    def _store(self, how: str, row: Block | SaidAlerts) -> None:
+        values = row.values()
+        size = sum([len(value) for value in values if isinstance(value, bytes)])
+        if size > self._room.database // 2:
+            self._too_large += row.count
+            return
+        self._make_room(size + size // 256 + _ROW_PAGES * self._number("PRAGMA page_size"))
         self.connection.execute(how, values)
-        self._unchecked += sum([len(value) for value in values if isinstance(value, bytes)])
+        self._commit_if_large()
 
     # Where other programs and lives are involved
 
@@ -246,17 +291,13 @@ class Database:
             said=b"".join([said[at] + b"\n" for at in left]),
         )
 
-    def _room(self) -> int:
-        """Work out how large the file may be."""
-        disk = os.statvfs(self._path.parent)
-        free = disk.f_bavail * disk.f_frsize
-        most = max(self._size_max - _CHECKED_BYTES, self._size_max // 2)
-        return min(most, self._path.stat().st_size + free // _ROOM_SHARE)
-
     def _give_back(self) -> None:
-        """Let the disk have what is free, unless it is so little that it will soon be needed again."""
-        if self._number("PRAGMA freelist_count") * _FREE_SHARE > self._number("PRAGMA page_count"):
-            self.connection.executescript("PRAGMA incremental_vacuum")  # each step of it frees one page
+        """Let the disk have the free pages. That moves others, so it is done in steps whose journal has room."""
+        pages = self._room.journal // _JOURNAL_SHARE // self._number("PRAGMA page_size")
+        for _ in range(0, self._number("PRAGMA freelist_count"), pages):
+            self.connection.executescript(
+                f"PRAGMA incremental_vacuum({pages})"
+            )  # `execute` would free one page
 
 
 def firing(connection: sqlite3.Connection) -> dict[int, int]:
@@ -272,13 +313,3 @@ def firing(connection: sqlite3.Connection) -> dict[int, int]:
                 for alert in alerts:
                     known.pop(alert, None)
     return known
-
-
-def set_aside(path: Path) -> Path:
-    """Rename a file that cannot be used, in place of the one before, and give its new name. Raises OSError."""
-    name = path.with_name(path.name + ASIDE)
-    for end in ("-wal", "-shm", "-journal", ""):
-        part = path.with_name(path.name + end)
-        if part.exists():
-            os.replace(part, name.with_name(name.name + end))  # noqa: PTH105 - both are paths
-    return name

@@ -9,11 +9,14 @@ from bisect import bisect_left
 from collections.abc import Awaitable, Callable, Generator, Iterator
 from functools import partial
 from operator import itemgetter
-from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final, TypeVar
 
-from amfast._ext.allocator import give_back
+from amfast._ext.changes import Changes as Finder
 from amfast._ext.event_queue import EventQueue
+from amfast.history.batch import Batch, Changes, Notifications, Row
+from amfast.history.event_format import EventFormatter, number_of
+from amfast.history.files import ASIDE
+from amfast.history.store import Store, Written
 from amfast.model.clock import Clock
 from amfast.model.events import (
     Delivered,
@@ -26,13 +29,9 @@ from amfast.model.history_query import HistoryQuery, NoHistory
 from amfast.model.json_text import encode_in_parts
 from amfast.model.metric import Family, Kind, single
 from amfast.model.silence import Silence
-from amfast.model.slices import emptying, in_turns
+from amfast.model.slices import RunInThread, emptying, in_turns
 
-if TYPE_CHECKING:
-    from amfast._ext.changes import Changes as Finder
-    from amfast.history.batch import Batch, Changes, Notifications, Row
-    from amfast.history.store import Store, Written
-    from amfast.model.slices import RunInThread
+T = TypeVar("T")
 
 FILE: Final = "history.db"
 LOOK_S: Final = 1.0
@@ -45,6 +44,8 @@ BEGUN_S: Final = 3.0
 """A question waits no longer for a node that has just started."""
 AGAIN_S: Final = 30.0
 """So many seconds after a failure the disk is tried again."""
+ROOM_S: Final = 10.0
+"""So many seconds pass between two looks at the room on the disk, which others may take while nothing happens."""
 WAITING_MAX: Final = 50_000
 """While so many events wait, others are lost."""
 EVENTS_A_SLICE: Final = 50
@@ -73,22 +74,20 @@ class History(EventQueue):
 
     def __init__(
         self,
-        folder: Path,
+        store: Store,
         recording: Recording,
         find: Callable[[], Finder],
         make_run: Callable[[], RunInThread],
         *,
-        size_max: int,
         retention_ns: int,
         clock: Clock,
         log: logging.Logger,
     ) -> None:
         super().__init__(Delivered, clock.now_ns, WAITING_MAX)
-        self._path = folder / FILE
+        self._store = store
         self._recording = recording
         self._find = find
         self._make_run = make_run
-        self._size_max = size_max
         self._retention_ns = retention_ns
         self._clock = clock
         self._now_ns = clock.now_ns
@@ -100,7 +99,7 @@ class History(EventQueue):
         self._looking = asyncio.Lock()
         self._written_us = clock.monotonic_us()
         self._run: RunInThread | None = None
-        self._store: Store | None = None
+        self._room_due_us = 0
         self._begun = asyncio.Event()
         self._finder: Finder | None = None
         self._looked_ns = clock.now_ns()
@@ -125,26 +124,32 @@ class History(EventQueue):
         return before != event.intervals or now_ns - heard_ns > MUTED_AGAIN_NS
 
     async def run(self) -> None:
-        """Keep what happens, until this is cancelled. The modules for that are loaded when the start is over."""
+        """Keep what happens, until this is cancelled."""
         await self._clock.sleep(LOOK_S)
-        if self._run is None:
-            self._run = self._make_run()
-        if self._store is None:
-            self._store = await self._run(partial(_make_store, self._path, self._size_max))
-            self._begun.set()
-            give_back()  # loading it has taken more than it needs
+        self._run = self._run or self._make_run()
         self._finder = self._finder or self._find()
+        self._begun.set()
         while True:
             if self._has_news(self._finder):
                 async with self._looking:
-                    while not await self._look(self._run, self._store, self._finder):
+                    while not await self._look(self._run, self._finder):
                         pass
                 if self._handed_over >= MUCH_BYTES:
                     self._handed_over = 0
                     await self._run(self._store.rest)
+            await self._keep_to_room(self._run)
             await self._clock.sleep(AGAIN_S if self._is_failing else LOOK_S)
             if self._is_failing:
                 self._begin_anew(self._finder)  # what fires since then is not known there
+
+    async def _keep_to_room(self, run: RunInThread) -> None:
+        """Have the files made smaller if others have filled the disk, or ``--history.size`` was lowered."""
+        if (now_us := self._clock.monotonic_us()) >= self._room_due_us:
+            self._room_due_us = now_us + int(ROOM_S * 1e6)
+            try:
+                await self._patiently(run(self._store.keep_to_room))
+            except OSError as error:
+                self._fail(error, 0)
 
     def _has_news(self, finder: Finder) -> bool:
         """Whether there is anything to do. Mostly there is not, and then nobody looks through the alerts."""
@@ -162,7 +167,7 @@ class History(EventQueue):
     async def finish(self) -> None:
         """Write what is left, if that takes only a moment. After this, another process may have the folder."""
         self._recording.keep = None
-        if self._run is None or self._store is None or self._finder is None:
+        if self._run is None:
             return
         try:
             async with asyncio.timeout(END_S):
@@ -173,11 +178,11 @@ class History(EventQueue):
 
     async def answer(self, question: HistoryQuery) -> bytes:
         """Give a page of entries as JSON. Raises NoHistory and TooMuch."""
-        if self._store is None:  # who asks at once after the start need not ask again
+        if self._run is None:  # who asks at once after the start need not ask again
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(BEGUN_S):
                     await self._begun.wait()
-        if self._run is None or self._store is None:
+        if self._run is None:
             raise NoHistory("another process keeps the history, or this one has just started")
         try:
             async with asyncio.timeout(WAIT_MAX_S):
@@ -196,11 +201,11 @@ class History(EventQueue):
     async def _write_all(self) -> None:
         """Write everything that has happened by now."""
         async with self._looking:
-            if self._run is not None and self._store is not None and self._finder is not None:
-                while not await self._look(self._run, self._store, self._finder, at_once=True):
+            if self._run is not None and self._finder is not None:
+                while not await self._look(self._run, self._finder, at_once=True):
                     pass
 
-    async def _look(self, run: RunInThread, store: Store, finder: Finder, *, at_once: bool = False) -> bool:
+    async def _look(self, run: RunInThread, finder: Finder, *, at_once: bool = False) -> bool:
         """Write what there is, if it is time for that. Gives False if there is more. One caller at a time may do so."""
         found, is_all = await self._changes(finder)
         self._found += found
@@ -217,16 +222,21 @@ class History(EventQueue):
         if not batch and not self._is_failing:
             return is_all
         try:
-            written = await self._patiently(run(partial(store.write, batch, now_ns - self._retention_ns)))
+            write = partial(self._store.write, batch, now_ns - self._retention_ns)
+            written = await self._patiently(run(write))
         except OSError as error:
             self._fail(error, len(events) + len(notified))
             return True
         self._kept += len(rare) + len(notified)
+        self._lost += written.too_large
         self._size = written.size
+        if written.was_removed:
+            self._begin_anew(finder)
         if written.trouble:
             self._set_aside += 1
             self._begin_anew(finder)
-            attrs = {"file": str(self._path), "err": written.trouble, "kept_as": f"{self._path.name}.aside"}
+            path = self._store.path
+            attrs = {"file": str(path), "err": written.trouble, "kept_as": path.name + ASIDE}
             self._log.error(
                 "The file of the history cannot be used, a new one begins", extra={"attrs": attrs}
             )
@@ -238,7 +248,7 @@ class History(EventQueue):
                 await in_turns(emptying(some), self._clock)
         return is_all
 
-    async def _patiently(self, writing: Awaitable[Written]) -> Written:
+    async def _patiently(self, writing: Awaitable[T]) -> T:
         """Wait for the disk however long it takes. If it hangs, the log says so."""
         hangs = asyncio.get_running_loop().call_later(WAIT_MAX_S, self._fail, TimeoutError(), 0)
         try:
@@ -248,9 +258,6 @@ class History(EventQueue):
 
     async def _changes(self, finder: Finder) -> tuple[list[Changes], bool]:
         """Find out what became of alerts, and whether that is all."""
-        from amfast.history.batch import Changes  # noqa: PLC0415 - loaded after the start
-        from amfast.history.event_format import number_of  # noqa: PLC0415 - likewise
-
         found: list[Changes] = []
         size, is_all = 0, not finder.has_news(self._now_ns())
         while not is_all and size < BATCH_BYTES:
@@ -274,8 +281,6 @@ class History(EventQueue):
     async def _rows(self, events: list[tuple[int, RareEvent]], run: RunInThread) -> list[Row]:
         if not events:
             return []
-        from amfast.history.event_format import EventFormatter  # noqa: PLC0415 - likewise
-
         event_format = EventFormatter()
         chars = 0
         for number, (at_ns, event) in enumerate(events, 1):
@@ -301,7 +306,7 @@ class History(EventQueue):
         self._lost += lost
         if not self._is_failing:
             self._is_failing = True
-            attrs = {"file": str(self._path), "err": str(error) or "the disk hangs"}
+            attrs = {"file": str(self._store.path), "err": str(error) or "the disk hangs"}
             self._log.error(
                 "The history cannot be written, events are missing from it", extra={"attrs": attrs}
             )
@@ -343,14 +348,6 @@ def in_order(rare: list[Row | Changes], notified: Notifications) -> Generator[No
     if start < len(notified):
         batch.append(notified[start:])
     return batch
-
-
-def _make_store(path: Path, size_max: int) -> Store:
-    """Load all modules that the thread will need, as an upgrade may replace the files under a running node."""
-    from amfast.history import event_format  # noqa: F401, PLC0415
-    from amfast.history.store import Store  # noqa: PLC0415
-
-    return Store(path, size_max)
 
 
 def _letters(silence: Silence) -> int:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 
 from amfast.history.packing import number_bytes, numbers, pack, unpack
@@ -24,85 +24,121 @@ _SIZES: Final = {
 }
 
 
-def forget_old(connection: sqlite3.Connection, keep_from_ns: int) -> int:
-    """Forget entries that are older than that. Gives the time that must become too old before more can go."""
-    last, left_ns = 0, keep_from_ns
-    rows = connection.execute("SELECT last, until FROM entries ORDER BY number LIMIT ?", (_ROWS_MAX,))
-    for number, until_ns in rows:
-        if until_ns >= keep_from_ns:
-            left_ns = until_ns
-            break
-        last = number
-    if last:
-        _forget(connection, last)
-    return left_ns
+class Pruner:
+    """Works within an open transaction. It calls ``may_commit`` after each row, so that the journal can stay small."""
 
+    def __init__(self, connection: sqlite3.Connection, may_commit: Callable[[], None]) -> None:
+        self._ask = connection.execute
+        self._may_commit = may_commit
 
-def forget_oldest(connection: sqlite3.Connection) -> bool:
-    """Forget a part of what there is, to make room. Gives False if there is nothing."""
-    sizes = [sum(size for _, size in _rows(connection, table)) for table in ("entries", "alerts")]
-    is_mostly_alerts = sizes[1] > (_ALERTS_SHARE - 1) * sizes[0]
-    return _forget_share(connection, "alerts" if is_mostly_alerts else "entries")
+    def forget_old(self, keep_from_ns: int) -> int:
+        """Forget entries that are older than that. Gives the time that must become too old before more can go."""
+        last, left_ns = 0, keep_from_ns
+        rows = self._ask("SELECT last, until FROM entries ORDER BY number LIMIT ?", (_ROWS_MAX,))
+        for number, until_ns in rows:
+            if until_ns >= keep_from_ns:
+                left_ns = until_ns
+                break
+            last = number
+        rows.close()
+        if last:
+            self._forget(last)
+        return left_ns
 
+    def forget_oldest(self) -> bool:
+        """Forget a part of what there is, to make room. Gives False if there is nothing."""
+        sizes = [sum(size for _, size in self._rows(table)) for table in ("entries", "alerts")]
+        is_mostly_alerts = sizes[1] > (_ALERTS_SHARE - 1) * sizes[0]
+        return self._forget_share("alerts" if is_mostly_alerts else "entries")
 
-def forget_alerts(connection: sqlite3.Connection, most: int) -> int:
-    """Forget the oldest entries until the file has no more alerts than that, or the oldest alerts, if they all fire.
+    def forget_alerts(self, most: int) -> int:
+        """Forget the oldest entries until the file has no more alerts than that, or the oldest alerts if all fire.
 
-    Returns how many alerts are left.
-    """
-    left = _count(connection)
-    while left > most:
-        before = left
-        _forget_share(connection, "entries")
-        if (left := _count(connection)) == before:
-            _forget_share(connection, "alerts")
-            left = _count(connection)
-    return left
+        Returns how many alerts are left.
+        """
+        left = self._count()
+        while left > most:
+            before = left
+            self._forget_share("entries")
+            if (left := self._count()) == before:
+                self._forget_share("alerts")
+                left = self._count()
+        return left
 
+    def _count(self) -> int:
+        """Count the alerts in the file."""
+        return int(self._ask("SELECT ifnull(sum(length(hashes)), 0) / 8 FROM alerts").fetchone()[0])
 
-def _count(connection: sqlite3.Connection) -> int:
-    """Count the alerts in the file."""
-    return int(connection.execute("SELECT ifnull(sum(length(hashes)), 0) / 8 FROM alerts").fetchone()[0])
+    def _forget_share(self, table: str) -> bool:
+        """Forget the oldest rows of a table, and the entries of that time. Gives False if it has none."""
+        rows, gone = self._rows(table), 0
+        total = sum(size for _, size in rows)
+        for last, size in rows:
+            gone += size
+            if gone * _SHARE >= total:
+                if table == "alerts":
+                    self._delete_up_to("alerts", last)
+                self._forget(last)
+                return True
+        return False
 
+    def _rows(self, table: str) -> list[tuple[int, int]]:
+        """Give the number of the last entry of each row, and the size of the row."""
+        text = f"SELECT last, {_SIZES[table]} FROM {table} ORDER BY number"  # noqa: S608 - the names above
+        return self._ask(text).fetchall()
 
-def _forget_share(connection: sqlite3.Connection, table: str) -> bool:
-    """Forget the oldest rows of a table, and the entries of that time. Gives False if it has none."""
-    rows, gone = _rows(connection, table), 0
-    total = sum(size for _, size in rows)
-    for last, size in rows:
-        gone += size
-        if gone * _SHARE >= total:
-            if table == "alerts":
-                connection.execute("DELETE FROM alerts WHERE number <= ?1 AND last <= ?1", (last,))
-            _forget(connection, last)
-            return True
-    return False
+    def _forget(self, last: int) -> None:
+        """Forget all entries up to this one, and what alerts say that have ended with them."""
+        old = self._ask(
+            "SELECT number, changes, about, said FROM entries WHERE number <= ?1 AND last <= ?1 ORDER BY number",
+            (last,),
+        ).fetchall()
+        over: set[int] = set()
+        for number, changes, about, said in old:
+            _follow(over, entries(number, changes, about, unpack(said)))
+        # Of an end people are told soon after, and then it is still to be shown who ended.
+        following = self._ask(
+            "SELECT changes, about FROM entries WHERE number > ? ORDER BY number LIMIT ?",
+            (last, len(old) + 1),
+        )
+        for changes, about in following:
+            over.difference_update(numbers(unpack(changes)), numbers(unpack(about)))
+        # The entries go last. If the process is killed in between, they still say which alerts have ended.
+        self._forget_alerts(last, over)
+        self._delete_up_to("entries", last)
 
+    def _forget_alerts(self, last: int, over: set[int]) -> None:
+        """Forget what these alerts said up to an entry, and of the others what they said before they said it anew."""
+        gone = set(over)
+        rows = self._ask(
+            "SELECT number, hashes FROM alerts WHERE number <= ?1 AND last <= ?1 ORDER BY number DESC",
+            (last,),
+        ).fetchall()
+        for number, packed in rows:
+            hashes = numbers(packed)
+            left = [at for at, alert in enumerate(hashes) if alert not in gone]
+            gone.update(hashes)
+            if not left:
+                self._change("DELETE FROM alerts WHERE number = ?", number)
+            elif len(left) < len(hashes):
+                self._keep(number, left)
 
-def _rows(connection: sqlite3.Connection, table: str) -> list[tuple[int, int]]:
-    """Give the number of the last entry of each row, and the size of the row."""
-    text = f"SELECT last, {_SIZES[table]} FROM {table} ORDER BY number"  # noqa: S608 - the names above
-    return connection.execute(text).fetchall()
+    def _keep(self, number: int, places: list[int]) -> None:
+        """Leave only the alerts at these places of a row."""
+        row = self._ask("SELECT last, hashes, since, said FROM alerts WHERE number = ?", (number,)).fetchone()
+        last, hashes, since, said = row[0], numbers(row[1]), numbers(row[2]), lines(unpack(row[3]))
+        columns = (number_bytes([column[at] for at in places]) for column in (hashes, since))
+        text = b"".join([said[at] + b"\n" for at in places])
+        self._change(STORE_ALERTS, number, last, *columns, pack(text))
 
+    def _delete_up_to(self, table: str, last: int) -> None:
+        found = f"SELECT number FROM {table} WHERE number <= ?1 AND last <= ?1 ORDER BY number"  # noqa: S608
+        for (number,) in self._ask(found, (last,)).fetchall():
+            self._change(f"DELETE FROM {table} WHERE number = ?", number)  # noqa: S608 - the names above
 
-def _forget(connection: sqlite3.Connection, last: int) -> None:
-    """Forget all entries up to this one, and what alerts say that have ended with them."""
-    ask = connection.execute
-    old = ask(
-        "SELECT number, changes, about, said FROM entries WHERE number <= ?1 AND last <= ?1 ORDER BY number",
-        (last,),
-    ).fetchall()
-    over: set[int] = set()
-    for number, changes, about, said in old:
-        _follow(over, entries(number, changes, about, unpack(said)))
-    # Of an end people are told soon after, and then it is still to be shown who ended.
-    following = ask(
-        "SELECT changes, about FROM entries WHERE number > ? ORDER BY number LIMIT ?", (last, len(old) + 1)
-    )
-    for changes, about in following:
-        over.difference_update(numbers(unpack(changes)), numbers(unpack(about)))
-    ask("DELETE FROM entries WHERE number <= ?1 AND last <= ?1", (last,))
-    _forget_alerts(connection, last, over)
+    def _change(self, statement: str, *values: int | bytes) -> None:
+        self._ask(statement, values)
+        self._may_commit()
 
 
 def _follow(over: set[int], found: Iterable[Entry]) -> None:
@@ -114,30 +150,3 @@ def _follow(over: set[int], found: Iterable[Entry]) -> None:
             over.difference_update(entry.alerts)
         else:
             over.update(entry.others)
-
-
-def _forget_alerts(connection: sqlite3.Connection, last: int, over: set[int]) -> None:
-    """Forget what these alerts said up to an entry, and of the others what they said before they said it anew."""
-    gone = set(over)
-    rows = connection.execute(
-        "SELECT number, hashes FROM alerts WHERE number <= ?1 AND last <= ?1 ORDER BY number DESC", (last,)
-    ).fetchall()
-    for number, packed in rows:
-        hashes = numbers(packed)
-        left = [at for at, alert in enumerate(hashes) if alert not in gone]
-        gone.update(hashes)
-        if not left:
-            connection.execute("DELETE FROM alerts WHERE number = ?", (number,))
-        elif len(left) < len(hashes):
-            _keep(connection, number, left)
-
-
-def _keep(connection: sqlite3.Connection, number: int, places: list[int]) -> None:
-    """Leave only the alerts at these places of a row."""
-    row = connection.execute(
-        "SELECT last, hashes, since, said FROM alerts WHERE number = ?", (number,)
-    ).fetchone()
-    last, hashes, since, said = row[0], numbers(row[1]), numbers(row[2]), lines(unpack(row[3]))
-    columns = (number_bytes([column[at] for at in places]) for column in (hashes, since))
-    text = b"".join([said[at] + b"\n" for at in places])
-    connection.execute(STORE_ALERTS, (number, last, *columns, pack(text)))

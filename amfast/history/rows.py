@@ -56,6 +56,11 @@ class Block:
         self._groups: dict[int, tuple[object, bytes]] = {}
         """See :func:`notification_lines`."""
 
+    @property
+    def count(self) -> int:
+        """The number of entries."""
+        return self.last + 1 - self._number
+
     def add(
         self, at_ns: int, kind: str, group: str, said: str, alerts: bytes = b"", others: bytes = b""
     ) -> None:
@@ -72,8 +77,7 @@ class Block:
 
     def add_notifications(self, events: Notifications) -> None:
         """Add an entry for each."""
-        place = self.last + 1 - self._number
-        found = notification_lines(events, place, self._groups, _WHOM, _group_bytes, _whom_bytes)
+        found = notification_lines(events, self.count, self._groups, _WHOM, _group_bytes, _whom_bytes)
         self._add(len(events), events[0][0], events[-1][0], *found)
 
     def _add(self, count: int, since_ns: int, until_ns: int, lines: bytes, about: bytes) -> None:
@@ -105,6 +109,11 @@ class SaidAlerts:
         self._hashes: list[bytes] = []
         self._since: list[bytes] = []
         self._said: list[bytes] = []
+
+    @property
+    def count(self) -> int:
+        """The number of entries whose alerts are in the row."""
+        return len(self._hashes)
 
     def add(self, number: int, hashes: bytes, since: bytes, said: bytes) -> None:
         """Add those of which this entry says that they came to fire, with a line for each."""

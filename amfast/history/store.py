@@ -1,16 +1,22 @@
-"""Opens the database in the history's thread when it is needed, and begins a new one where it cannot be used."""
+"""Opens the database when it is needed, keeps it within its room, and begins a new one where it cannot be used."""
 
 from __future__ import annotations
 
 import contextlib
+import threading
 from pathlib import Path
+from typing import Final
 
 from amfast._ext.allocator import give_back
 from amfast.history.answers import answer
 from amfast.history.batch import Batch
-from amfast.history.database import Database, Unusable, set_aside
+from amfast.history.database import Database, Unusable
+from amfast.history.files import ROOM_MIN, Files, Room, log
 from amfast.model.history_query import HistoryQuery
 from amfast.model.named_tuple import NamedTuple
+
+_BUSY_S: Final = 0.25
+"""A writer that needs room waits so long for the history's thread, and then looks whether that has made some."""
 
 
 class Written(NamedTuple):
@@ -20,57 +26,153 @@ class Written(NamedTuple):
     """The size of all that is kept, in bytes."""
     trouble: str = ""
     """The reason why the file from before was set aside; empty if it was not."""
+    was_removed: bool = False
+    """Whether the whole history was removed since the last write, to make room."""
+    too_large: int = 0
+    """The number of entries that were left out, wholly or in part, because they alone would fill the history."""
 
 
 class Store:
-    """Its methods raise OSError where the disk fails, and are tried again with a file opened anew."""
+    """The history on disk. Its methods raise OSError where the disk fails, and are tried again with a file opened anew.
+
+    They are for the history's thread, except :meth:`reclaim`.
+    """
 
     def __init__(self, path: Path, size_max: int) -> None:
-        self._path = path
-        self._size_max = size_max
+        self.path = path
+        self._files = Files(path, size_max)
+        self._lock = threading.RLock()
         self._database: Database | None = None
         self._damage = ""
-        """The damage that a question has found. A write might not notice it."""
+        """The damage that was found outside of a write. A write might not notice it."""
+        self._keep_from_ns = 0
+        """What happened before is not shown, even if it is still there."""
+        self._was_removed = False
+        self._has_warned = False
+        """Whether the log has said that the disk is short of room, since it last had enough."""
 
     def write(self, batch: Batch, keep_from_ns: int) -> Written:
         """Keep what happened, and nothing that is older than that."""
-        try:
-            if self._damage:
-                raise Unusable(self._damage)  # noqa: TRY301 - one way out
-            return Written(self._opened().write(batch, keep_from_ns))
-        except Unusable as error:
-            self._give_up()
-            set_aside(self._path)
-            self._damage = ""
-            return Written(self._opened().write(batch, keep_from_ns), str(error))
-        except OSError:
-            self._give_up()
-            raise
+        with self._lock:
+            self._keep_from_ns = keep_from_ns
+            if self.keep_to_room().total < ROOM_MIN:
+                raise OSError("the disk is nearly full")
+            try:
+                if self._damage:
+                    raise Unusable(self._damage)  # noqa: TRY301 - one way out
+                return self._write(batch, "")
+            except Unusable as error:
+                self._give_up()
+                self._files.set_aside()
+                self._damage = ""
+                return self._write(batch, str(error))
+            except OSError:
+                self._give_up()
+                raise
+
+    def _write(self, batch: Batch, trouble: str) -> Written:
+        database = self._opened()
+        too_large = database.write(batch, self._keep_from_ns)
+        was_removed, self._was_removed = self._was_removed, False
+        return Written(database.size, trouble, was_removed, too_large)
 
     def answer(self, question: HistoryQuery) -> bytes:
         """See :func:`answer`."""
+        with self._lock:
+            try:
+                return answer(self._opened().connection, question, self._keep_from_ns)
+            except Unusable as error:  # the next write sees to it
+                self._damage = str(error)
+                raise OSError(str(error)) from None
+
+    def keep_to_room(self) -> Room:
+        """Forget the oldest entries if the files are larger than they may be now. Returns the room that they have."""
+        with self._lock:
+            room = self._files.room()
+            if room.total == self._files.size_max:
+                self._has_warned = False
+            elif self._files.size() > max(room.database - room.journal // 2, 0):
+                self._warn_of_full_disk()
+            # A disk that somebody else has filled stops the history, but is no reason to remove a small one.
+            least = room._replace(total=max(room.total, ROOM_MIN))
+            if self._files.size() > least.database:
+                self._shrink(least)
+            return room
+
+    def reclaim(self, size: int) -> bool:
+        """Give room back to the disk, which lacks so many bytes. Gives nothing, and False, if the history has fewer.
+
+        The threads that write the other files of the data folder call this when the disk is full. After True they try
+        again, and call it again if that fails.
+        """
+        if not self._lock.acquire(timeout=_BUSY_S):
+            return True
+        was_open = self._database is not None
         try:
-            database = self._opened()
-            return answer(database.connection, question, database.keep_from_ns)
-        except Unusable as error:  # the next write sees to it
-            self._damage = str(error)
-            raise OSError(str(error)) from None
+            left = self._files.size() - max(size, 1)
+            if left < 0:
+                return False
+            self._warn_of_full_disk()
+            if self._files.aside_size():
+                self._files.remove_aside()
+            elif left >= ROOM_MIN:
+                self._shrink(Room(left, is_disk_full=True))
+            else:
+                self._remove("silences, the notification log or alerts need its room")
+            return True
+        finally:
+            if not was_open:  # The node may be stopping, and then nobody else would close the file.
+                self._give_up()
+            self._lock.release()
 
     def rest(self) -> None:
         """Give back the memory that much writing took, if there is nothing more to write now."""
-        if self._database is not None:
-            self._database.rest()
+        with self._lock:
+            if self._database is not None:
+                self._database.rest()
         give_back()
 
     def close(self) -> None:
         """Close the database, so that everything is in one file."""
-        database, self._database = self._database, None
-        if database is not None:
-            database.close()
+        with self._lock:
+            database, self._database = self._database, None
+            if database is not None:
+                database.close()
+
+    def _shrink(self, room: Room) -> None:
+        """Make the files fit into the room. On a full disk, a database that cannot be made smaller is removed."""
+        self._files.remove_aside()
+        if self._files.size() <= room.database:
+            return
+        try:
+            if room.is_disk_full:
+                self._give_up()  # A connection goes on with the journal file that it has open, whatever it is told.
+            self._opened().shrink(room)
+        except (OSError, Unusable) as error:
+            self._give_up()
+            if room.is_disk_full:
+                self._remove(str(error))
+            elif isinstance(error, Unusable):
+                self._damage = str(error)
+            else:
+                raise
+
+    def _remove(self, why: str) -> None:
+        self._give_up()
+        self._files.remove()
+        self._damage, self._was_removed = "", True
+        attrs = {"file": str(self.path), "err": why}
+        log.error("The disk is full, the whole history is removed", extra={"attrs": attrs})
+
+    def _warn_of_full_disk(self) -> None:
+        if not self._has_warned:
+            self._has_warned = True
+            attrs = {"file": str(self.path), "size": self._files.size()}
+            log.warning("The disk is short of room, the history keeps less", extra={"attrs": attrs})
 
     def _opened(self) -> Database:
         if self._database is None:
-            self._database = Database(self._path, self._size_max)
+            self._database = Database(self.path, self._files.size_max)
         return self._database
 
     def _give_up(self) -> None:

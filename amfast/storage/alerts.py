@@ -7,6 +7,7 @@ The file has a header line, then frames. The first byte of a frame says what it 
 
 from __future__ import annotations
 
+import errno
 import json
 import logging
 from collections.abc import Callable, Iterator, Sequence
@@ -32,6 +33,8 @@ APART_S: Final = 60.0
 """Seconds between two writes: about the time in which Prometheus repeats every alert."""
 APART: Final = 100
 """If a write takes long, the pause after it is at least so many times as long."""
+SPARE_BYTES: Final = 1 << 20
+"""The file leaves so much of the disk to silences and the notification log. Unlike alerts, nobody sends those again."""
 PAUSES_MAX: Final = 100
 """The most restarts that the file remembers. An alert that was last repeated before them counts as repeated after."""
 
@@ -205,7 +208,7 @@ class AlertsFile:
             new = await run(self._begin)
             await run(partial(new.write, HEADER))
             for content in self._frames():
-                await run(partial(new.write, frame(content)))
+                await self._append(new, frame(content), run)
             await run(new.put_in_place)
         except OSError as error:
             self._errors += 1
@@ -221,6 +224,32 @@ class AlertsFile:
         self._took_s = (self._clock.monotonic_us() - started_us) / 1e6
         self._durations.observe(self._took_s)
         return True
+
+    async def _append(self, new: NewFile, data: bytes, run: RunInThread) -> None:
+        """Write a frame. If the disk is short of room, the history gives some, but only if the whole file then fits."""
+        while not await run(partial(self._write_if_room, new, data)):
+            rest = max(await self._measure() - new.size, len(data))
+            await run(partial(self._make_room, new, rest))
+
+    def _write_if_room(self, new: NewFile, data: bytes) -> bool:
+        has_room = self._disk.free(self._path.parent) >= len(data) + SPARE_BYTES
+        if has_room:
+            new.write(data)
+        return has_room
+
+    async def _measure(self) -> int:
+        """Work out how large the whole file would be."""
+        size = len(HEADER)
+        for content in self._frames():
+            size += len(frame(content))
+            await self._clock.sleep(0)
+        return size
+
+    def _make_room(self, new: NewFile, size: int) -> None:
+        while (missing := size + SPARE_BYTES - self._disk.free(self._path.parent)) > 0:
+            if not self._disk.reclaim(missing):
+                new.give_up()
+                raise OSError(errno.ENOSPC, f"the disk lacks {missing} bytes")
 
     def _begin(self) -> NewFile:
         """Begin a write, in a thread. An earlier write may have been given up while another thread is still in it."""

@@ -33,7 +33,7 @@ class Size(Protocol):
 
 
 class Disk(Protocol):
-    """The functions of ``os`` that this folder uses."""
+    """The functions of ``os`` that this folder uses, and two that concern the room on the disk."""
 
     def open(self, path: Path, flags: int, mode: int = ..., /) -> int: ...
 
@@ -59,24 +59,49 @@ class Disk(Protocol):
 
     def stat(self, path: Path, /) -> Size: ...
 
+    def free(self, folder: Path, /) -> int:
+        """Measure how many bytes are free in the folder."""
+        ...
+
+    def reclaim(self, size: int, /) -> bool:
+        """Ask for so many bytes of the history's room. False if it does not have them."""
+        ...
+
 
 class Machine:
     """The disk of this machine.
 
+    When it is full, ``reclaim`` is asked to give room back, and the operation is tried again as long as it does.
     Some file systems cannot sync folders, or cannot sync at all. Then the node goes on without, and logs that once.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, reclaim: Callable[[int], bool] = lambda _size: False) -> None:
+        self._reclaim = reclaim
         self._said: set[str] = set()
 
+    def free(self, folder: Path, /) -> int:
+        status = os.statvfs(folder)
+        return status.f_bavail * status.f_frsize
+
+    def reclaim(self, size: int, /) -> bool:
+        return self._reclaim(size)
+
+    def _with_room(self, operation: Callable[[], T]) -> T:
+        while True:
+            try:
+                return operation()
+            except OSError as error:
+                if error.errno not in _FULL or not self._reclaim(0):
+                    raise
+
     def open(self, path: Path, flags: int, mode: int = 0o777, /) -> int:
-        return os.open(path, flags, mode)
+        return self._with_room(lambda: os.open(path, flags, mode))
 
     def fdopen(self, file: int, mode: Literal["rb"], /) -> BinaryIO:
         return os.fdopen(file, mode)
 
     def write(self, file: int, data: memoryview, /) -> int:
-        return os.write(file, data)
+        return self._with_room(lambda: os.write(file, data))
 
     def ftruncate(self, file: int, size: int, /) -> None:
         os.ftruncate(file, size)
@@ -85,7 +110,7 @@ class Machine:
         os.close(file)
 
     def replace(self, old: Path, new: Path, /) -> None:
-        os.replace(old, new)
+        self._with_room(lambda: os.replace(old, new))
 
     def link(self, old: Path, new: Path, /) -> None:
         os.link(old, new)
@@ -109,6 +134,10 @@ class Machine:
         try:
             sync(file)
         except OSError as error:
+            # Network file systems may report a full disk only now. A second sync would succeed without the lost data,
+            # so the room is for the next write.
+            if error.errno in _FULL:
+                self._reclaim(0)
             if error.errno not in _UNABLE:
                 raise
             what = "folders" if S_ISDIR(os.fstat(file).st_mode) else "files"
@@ -118,6 +147,7 @@ class Machine:
                 log.warning("A power failure may lose the last changes", extra={"attrs": attrs})
 
 
+_FULL: Final = frozenset({errno.ENOSPC, errno.EDQUOT})
 _UNABLE: Final = frozenset({errno.EINVAL, errno.ENOSYS, errno.ENOTSUP, errno.EOPNOTSUPP})
 """The errors with which a file system refuses an operation that it does not have."""
 MACHINE: Final[Disk] = Machine()

@@ -44,7 +44,7 @@ ONE_WEBHOOK = {
 }
 """What it needs of the parts for which others need more."""
 PACKAGES = {"aiohappyeyeballs", "httptools", "uvloop", "xxhash", "yaml"}
-"""What others have written, apart from the standard library."""
+"""What others have written, apart from the standard library and its backport of zstd."""
 NOT_NEEDED = {
     "calendar",
     "decimal",
@@ -137,7 +137,7 @@ def test_a_node_with_one_webhook_loads_nothing_for_others_neither_at_the_start_n
     for part, needed in ONE_WEBHOOK.items():
         before = f"amfast.{part}."
         assert {name.removeprefix(before) for name in ready if name.startswith(before)} == set(needed.split())
-    installed = packages_distributions().keys() - {"amfast", "_distutils_hack"}
+    installed = packages_distributions().keys() - {"amfast", "_distutils_hack", "backports"}
     assert installed & ready == PACKAGES
     assert NOT_NEEDED & ready == set()
     assert others(notified - ready) == set()
@@ -193,6 +193,5 @@ def test_a_reload_that_needs_parts_of_an_upgraded_package_asks_for_a_restart(tmp
 
 
 def others(names: AbstractSet[str]) -> set[str]:
-    """Those that do not come with Python, nor belong to the history, which is loaded a second after the start."""
-    history = {name for name in names if name.startswith(("amfast.history.", "amfast._ext.changes"))}
-    return {name for name in names - history if name.partition(".")[0] not in sys.stdlib_module_names}
+    """Those that do not come with Python."""
+    return {name for name in names if name.partition(".")[0] not in sys.stdlib_module_names}

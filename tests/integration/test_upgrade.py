@@ -33,6 +33,7 @@ SILENCE = {
     "comment": "kept",
 }
 ALERT = {"labels": {"alertname": "Once", "stadt": "Zürich"}, "endsAt": "2099-01-01T00:00:00Z"}
+LATER = {"labels": {"alertname": "Later"}}
 
 
 @contextmanager
@@ -79,12 +80,28 @@ def told(port: int) -> dict[str, Any]:
     }
 
 
+def history(port: int) -> list[list[Any]]:
+    """The time, the kind and the alerts of each entry, the newest first."""
+    entries = json.loads(ask(port, "GET", "/api/v2/history?limit=1000").body)["entries"]
+    return [
+        [one["at"], one["event"], sorted(it["fingerprint"] for it in one.get("alerts", ()))]
+        for one in entries
+    ]
+
+
 @pytest.mark.parametrize("end", ["clean", "killed"])
 @pytest.mark.parametrize("release", sorted(path.name for path in RELEASED.iterdir()))
 def test_what_a_release_has_written_is_all_there(release: str, end: str, tmp_path: Path) -> None:
     shutil.copytree(RELEASED / release / end, tmp_path / "data")
-    with node(THIS, tmp_path / "data") as port:
-        assert told(port) == json.loads((RELEASED / release / f"{end}.json").read_text())
+    expected = json.loads((RELEASED / release / f"{end}.json").read_text())
+    entries = expected.pop("history", [])
+    with node([*THIS, "--history.retention=876000h"], tmp_path / "data") as port:
+        assert told(port) == expected
+        if entries:
+            assert ask(port, "POST", "/api/v2/alerts", json.dumps([LATER]).encode()).status == 200
+            found = history(port)
+            assert found[-len(entries) :] == entries
+            assert "fired" in [event for _, event, _ in found[: -len(entries)]]
 
 
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL])

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import json
-import os
 import random
 import sqlite3
 from collections.abc import Callable
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -347,23 +345,6 @@ def test_alerts_that_fire_and_have_no_room_cost_the_oldest_of_them_and_not_all(t
         assert node.metric("size_bytes") <= 1 << 20
 
     run_node(main, tmp_path, "--history.size=1MB")
-
-
-def test_the_history_leaves_others_half_of_a_disk_that_is_nearly_full(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(os, "statvfs", lambda _path: SimpleNamespace(f_bavail=0, f_frsize=4096))
-
-    async def main(node: Node) -> None:
-        for number in range(100):
-            post(
-                node.app.store,
-                alert(ends=number * 3 + 2, alertname=f"A{number}", text=long_text(18_000, number)),
-            )
-            await node.clock.sleep(3)
-        assert (node.data / "history.db").stat().st_size < 200_000
-
-    run_node(main, tmp_path)
 
 
 def test_it_can_be_switched_off(tmp_path: Path) -> None:

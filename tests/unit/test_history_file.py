@@ -117,10 +117,10 @@ def told(at_ns: int, firing: Iterable[int] = (), resolved: Iterable[int] = (), s
     return Row(at_ns, "notified", GROUP, f',"reason":"{"x" * size}"', tuple(firing), tuple(resolved))
 
 
-def entries(database: Database) -> list[tuple[str, list[str]]]:
+def entries(database: Database, keep_from_ns: int = 0) -> list[tuple[str, list[str]]]:
     from amfast.history.answers import answer
 
-    found = json.loads(answer(database.connection, HistoryQuery(limit=1000), database.keep_from_ns))
+    found = json.loads(answer(database.connection, HistoryQuery(limit=1000), keep_from_ns))
     return [
         (entry["event"], [alert["labels"]["instance"] for alert in entry["alerts"]])
         for entry in found["entries"]
@@ -146,10 +146,10 @@ def test_what_an_alert_says_stays_as_long_as_it_fires_or_an_entry_is_about_it(da
     database.write([ended(5, 10)], 0)
     database.write([told(6, [12], [10])], 0)
     database.write([told(7, [12])], 5)
-    assert entries(database) == [("notified", ["12"]), ("notified", ["10", "12"]), ("ended", ["10"])]
+    assert entries(database, 5) == [("notified", ["12"]), ("notified", ["10", "12"]), ("ended", ["10"])]
     assert known(database) == 2
     database.write([told(8, [12])], 7)
-    assert entries(database) == [("notified", ["12"])] * 2
+    assert entries(database, 7) == [("notified", ["12"])] * 2
     assert known(database) == 1
 
 

@@ -18,6 +18,7 @@ Loss = Literal["nothing", "unsynced", "everything"]
 
 _BUSY_S_MAX = 0.005
 _ZEROS_MAX = 64
+_FREE_BYTES = 1 << 40
 _T = TypeVar("_T")
 
 
@@ -176,6 +177,12 @@ class Disk:
         if path.name not in self._machine.names:
             raise FileNotFoundError(2, "no such file", str(path))
         return os.stat_result((0, 0, 0, 0, 0, 0, len(self._machine.names[path.name].data), 0, 0, 0))
+
+    def free(self, _folder: Path, /) -> int:
+        return _FREE_BYTES
+
+    def reclaim(self, _size: int, /) -> bool:
+        return False
 
     def _file(self, file: int) -> _File:
         opened = self._open[file]

@@ -1,0 +1,98 @@
+"""The files of the history in the data folder, and how much of the disk they may take."""
+
+from __future__ import annotations
+
+import logging
+import os
+from pathlib import Path
+from typing import Final
+
+from amfast.model.named_tuple import NamedTuple
+
+ASIDE: Final = ".aside"
+"""Ends the name of a file that could not be used. There is one only, as a disk may damage files again and again."""
+ROOM_MIN: Final = 384 << 10
+"""With less room than this, the database cannot hold a few rows and the journal that changing them needs."""
+_JOURNAL_MAX: Final = 4 << 20
+_ENDINGS: Final = ("-wal", "-shm", "-journal", "")
+"""SQLite's files for one database. Earlier versions of amfast have left write-ahead logs."""
+
+log = logging.getLogger("amfast.history")
+
+
+class Room(NamedTuple):
+    """How many bytes all files of the history may take together."""
+
+    total: int
+    is_disk_full: bool = False
+    """Whether the disk has no room left for SQLite's journal."""
+
+    @property
+    def journal(self) -> int:
+        """The part that is kept free for SQLite's journal, which holds the old pages during a transaction."""
+        return min(max(self.total // 4, ROOM_MIN // 2), _JOURNAL_MAX)
+
+    @property
+    def database(self) -> int:
+        """The part for the database, and for a file that was set aside."""
+        return self.total - self.journal
+
+
+class Files:
+    """The database at ``path`` with its journal, and the one that was set aside. All methods raise OSError."""
+
+    def __init__(self, path: Path, size_max: int) -> None:
+        self.path = path
+        self.size_max = max(size_max, ROOM_MIN)
+        self._aside = path.with_name(path.name + ASIDE)
+
+    def size(self) -> int:
+        """Measure all files."""
+        return _size(self.path) + _size(self._aside)
+
+    def aside_size(self) -> int:
+        """Measure the file that was set aside; 0 if there is none."""
+        return _size(self._aside)
+
+    def journal_size(self) -> int:
+        """Measure the journal of the transaction that is under way."""
+        return _size(self.path, ("-journal",))
+
+    def room(self) -> Room:
+        """Allow the history its size, and at most half of what the disk would have free without it."""
+        disk = os.statvfs(self.path.parent)
+        free = disk.f_bavail * disk.f_frsize
+        room = Room(min(self.size_max, (free + self.size()) // 2))
+        return Room(room.total, is_disk_full=free < room.journal)
+
+    def set_aside(self) -> None:
+        """Rename a database that cannot be used, in place of the one before."""
+        _remove(self._aside)
+        for part, renamed in zip(_parts(self.path), _parts(self._aside), strict=True):
+            if part.exists():
+                part.replace(renamed)
+
+    def remove_aside(self) -> None:
+        """Remove the file that was set aside, if there is one."""
+        if self.aside_size():
+            _remove(self._aside)
+            attrs = {"file": str(self._aside)}
+            log.warning("The history that was set aside is removed to make room", extra={"attrs": attrs})
+
+    def remove(self) -> None:
+        """Remove the whole history."""
+        self.remove_aside()
+        _remove(self.path)
+
+
+def _parts(database: Path, endings: tuple[str, ...] = _ENDINGS) -> list[Path]:
+    return [database.with_name(database.name + ending) for ending in endings]
+
+
+def _size(database: Path, endings: tuple[str, ...] = _ENDINGS) -> int:
+    return sum(part.stat().st_size for part in _parts(database, endings) if part.exists())
+
+
+def _remove(database: Path) -> None:
+    for part in _parts(database):
+        part.unlink(missing_ok=True)
