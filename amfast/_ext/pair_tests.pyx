@@ -8,7 +8,7 @@ from libc.stdlib cimport free
 from libc.string cimport memcmp
 
 from amfast._ext.finder cimport GLANCE_BYTES, Finder
-from amfast._ext.globs cimport glob_matches
+from amfast._ext.globs cimport any_of
 from amfast._ext.pool cimport Name, Pair, Pool, is_name
 from amfast._ext.table cimport PairTest, Row
 from amfast._ext.verdicts cimport verdicts_refresh
@@ -114,31 +114,22 @@ cdef class Wanted(PairTest):
         cdef Name* name = &pool.names[pair.name]
         cdef const uint8_t* value = pair.bytes + pair.value_at
         cdef Py_ssize_t i, count = len(self.added)
-        cdef bytes known, glob
+        cdef bytes known
         for i in range(verdict - NO, count):
             known = <bytes>(<tuple>self.added[i])[0]
             if not is_name(name, <const uint8_t*>PyBytes_AS_STRING(known), PyBytes_GET_SIZE(known)):
                 continue
             pattern = (<tuple>self.added[i])[1]
-            if pair.value_size <= SEARCHED_BYTES:
-                globs = pattern.globs
-                if globs is not None and len(<list>globs) <= FEW_GLOBS:
-                    for glob in <list>globs:
-                        if glob_matches(
-                            <const uint8_t*>PyBytes_AS_STRING(glob),
-                            <const uint8_t*>PyBytes_AS_STRING(glob) + PyBytes_GET_SIZE(glob),
-                            value,
-                            value + pair.value_size,
-                        ):
-                            break
-                    else:
-                        continue
-                    if pattern.is_plain:
-                        return YES
+            if pair.value_size > SEARCHED_BYTES:
+                return YES
+            # Only the globs of a plain pattern can be compared with a value. Others disregard case and newlines.
+            if pattern.is_plain and len(<list>pattern.globs) <= FEW_GLOBS:
+                if any_of(pattern.globs, PyBytes_FromStringAndSize(<const char*>value, pair.value_size)):
+                    return YES
+            else:
                 self.asked += 1
-                if not pattern.may_match(pool.value_text(id)):
-                    continue
-            return YES
+                if pattern.may_match(pool.value_text(id)):
+                    return YES
         return <uint8_t>(NO + count)
 
     def add(self, list pairs not None):

@@ -75,7 +75,7 @@ class Pattern:
 
     text: str
     globs: list[bytes] | None
-    """Of which a value must match one (see :func:`globs_of`); None where nothing is known."""
+    """See :func:`globs_of`; None where nothing is known. Compare values with them only if :attr:`is_plain`."""
     is_plain: bool
     """Whether the globs say all."""
     literals: frozenset[str] | None
