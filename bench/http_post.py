@@ -35,7 +35,7 @@ HEAD = (
     "Content-Length: {}\r\nContent-Type: application/json\r\nAccept-Encoding: gzip\r\n\r\n"
 )
 ANSWER = (
-    b"HTTP/1.1 200 OK\r\nCache-Control: no-store\r\nVary: Origin\r\nContent-Length: 0\r\n"
+    b"HTTP/1.1 200 OK\r\nCache-Control: no-store\r\nContent-Length: 0\r\n"
     b"Date: Wed, 25 Nov 2026 13:00:00 GMT\r\n\r\n"
 )
 SECONDS = 1.0

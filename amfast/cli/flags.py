@@ -189,6 +189,13 @@ class Options:
         None,
         "Prefix of all routes of the web server. Without it, the path of --web.external-url.",
     )
+    web_cors_origin: tuple[str, ...] = flag(
+        "web.cors.origin",
+        "strings",
+        None,
+        "Origin whose pages may use the API in a browser, such as https://karma.example.org; or a regular "
+        "expression for whole origins; or * for all. May be given several times. Without it, none may.",
+    )
     web_get_concurrency: int = flag(
         "web.get-concurrency",
         "int",

@@ -64,6 +64,7 @@ from amfast.storage.alerts import Restored
 from amfast.tracing.manager import TracingManager
 from amfast.web.message import Request, Response
 from amfast.web.metrics import MetricsPage
+from amfast.web.origins import AllowedOrigins
 from amfast.web.ports import BuildInfo, Ports
 from amfast.web.site import Site, SiteOptions
 from amfast.web.sockets import inherited, split_address
@@ -127,6 +128,7 @@ class App:
             self._folder.on_taken = partial(_keep, self._history)
         self._muted_by = LastMutes(), LastMutes()
         """What inhibition and silences have muted, as far as the history knows."""
+        self._origins = AllowedOrigins(options.web_cors_origin)
         self._web_settings = parts.web_settings(options)
         self._server = parts.web_server(self._web_settings, self._answer, clock, rng)
         self._site: Site | None = None
@@ -174,7 +176,7 @@ class App:
         self._upkeep.trust_clock()  # the times of restored alerts and groups are judged by it
         restored = await self._folder.restore_alerts()
         self._coordinator = self._build_coordinator(url, restored)
-        self._site = self._build_site(self._coordinator, route_prefix(options.web_route_prefix, url))
+        self._site = self._build_site(self._coordinator, url)
         await self._coordinator.apply(config, restored.timers)
         await self._server.start()
         for address in self._server.addresses:
@@ -326,17 +328,19 @@ class App:
             ),
         ]
 
-    def _build_site(self, coordinator: Coordinator, route_prefix: str) -> Site:
+    def _build_site(self, coordinator: Coordinator, url: str) -> Site:
         now_ns = self._clock.now_ns()
         uptime = Time(now_ns, local_offset_s(now_ns))
         options = SiteOptions(
             build=_build_info(),
-            route_prefix=route_prefix or "/",
+            route_prefix=route_prefix(self._options.web_route_prefix, url) or "/",
             gets_max=self._options.web_get_concurrency
             if self._options.web_get_concurrency > 0
             else max(os.cpu_count() or 1, GETS_MIN),
             timeout_ns=int(self._options.web_timeout_s * 1e9),
             mode=matcher_mode(self._options),
+            origins=self._origins,
+            external_url=url,
         )
         ports = Ports(
             alerts=self._store,

@@ -129,8 +129,13 @@ async function ask(path, options = {}) {
  * @param {RequestInit} options
  */
 async function request(path, options) {
+  const headers = new Headers(options.headers);
+  if (options.method) {
+    // By this header the node knows its own page behind a proxy that hides the browser's address.
+    headers.set("X-Requested-With", "amfast");
+  }
   try {
-    return await fetch(`api/v2/${path}`, options);
+    return await fetch(`api/v2/${path}`, { ...options, headers });
   } catch {
     throw new Failed("The node cannot be reached.");
   }

@@ -1,24 +1,18 @@
-"""Media types of requests and responses, and cross-origin rules (docs/alertmanager/api.md, Headers)."""
+"""Media types of requests and responses (docs/alertmanager/api.md, Headers)."""
 
 from __future__ import annotations
 
-from itertools import pairwise
 from typing import Final
 
 from amfast.model.lazy_regex import pattern
 from amfast.web.errors import media_type_unreadable, media_type_unsupported, not_acceptable
-from amfast.web.message import Headers, Request, Response
+from amfast.web.message import Request
 
 _NAME: Final = r"[!#$%&'*+\-.^_`|~0-9A-Za-z]+"
 _MEDIA_TYPE = pattern(rf"\s*({_NAME})/({_NAME})\s*")
 _PARAMETER = pattern(rf';\s*({_NAME})=({_NAME}|"(?:[^"\\]|\\.)*")\s*')
 _TRAILING = pattern(r";?\s*")
 _ACCEPT_ITEM = pattern(r'(?:[^",]|"(?:[^"\\]|\\.)*(?:"|\Z))+')
-
-_PREFLIGHT_VARY: Final = "Origin, Access-Control-Request-Method, Access-Control-Request-Headers"
-_CORS_METHODS: Final = ("GET", "POST", "HEAD")
-_CORS_HEADERS: Final = ("accept", "content-type", "x-requested-with")
-_EMPTY_HEADERS_MAX: Final = 16
 
 
 def check_media_types(request: Request) -> None:
@@ -86,37 +80,3 @@ def _weight(parameters: dict[str, str]) -> float:
         return float(parameters.get("q", "1"))
     except ValueError:
         return 1
-
-
-def is_preflight(request: Request) -> bool:
-    """Whether a browser asks what it may ask (the Fetch standard, "CORS-preflight request")."""
-    return request.method == "OPTIONS" and bool(request.header(b"access-control-request-method"))
-
-
-def preflight(request: Request) -> Response:
-    """The answer to a preflight request."""
-    method = request.header(b"access-control-request-method") or ""
-    headers: list[tuple[str, str]] = [("Vary", _PREFLIGHT_VARY)]
-    wanted = request.header_values(b"access-control-request-headers")
-    if request.header(b"origin") and method in (*_CORS_METHODS, "OPTIONS") and _are_allowed(wanted):
-        headers += [("Access-Control-Allow-Origin", "*"), ("Access-Control-Allow-Methods", method)]
-        headers += [("Access-Control-Allow-Headers", value) for value in wanted]
-    return Response(204, b"", tuple(headers))
-
-
-def _are_allowed(values: list[str]) -> bool:
-    """Browsers send the names in lower case, sorted and once each; anything else is no browser's request."""
-    names = [name.strip(" \t") for value in values for name in value.split(",", _EMPTY_HEADERS_MAX * 2)]
-    given = [name for name in names if name]
-    return (
-        len(names) - len(given) <= _EMPTY_HEADERS_MAX
-        and all(name in _CORS_HEADERS for name in given)
-        and all(one < other for one, other in pairwise(given))
-    )
-
-
-def cors_headers(request: Request) -> Headers:
-    """What every other response of version 2 carries."""
-    if request.header(b"origin") and request.method in _CORS_METHODS:
-        return (("Vary", "Origin"), ("Access-Control-Allow-Origin", "*"))
-    return (("Vary", "Origin"),)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable, Iterable, Iterator
+from dataclasses import field
 from functools import partial
 
 from amfast.model.clock import Clock
@@ -23,6 +24,7 @@ from amfast.web.http_metrics import HttpMetrics
 from amfast.web.limits import Limits
 from amfast.web.message import Handler, Request, Response, text_error
 from amfast.web.metrics import MetricsPage
+from amfast.web.origins import AllowedOrigins, OriginCheck
 from amfast.web.patience import patient
 from amfast.web.ports import BuildInfo, Ports
 from amfast.web.router import Match, Router, clean_path, redirect
@@ -39,6 +41,8 @@ class SiteOptions:
     gets_max: int = 8
     timeout_ns: int = 0
     mode: MatcherMode = MatcherMode.FALLBACK
+    origins: AllowedOrigins = field(default_factory=AllowedOrigins)
+    external_url: str = ""
 
 
 class Site:
@@ -77,7 +81,9 @@ class Site:
             EventsApi(ports.reader, ports.silences, ports.status, clock),
             ExplainApi(ports.explain, clock, options.mode),
             HistoryApi(ports.history, clock, options.mode),
+            options.origins,
         )
+        self._origin_check = OriginCheck(options.origins, options.external_url, clock=clock, log=log)
         self._limits = Limits(
             gets_max=options.gets_max,
             timeout_s=options.timeout_ns / 1e9 if options.timeout_ns > 0 else None,
@@ -100,6 +106,8 @@ class Site:
 
     def _find(self, request: Request) -> Handler:
         """Who answers all requests that have this one's head, and a body or none as it has."""
+        if (refuse := self._origin_check.refusing(request)) is not None:
+            return refuse
         raw_path = request.target.raw_path
         if raw_path.startswith(self._v2_path) and "//" not in raw_path and "/." not in raw_path:
             label = self._http.path_label(request.path.removeprefix(self._prefix))

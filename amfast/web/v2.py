@@ -19,7 +19,8 @@ from amfast.web.compression import coding_for, compressing
 from amfast.web.errors import RequestRefused, method_unknown, path_unknown
 from amfast.web.etags import tagging
 from amfast.web.message import Headers, Request, Response
-from amfast.web.negotiation import check_media_types, cors_headers, is_preflight, preflight
+from amfast.web.negotiation import check_media_types
+from amfast.web.origins import AllowedOrigins, is_preflight
 
 Operation: TypeAlias = Callable[[Request], Response | Awaitable[Response]]
 
@@ -42,7 +43,9 @@ class V2:
         events: EventsApi,
         explain: ExplainApi,
         history: HistoryApi,
+        origins: AllowedOrigins,
     ) -> None:
+        self._origins = origins
         self._silences = silences
         self._events = events
         self._paths: Mapping[str, Mapping[str, Operation]] = {
@@ -66,8 +69,8 @@ class V2:
         ``raw_path`` is the path as it was sent, without the prefix.
         """
         if is_preflight(request):
-            return preflight
-        headers = (_NO_STORE, *cors_headers(request))
+            return self._origins.preflight
+        headers = (_NO_STORE, *self._origins.headers(request))
         if request.method == "GET" and is_endless(raw_path):
             return WithHeaders(self._events.get, headers, _response_to, _finish)
         try:

@@ -14,8 +14,10 @@ from typing import NamedTuple
 
 import pytest
 
+from amfast.web.origins import AllowedOrigins
+from amfast.web.site import SiteOptions
 from tests.support.started import Started, program, started
-from tests.support.web import Answer, RealClock, ServerThread, StandIns, ask, make_site
+from tests.support.web import BUILD, Answer, RealClock, ServerThread, StandIns, ask, make_site
 
 CONFIG = """
 route: {receiver: d, group_by: [alertname]}
@@ -507,7 +509,10 @@ def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Started]:
 @pytest.fixture(scope="module")
 def ours() -> Iterator[int]:
     clock = RealClock()
-    with ServerThread(make_site(StandIns(clock)).handle, clock) as server:
+    options = SiteOptions(
+        BUILD, origins=AllowedOrigins(["*"])
+    )  # Before 0.34.2, Alertmanager allowed all origins.
+    with ServerThread(make_site(StandIns(clock), options).handle, clock) as server:
         yield server.port
 
 

@@ -68,12 +68,10 @@ def test_who_does_not_ask_hears_nothing_of_compression(asked: tuple[str, ...], s
     assert [name for name, _ in answer.headers] == [
         "Content-Type",
         "Cache-Control",
-        "Vary",
         "Transfer-Encoding",
         "Connection",
         "Date",
     ]
-    assert answer.header("Vary") == "Origin"
     assert answer.body.startswith(b"[{")
 
 

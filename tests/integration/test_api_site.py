@@ -210,7 +210,7 @@ def test_gets_whose_answers_nobody_reads_use_up_the_places(monkeypatch: pytest.M
         assert answer.text == "Limit of concurrent GET requests reached (2), try again later.\n\n"
         assert node.ask("HEAD", "/-/healthy").status == 200
         assert node.ask("POST", "/api/v2/alerts", "[]").status == 200
-        assert node.ask("GET", "/api/v2/alerts", headers=["Origin: x"]).header("Vary") is None
+        assert node.ask("GET", "/api/v2/alerts", headers=["Origin: x"]).header("Cache-Control") is None
         for connection in slow:
             connection.close()
         asked = (node.ask("GET", "/-/healthy").status for _ in range(10_000))

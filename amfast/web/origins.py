@@ -1,0 +1,187 @@
+"""Decides what pages of other origins may do in a browser (the Fetch standard, "CORS protocol").
+
+Without ``--web.cors.origin`` they read nothing, because no answer has CORS headers. They change nothing either: a
+browser sends some writes without asking first, with the passwords that it remembers, so the node refuses those itself.
+"""
+
+from __future__ import annotations
+
+import logging
+import re
+from collections.abc import Iterable
+from itertools import pairwise
+from typing import Final
+
+from amfast.model.clock import Clock
+from amfast.model.errors import AmfastError
+from amfast.model.lazy_regex import pattern
+from amfast.model.regex import Pattern, PatternError
+from amfast.web.errors import RequestRefused
+from amfast.web.message import Handler, Headers, Request, Response
+
+_HOST: Final = r"(?:[\w.-]+|\[[0-9a-f:.]+\])(?::\d+)?"
+_URL: Final = pattern(rf"(?i)(https?)://(?:[^/@]*@)?({_HOST})(?:/[\w./~%-]*)?")
+_SUBDOMAINS: Final = pattern(rf"(?i)(https?://)\*(\.{_HOST})")
+_DEFAULT_PORTS: Final = {"http": ":80", "https": ":443"}
+
+_READS: Final = ("GET", "HEAD", "OPTIONS")
+_METHODS_OF_ALL: Final = (*_READS, "POST")
+_PREFLIGHT_VARY: Final = "Origin, Access-Control-Request-Method, Access-Control-Request-Headers"
+_HEADERS: Final = ("accept", "content-type", "x-requested-with")
+_EMPTY_HEADERS_MAX: Final = 16
+
+_LOG_AGAIN_US: Final = 300_000_000
+_LOGGED_MAX: Final = 20
+"""The log names so many origins in five minutes, as a client can make up any number of them."""
+_SHOWN_CHARS: Final = 200
+
+
+class AllowedOrigins:
+    """The values of ``--web.cors.origin``. Raises AmfastError for one that cannot allow anybody."""
+
+    def __init__(self, values: Iterable[str] = ()) -> None:
+        self._are_all = False
+        self._named: set[str] = set()
+        self._patterns: list[Pattern] = []
+        for value in filter(None, values):
+            if value in ("*", ".*"):
+                self._are_all = True
+            elif origin := origin_of(value):
+                self._named.add(origin)
+            else:
+                self._patterns.append(_pattern_of(value))
+
+    def headers(self, request: Request) -> Headers:
+        """The CORS headers for an answer of the API."""
+        if not (self._are_all or self._named or self._patterns):
+            return ()
+        return (("Vary", "Origin"), *self._allowing(request, request.method))
+
+    def preflight(self, request: Request) -> Response:
+        """Tell a browser whether it may send the request that it announces."""
+        method = request.header(b"access-control-request-method") or ""
+        wanted = request.header_values(b"access-control-request-headers")
+        headers = [("Vary", _PREFLIGHT_VARY)]
+        if _are_allowed(wanted) and (allowing := self._allowing(request, method)):
+            headers += [*allowing, ("Access-Control-Allow-Methods", method)]
+            headers += [("Access-Control-Allow-Headers", value) for value in wanted]
+        return Response(204, b"", tuple(headers))
+
+    def allows(self, origin: str) -> bool:
+        return self._are_all or origin in self._named or self._matches(origin)
+
+    def _matches(self, origin: str) -> bool:
+        return len(origin) <= _SHOWN_CHARS and any(one.soon(origin) for one in self._patterns)
+
+    def _allowing(self, request: Request, method: str) -> Headers:
+        origin = request.header(b"origin")
+        if not origin or method not in (*_METHODS_OF_ALL, "DELETE"):
+            return ()
+        # An expression may match more than was meant, so only origins that are named may use the user's credentials.
+        if origin in self._named:
+            return ("Access-Control-Allow-Origin", origin), ("Access-Control-Allow-Credentials", "true")
+        if self._matches(origin):
+            return (("Access-Control-Allow-Origin", origin),)
+        return (("Access-Control-Allow-Origin", "*"),) if self._are_all and method in _METHODS_OF_ALL else ()
+
+
+class OriginCheck:
+    """Refuses writes and preflight requests of pages that are neither the node's own nor allowed."""
+
+    def __init__(
+        self, allowed: AllowedOrigins, external_url: str, *, clock: Clock, log: logging.Logger
+    ) -> None:
+        self._allowed = allowed
+        self._external = origin_of(external_url)
+        self._clock = clock
+        self._log = log
+        self._logged: set[str] = set()
+        self._logged_until_us = 0
+
+    def refusing(self, request: Request) -> Handler | None:
+        """Give the handler that refuses all requests with this one's head; None if they may pass."""
+        origin = request.header(b"origin")
+        if not origin or self._allowed.allows(origin) or self._is_own(request, origin):
+            return None
+        if request.method in _READS and not is_preflight(request):
+            self._warn(origin)  # The browser keeps the answer from the page, whose owner should learn why.
+            return None
+        return self._refuse
+
+    def _is_own(self, request: Request, origin: str) -> bool:
+        """Whether the page has the origin under which its browser reaches the node, perhaps through a proxy."""
+        # Browsers send this header only over HTTPS and to the loopback.
+        if site := request.header(b"sec-fetch-site"):
+            return site in ("same-origin", "none")
+        forwarded_host = request.header(b"x-forwarded-host")
+        hosts = (request.header(b"host"), forwarded_host and forwarded_host.partition(",")[0].strip())
+        scheme = origin.partition(":")[0]
+        if origin == self._external or any(
+            host and origin_of(f"{scheme}://{host}") == origin for host in hosts
+        ):
+            return True
+        # A proxy may hide the host that the browser asked for. But a foreign page can send what follows only after a
+        # preflight request, which is refused.
+        if request.header(b"x-requested-with") == "amfast":
+            return True
+        is_json = (request.header(b"content-type") or "").partition(";")[
+            0
+        ].strip().lower() == "application/json"
+        hides_host = not forwarded_host and request.header(b"x-forwarded-for") is not None
+        return hides_host and (is_json or request.method == "DELETE")
+
+    def _refuse(self, request: Request) -> Response:
+        origin = request.header(b"origin") or ""
+        self._warn(origin)
+        message = f"pages of {origin[:_SHOWN_CHARS]} are refused; allow that origin with --web.cors.origin"
+        return RequestRefused(403, 403, message).response()
+
+    def _warn(self, origin: str) -> None:
+        if (now_us := self._clock.monotonic_us()) >= self._logged_until_us:
+            self._logged, self._logged_until_us = set(), now_us + _LOG_AGAIN_US
+        shown = origin[:_SHOWN_CHARS]
+        if shown not in self._logged and len(self._logged) < _LOGGED_MAX:
+            self._logged.add(shown)
+            what = "A page of another origin is refused; if you trust it, allow it with --web.cors.origin"
+            self._log.warning(what, extra={"attrs": {"origin": shown}})
+
+
+def origin_of(url: str) -> str:
+    """Write the origin of a URL as browsers send it; empty if the text is no plain URL."""
+    found = _URL.fullmatch(url)
+    if found is None:
+        return ""
+    scheme = found[1].lower()
+    return f"{scheme}://{found[2].lower().removesuffix(_DEFAULT_PORTS[scheme])}"
+
+
+def is_preflight(request: Request) -> bool:
+    """Whether a browser asks if it may send a request."""
+    return request.method == "OPTIONS" and bool(request.header(b"access-control-request-method"))
+
+
+def _pattern_of(value: str) -> Pattern:
+    """Read a value that is not one origin. Raises AmfastError."""
+    if origin_of(f"https://{value}"):
+        raise AmfastError(f"--web.cors.origin={value}: an origin begins with http:// or https://")
+    if origin_of(value.partition(",")[0]):
+        raise AmfastError(f"--web.cors.origin={value}: give the flag once for each origin")
+    if found := _SUBDOMAINS.fullmatch(value.lower().rstrip("/")):
+        return Pattern(f"{found[1]}[a-z0-9.-]+{re.escape(found[2])}")
+    try:
+        return Pattern(value)
+    except PatternError as error:
+        raise AmfastError(
+            f"--web.cors.origin={value} is no origin and no regular expression: {error}"
+        ) from None
+
+
+def _are_allowed(values: list[str]) -> bool:
+    """Browsers send the names of headers in lower case, sorted and once each; anything else is no browser's request."""
+    names = [name.strip(" \t") for value in values for name in value.split(",", _EMPTY_HEADERS_MAX * 2)]
+    given = [name for name in names if name]
+    return (
+        len(names) - len(given) <= _EMPTY_HEADERS_MAX
+        and all(name in _HEADERS for name in given)
+        and all(one < other for one, other in pairwise(given))
+    )
