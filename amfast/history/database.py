@@ -129,8 +129,9 @@ class Database:
     @property
     def size(self) -> int:
         """The size of what is kept, in bytes."""
-        free = self._number("PRAGMA freelist_count")
-        return (self._number("PRAGMA page_count") - free) * self._number("PRAGMA page_size")
+        with telling_errors():
+            pages = self._number("PRAGMA page_count") - self._number("PRAGMA freelist_count")
+            return pages * self._number("PRAGMA page_size")
 
     def _number(self, text: str) -> int:
         found = self.connection.execute(text).fetchone()

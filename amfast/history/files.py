@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import os
+import shutil
 from pathlib import Path
 from typing import Final
 
@@ -71,6 +72,13 @@ class Files:
         for part, renamed in zip(_parts(self.path), _parts(self._aside), strict=True):
             if part.exists():
                 part.replace(renamed)
+
+    def copy_to(self, other: Path) -> None:
+        """Copy the database and its journal, in place of the one at that path."""
+        _remove(other)
+        for part, copy in zip(_parts(self.path), _parts(other), strict=True):
+            if part.exists():
+                shutil.copyfile(part, copy)
 
     def remove_aside(self) -> None:
         """Remove the file that was set aside, if there is one."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import tempfile
 import threading
 from pathlib import Path
 from typing import Final
@@ -109,7 +110,8 @@ class Store:
             return True
         was_open = self._database is not None
         try:
-            left = self._files.size() - max(size, 1)
+            before = self._files.size()
+            left = before - max(size, 1)
             if left < 0:
                 return False
             self._warn_of_full_disk()
@@ -117,7 +119,7 @@ class Store:
                 self._files.remove_aside()
             elif left >= ROOM_MIN:
                 self._shrink(Room(left, is_disk_full=True))
-            else:
+            if self._files.size() >= before:
                 self._remove("silences, the notification log or alerts need its room")
             return True
         finally:
@@ -140,7 +142,7 @@ class Store:
                 database.close()
 
     def _shrink(self, room: Room) -> None:
-        """Make the files fit into the room. On a full disk, a database that cannot be made smaller is removed."""
+        """Make the files fit into the room."""
         self._files.remove_aside()
         if self._files.size() <= room.database:
             return
@@ -151,11 +153,27 @@ class Store:
         except (OSError, Unusable) as error:
             self._give_up()
             if room.is_disk_full:
-                self._remove(str(error))
+                self._shrink_elsewhere(room)
             elif isinstance(error, Unusable):
                 self._damage = str(error)
             else:
                 raise
+
+    def _shrink_elsewhere(self, room: Room) -> None:
+        """Shrink a copy in the system's temporary folder, or else remove the database.
+
+        A full disk may take no change at all: if its file system copies on write, or an earlier version of amfast has
+        left a write-ahead log.
+        """
+        try:
+            with tempfile.TemporaryDirectory(prefix="amfast-") as folder:
+                copy = Files(Path(folder) / self.path.name, self._files.size_max)
+                self._files.copy_to(copy.path)
+                with contextlib.closing(Database(copy.path, copy.size_max)) as database:
+                    database.shrink(room)
+                copy.copy_to(self.path)
+        except (OSError, Unusable) as error:
+            self._remove(str(error))
 
     def _remove(self, why: str) -> None:
         self._give_up()

@@ -6,7 +6,9 @@ import contextlib
 import json
 import os
 import random
+import shutil
 import signal
+import sqlite3
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -132,6 +134,26 @@ def test_the_history_of_an_earlier_run_gives_room_from_the_first_moment(disk: Sm
     disk.fill()
     with disk.node(f"--history.size={size}", end=signal.SIGKILL) as node:
         made = make_silences(node)
+    with disk.node() as node:
+        assert silence_ids(node) == made
+
+
+def test_a_history_whose_write_ahead_log_has_filled_the_disk_keeps_its_newest_entries(
+    disk: SmallDisk, tmp_path: Path
+) -> None:
+    """Earlier versions leave such a log. SQLite can change nothing before it has copied that into the database."""
+    with disk.node("--no-storage.alerts") as node:
+        fire(node, "Old", 4)
+        fire(node, "New", 1)
+    shutil.copy(disk.files / "history.db", tmp_path)
+    with contextlib.closing(sqlite3.connect(tmp_path / "history.db")) as connection:
+        connection.executescript("PRAGMA journal_mode = WAL; CREATE TABLE grown AS SELECT zeroblob(100000)")
+        for name in ("history.db", "history.db-wal"):
+            shutil.copy(tmp_path / name, disk.files)
+    disk.fill()
+    with disk.node("--no-storage.alerts", end=signal.SIGKILL) as node:
+        made = make_silences(node)
+        assert newest_entry(node)["alerts"][0]["labels"]["alertname"] == "New"
     with disk.node() as node:
         assert silence_ids(node) == made
 
