@@ -73,8 +73,7 @@ class Database:
         self._files = Files(path, size_max)
         self._room = Room(size_max)
         """The room for the change that is under way."""
-        self._aside_size = 0
-        self._too_large = 0
+        self._aside_size = self._page_size = self._too_large = 0
         self._block: Block | None = None
         """The last row, to which later entries are added."""
         self._alerts: SaidAlerts | None = None
@@ -101,6 +100,7 @@ class Database:
         # This process has the folder. So no memory need be shared, which not every file system can do.
         ask("PRAGMA locking_mode = EXCLUSIVE")
         ask(f"PRAGMA cache_size = -{_CACHE_KIB}")
+        self._page_size = self._number("PRAGMA page_size")
         is_new = not ask("SELECT count(*) FROM sqlite_master").fetchone()[0]
         version = ask("PRAGMA user_version").fetchone()[0]
         if is_new:
@@ -131,7 +131,7 @@ class Database:
         """The size of what is kept, in bytes."""
         with telling_errors():
             pages = self._number("PRAGMA page_count") - self._number("PRAGMA freelist_count")
-            return pages * self._number("PRAGMA page_size")
+            return pages * self._page_size
 
     def _number(self, text: str) -> int:
         found = self.connection.execute(text).fetchone()
@@ -268,7 +268,7 @@ class Database:
         if size > self._room.database // 2:
             self._too_large += row.count
             return
-        self._make_room(size + size // 256 + _ROW_PAGES * self._number("PRAGMA page_size"))
+        self._make_room(size + size // 256 + _ROW_PAGES * self._page_size)
         self.connection.execute(how, values)
         self._commit_if_large()
 
@@ -294,7 +294,7 @@ class Database:
 
     def _give_back(self) -> None:
         """Let the disk have the free pages. That moves others, so it is done in steps whose journal has room."""
-        pages = self._room.journal // _JOURNAL_SHARE // self._number("PRAGMA page_size")
+        pages = self._room.journal // _JOURNAL_SHARE // self._page_size
         for _ in range(0, self._number("PRAGMA freelist_count"), pages):
             self.connection.executescript(
                 f"PRAGMA incremental_vacuum({pages})"

@@ -46,6 +46,7 @@ class Files:
         self.path = path
         self.size_max = max(size_max, ROOM_MIN)
         self._aside = path.with_name(path.name + ASIDE)
+        self._journal = path.with_name(f"{path.name}-journal")
 
     def size(self) -> int:
         """Measure all files."""
@@ -57,7 +58,7 @@ class Files:
 
     def journal_size(self) -> int:
         """Measure the journal of the transaction that is under way."""
-        return _size(self.path, ("-journal",))
+        return _file_size(self._journal)
 
     def room(self) -> Room:
         """Allow the history its size, and at most half of what the disk would have free without it."""
@@ -93,12 +94,19 @@ class Files:
         _remove(self.path)
 
 
-def _parts(database: Path, endings: tuple[str, ...] = _ENDINGS) -> list[Path]:
-    return [database.with_name(database.name + ending) for ending in endings]
+def _parts(database: Path) -> list[Path]:
+    return [database.with_name(database.name + ending) for ending in _ENDINGS]
 
 
-def _size(database: Path, endings: tuple[str, ...] = _ENDINGS) -> int:
-    return sum(part.stat().st_size for part in _parts(database, endings) if part.exists())
+def _size(database: Path) -> int:
+    return sum(map(_file_size, _parts(database)))
+
+
+def _file_size(file: Path) -> int:
+    try:
+        return file.stat().st_size
+    except FileNotFoundError:
+        return 0
 
 
 def _remove(database: Path) -> None:
