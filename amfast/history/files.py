@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import logging
-import os
 import shutil
 from pathlib import Path
 from typing import Final
 
 from amfast.model.named_tuple import NamedTuple
+from amfast.storage.disk import free_bytes
 
 ASIDE: Final = ".aside"
 """Ends the name of a file that could not be used. There is one only, as a disk may damage files again and again."""
@@ -62,8 +62,7 @@ class Files:
 
     def room(self) -> Room:
         """Allow the history its size, and at most half of what the disk would have free without it."""
-        disk = os.statvfs(self.path.parent)
-        free = disk.f_bavail * disk.f_frsize
+        free = free_bytes(self.path.parent)
         room = Room(min(self.size_max, (free + self.size()) // 2))
         return Room(room.total, is_disk_full=free < room.journal)
 

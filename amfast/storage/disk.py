@@ -8,6 +8,7 @@ import asyncio
 import errno
 import logging
 import os
+import sys
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from stat import S_ISDIR
@@ -23,6 +24,15 @@ WAIT_MAX_S: Final = 10.0
 async def in_time(work: Awaitable[T]) -> T:
     """The result of the work. Raises TimeoutError if it takes too long; the work itself goes on."""
     return await asyncio.wait_for(asyncio.shield(work), WAIT_MAX_S)
+
+
+def free_bytes(folder: Path) -> int:
+    """Measure the free room in a folder. Raises OSError.
+
+    Some file systems in user space report no size. They count as having room until a write fails.
+    """
+    status = os.statvfs(folder)
+    return status.f_bavail * status.f_frsize if status.f_blocks else sys.maxsize
 
 
 class Size(Protocol):
@@ -80,8 +90,7 @@ class Machine:
         self._said: set[str] = set()
 
     def free(self, folder: Path, /) -> int:
-        status = os.statvfs(folder)
-        return status.f_bavail * status.f_frsize
+        return free_bytes(folder)
 
     def reclaim(self, size: int, /) -> bool:
         return self._reclaim(size)

@@ -36,7 +36,7 @@ class Disk:
         return sum(file.stat().st_size for file in self.folder.rglob(pattern))
 
     def statvfs(self, _path: Path) -> SimpleNamespace:
-        return SimpleNamespace(f_bavail=max(self.size - self.used(), 0), f_frsize=1)
+        return SimpleNamespace(f_blocks=1, f_bavail=max(self.size - self.used(), 0), f_frsize=1)
 
     def measure(self, statement: str) -> None:
         """During a commit, the journal as it was before it stands beside the database as it is afterwards."""
@@ -176,6 +176,15 @@ def test_the_history_leaves_others_half_of_a_disk_that_is_nearly_full(
     run_node(storm, disk.folder, "--no-storage.alerts")
     assert MIB // 2 < disk.most <= MIB
     assert caplog.messages.count("The disk is short of room, the history keeps less") == 1
+
+
+def test_a_file_system_that_does_not_say_its_size_takes_the_history_and_the_alerts(
+    disk: Disk, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(os, "statvfs", lambda _path: SimpleNamespace(f_blocks=0, f_bavail=0, f_frsize=512))
+    run_node(storm, disk.folder)
+    assert disk.used() > 2 * MIB
+    assert disk.used("alerts") > 0
 
 
 def test_a_quiet_node_gives_room_back_when_others_fill_the_disk(disk: Disk) -> None:
