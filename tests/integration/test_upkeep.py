@@ -18,7 +18,7 @@ from amfast.model.silence import MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import NS
 from amfast.notify.nflog import LogKey
 from amfast.storage.atomic_files import lock_folder
-from amfast.storage.disk import Disk
+from amfast.storage.disk import MACHINE, Disk
 from tests.support.alert_restarts import at_once
 from tests.support.alert_side import body_of, post
 from tests.support.alerts import alert
@@ -50,7 +50,7 @@ class Threads:
         def call(*args: Any) -> Any:
             if not self._is_in_thread:
                 self.held_up.append(name)
-            return getattr(os, name)(*args)
+            return getattr(MACHINE, name)(*args)
 
         return call
 
