@@ -19,6 +19,8 @@ import pytest
 from tests.e2e.api import in_seconds, matcher, silence
 from tests.support.reference import OurAlertmanager
 from tests.support.seclusion import seclude
+from tests.support.sink import PostSink
+from tests.support.waiting import wait_until
 
 MIB = 1 << 20
 SIZE = 16 * MIB
@@ -156,6 +158,24 @@ def test_a_history_whose_write_ahead_log_has_filled_the_disk_keeps_its_newest_en
         assert newest_entry(node)["alerts"][0]["labels"]["alertname"] == "New"
     with disk.node() as node:
         assert silence_ids(node) == made
+
+
+def test_the_notification_log_gets_room_from_the_history(disk: SmallDisk) -> None:
+    with contextlib.closing(PostSink()) as sink, disk.node("--no-storage.alerts") as node:
+        fire(node, "Old", 2)
+        route = "route: {receiver: nobody, routes: [{receiver: hook, matchers: [alertname=Page], group_wait: 0s}]}"
+        node.reload(
+            f"{route}\nreceivers: [{{name: nobody}}, {{name: hook, webhook_configs: [{{url: '{sink.url}'}}]}}]"
+        )
+        disk.fill()
+        node.post_alerts([{"labels": {"alertname": "Page"}}])
+        wait_until(
+            lambda: (
+                node.metric("amfast_nflog_journal_writes_total") + node.metric("amfast_nflog_disk_failing")
+            )
+        )
+        assert node.metric("amfast_nflog_disk_failing") == 0
+        assert b"hook" in (disk.files / "nflog.journal").read_bytes()
 
 
 def test_the_file_of_alerts_gets_room_from_the_history(disk: SmallDisk) -> None:
