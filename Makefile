@@ -71,5 +71,6 @@ constraints: setup
 
 clean:
 	rm -rf scripts/page/node_modules build dist *.egg-info .cluster .mypy_cache .pytest_cache .ruff_cache .hypothesis .benchmarks
-	rm -f amfast/_version.py amfast/_ext/*.c amfast/_ext/*.so
+	rm -f amfast/_version.py
+	find amfast/_ext -name "*.c" -delete -o -name "*.so" -delete
 	find . -name __pycache__ -not -path './.venv/*' -prune -exec rm -rf {} +

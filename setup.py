@@ -38,10 +38,10 @@ DIRECTIVES = {
     "embedsignature": False,
 }
 
-sources = [] if VARIANT == "none" else sorted(Path("amfast/_ext").glob("*.pyx"))
+sources = [] if VARIANT == "none" else sorted(Path("amfast/_ext").rglob("*.pyx"))
 extensions = [
     Extension(
-        f"amfast._ext.{source.stem}",
+        ".".join(source.with_suffix("").parts),
         [str(source)],
         extra_compile_args=COMPILE_FLAGS[VARIANT],
         extra_link_args=LINK_FLAGS.get(VARIANT, []),

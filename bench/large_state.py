@@ -18,7 +18,7 @@ import processes
 from large_labels import watched
 from processes import Machine, kinds, wait_for, wait_for_members
 
-from amfast._ext.pb import EntryFields, encode_entry, encode_silence
+from amfast._ext.codec.pb import EntryFields, encode_entry, encode_silence
 from amfast.model.silence import MatcherSpec, Silence
 
 HOUR_NS = 3600 * 10**9

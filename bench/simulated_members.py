@@ -9,10 +9,10 @@ import socket
 import sys
 import time
 
-from amfast._ext.frame import pack
-from amfast._ext.swim import Core, StreamReader
-from amfast._ext.unpack import Unpacker
-from amfast._ext.wire import RemoteError
+from amfast._ext.gossip.frame import pack
+from amfast._ext.gossip.swim import Core, StreamReader
+from amfast._ext.gossip.unpack import Unpacker
+from amfast._ext.gossip.wire import RemoteError
 from tests.support.message_bodies import decode_body, encode_body
 
 PING, INDIRECT_PING, ACK, ALIVE = 0, 1, 2, 4

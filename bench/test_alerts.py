@@ -5,9 +5,8 @@ from __future__ import annotations
 import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
-from amfast._ext.dedup import reason_to_notify
-from amfast._ext.fingerprint import alert_hash, label_fingerprint
-from amfast._ext.pb import (
+from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
+from amfast._ext.codec.pb import (
     EntryFields,
     SilenceFields,
     decode_entries,
@@ -15,6 +14,7 @@ from amfast._ext.pb import (
     encode_entry,
     encode_silence,
 )
+from amfast._ext.dedup import reason_to_notify
 from amfast.config.load import loads
 from amfast.dispatch.route import build_routes
 from amfast.model.labels import make_labels

@@ -8,7 +8,7 @@ import pytest
 from messages import FIELDS
 from pytest_benchmark.fixture import BenchmarkFixture
 
-from amfast._ext import frame, lzw
+from amfast._ext.gossip import frame, lzw
 from tests.support.message_bodies import decode_body, encode_body
 
 TEXT = b"".join(b'{"name":"instance","value":"host-%d.example:9100"},' % i for i in range(28))[:1400]

@@ -6,8 +6,8 @@ import pytest
 from messages import IP, NAME, OTHER, message
 from pytest_benchmark.fixture import BenchmarkFixture
 
-from amfast._ext.frame import pack
-from amfast._ext.swim import Core
+from amfast._ext.gossip.frame import pack
+from amfast._ext.gossip.swim import Core
 
 PACKETS = 1000
 USER = b"\x08" + b"".join(b"sil: matchers job=%d instance=host-%d " % (i, i) for i in range(16))[:500]

@@ -8,7 +8,7 @@ import time
 import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
-from amfast._ext.request_heads import Heads
+from amfast._ext.http.request_heads import Heads
 from amfast.web.connection import Connection
 from amfast.web.http_metrics import HttpMetrics
 from amfast.web.message import Request, Response

@@ -12,14 +12,14 @@ from collections.abc import Callable, Iterator
 import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
-from amfast._ext.pb import encode_silence
+from amfast._ext.codec.pb import encode_silence
 from amfast.config.types import InhibitRule
 from amfast.config.types import Route as RouteConfig
 from amfast.dispatch.route import build_routes
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.regex import Pattern
+from amfast.matching.regex_threads import STEPS_MAX
 from amfast.model.labels import Labels, make_labels
-from amfast.model.matcher import Matcher, MatchType
-from amfast.model.regex import Pattern
-from amfast.model.regex_threads import STEPS_MAX
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import Time
 from amfast.mute.inhibition import Inhibitor
@@ -52,6 +52,9 @@ class Clock:
 
     async def sleep(self, seconds: float) -> None:
         raise NotImplementedError
+
+    async def pause(self) -> None:
+        await self.sleep(0)
 
 
 def alerts() -> Iterator[Source]:

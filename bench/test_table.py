@@ -8,7 +8,7 @@ import json
 import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
-from amfast.model.matcher import MatcherMode, parse_matcher
+from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.timestamp import NS
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import AlertSide

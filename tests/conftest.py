@@ -3,6 +3,8 @@
 Nor does it matter how long something takes, as the machine may be busy.
 """
 
+from pathlib import Path
+
 import pytest
 from hypothesis import HealthCheck, settings
 
@@ -19,4 +21,5 @@ LONG_FILES = "test_sim_contract.py", "test_sim.py", "test_queries_between_slices
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    items.sort(key=lambda item: item.path.parent.name == "unit" and item.path.name not in LONG_FILES)
+    unit = Path(__file__).parent / "unit"
+    items.sort(key=lambda item: item.path.is_relative_to(unit) and item.path.name not in LONG_FILES)

@@ -1,6 +1,6 @@
 # What is noted of attempts to send.
 
-from amfast._ext.histogram cimport Histogram
+from amfast._ext.containers.histogram cimport Histogram
 
 
 cdef class Sending:

@@ -3,7 +3,7 @@ from typing import Any, final
 
 from typing_extensions import disjoint_base
 
-from amfast._ext.histogram import Histogram
+from amfast._ext.containers.histogram import Histogram
 
 @final
 class Sending:

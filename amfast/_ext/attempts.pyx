@@ -3,7 +3,7 @@
 
 cimport cython
 
-from amfast._ext.histogram cimport Histogram
+from amfast._ext.containers.histogram cimport Histogram
 
 
 @cython.final

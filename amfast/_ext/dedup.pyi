@@ -1,6 +1,6 @@
 from collections.abc import Collection
 
-from amfast._ext.pb import EntryFields
+from amfast._ext.codec.pb import EntryFields
 
 def reason_to_notify(
     entry: EntryFields | None,

@@ -4,9 +4,9 @@ from typing import Any, final
 from typing_extensions import disjoint_base
 
 from amfast._ext.attempts import PlainAttempts, PlainBreaker, Sending, Sent
+from amfast._ext.codec.pb import EntryFields
 from amfast._ext.flush import Flush, SentFlush
 from amfast._ext.notification import Notification
-from amfast._ext.pb import EntryFields
 
 def answer_s(flush: Flush, started_us: int) -> float:
     """How long an answer may take: half of what is left, so that there is time for another attempt.

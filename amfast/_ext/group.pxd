@@ -3,8 +3,8 @@
 from libc.stdint cimport uint32_t, uint64_t
 
 from amfast._ext.flush cimport Flush, SentFlush
-from amfast._ext.grouping cimport Members, Places, flag
-from amfast._ext.snapshot cimport Snapshot
+from amfast._ext.alerts.grouping cimport Members, Places, flag
+from amfast._ext.alerts.snapshot cimport Snapshot
 
 cdef class Sent:
     cdef readonly Flush flush

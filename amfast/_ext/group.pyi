@@ -5,9 +5,9 @@ from typing import Any, final
 
 from typing_extensions import disjoint_base
 
+from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.flush import Flush, SentFlush
-from amfast._ext.grouping import Members, Places
-from amfast._ext.snapshot import Snapshot
 
 @final
 class Sent:

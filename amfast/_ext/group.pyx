@@ -5,9 +5,9 @@ cimport cython
 from libc.stdint cimport uint64_t
 
 from amfast._ext.flush cimport Flush, SentFlush
-from amfast._ext.grouping cimport Members, Places
+from amfast._ext.alerts.grouping cimport Members, Places
 from amfast._ext.log_levels cimport DEBUG, is_logged
-from amfast._ext.snapshot cimport Snapshot
+from amfast._ext.alerts.snapshot cimport Snapshot
 
 from amfast._ext.flush_timers import SPACING_US as _SPACING_US
 

@@ -1,4 +1,4 @@
-from amfast._ext.large cimport LargeDict
+from amfast._ext.containers.large cimport LargeDict
 
 cpdef enum:
     LOGGED_INTERVALS = 2

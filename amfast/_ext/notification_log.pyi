@@ -3,8 +3,8 @@ from typing import Any, Final, TypeAlias, final
 
 from typing_extensions import disjoint_base
 
-from amfast._ext.large import LargeDict
-from amfast._ext.pb import EntryFields
+from amfast._ext.codec.pb import EntryFields
+from amfast._ext.containers.large import LargeDict
 
 LOGGED_INTERVALS: Final[int]
 """Repeat intervals that an entry is kept for."""

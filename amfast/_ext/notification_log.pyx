@@ -5,8 +5,8 @@ cimport cython
 from libc.stdint cimport uint64_t
 from libc.string cimport memcmp
 
-from amfast._ext.pb cimport encode_entry
-from amfast._ext.protobuf cimport (
+from amfast._ext.codec.pb cimport encode_entry
+from amfast._ext.codec.protobuf cimport (
     BYTES,
     VARINT,
     Reader,
@@ -16,9 +16,9 @@ from amfast._ext.protobuf cimport (
     read_varint,
     reader_of,
 )
-from amfast._ext.untracked cimport untracked
+from amfast._ext.containers.untracked cimport untracked
 
-from amfast._ext.pb import EntryFields
+from amfast._ext.codec.pb import EntryFields
 
 cdef enum:  # places of fields in an entry
     STAMP = 4

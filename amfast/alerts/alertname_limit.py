@@ -5,8 +5,8 @@ from __future__ import annotations
 import heapq
 from collections import Counter
 
-from amfast._ext.table import StoredAlert, Table
-from amfast.model.clock import Clock
+from amfast._ext.alerts.table import StoredAlert, Table
+from amfast.runtime.clock import Clock
 
 SPARE_ENTRIES = 100
 """How many outdated entries a heap may have before it is made anew."""

@@ -8,18 +8,18 @@ from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from itertools import pairwise
 from typing import Final
 
-from amfast._ext.alert_parser import AlertParser, PostedAlerts
-from amfast._ext.alert_rows import dump, restore
-from amfast._ext.allocator import give_back
-from amfast._ext.grouping import Places
-from amfast._ext.post_alerts import Posting
-from amfast._ext.table import StoredAlert, Table
+from amfast._ext.alerts.alert_parser import AlertParser, PostedAlerts
+from amfast._ext.alerts.alert_rows import dump, restore
+from amfast._ext.alerts.grouping import Places
+from amfast._ext.alerts.table import StoredAlert, Table
+from amfast._ext.http.post_alerts import Posting
+from amfast._ext.runtime.allocator import give_back
 from amfast.alerts.alertname_limit import AlertnameLimit
 from amfast.model.alert import Alert, make_alert
-from amfast.model.clock import Clock
 from amfast.model.metric import Family, Summary, single
-from amfast.model.slices import batches, exhaust
 from amfast.model.timestamp import NS
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import batches, exhaust
 
 ROWS_A_SLICE = 20_000
 """Rows that are looked at before the event loop gets its turn: about a millisecond."""

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 BODY_BYTES_MAX: Final = 64 << 10
 """Of an answer's body, what is kept; a connection whose answer is longer is closed."""

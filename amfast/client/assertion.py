@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from amfast.client.errors import HttpError
 from amfast.config.http import OAuth2
 from amfast.model.errors import AmfastError
-from amfast.model.extras import way_to
+from amfast.runtime.extras import way_to
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.hashes import HashAlgorithm

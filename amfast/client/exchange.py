@@ -6,7 +6,7 @@ import asyncio
 import math
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Final, cast
+from typing import Final, NamedTuple, cast
 
 from amfast._ext.answer import PendingRequest, request_of
 from amfast.client import heads
@@ -22,7 +22,6 @@ from amfast.client.tls import Contexts
 from amfast.client.urls import in_parts, proxy_of, target_of
 from amfast.config.http import HttpConfig
 from amfast.config.tls import TlsConfig
-from amfast.model.named_tuple import NamedTuple
 
 JUST_NOW_S: Final = 1.0
 """A connection that answered so lately is still there."""

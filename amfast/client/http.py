@@ -6,7 +6,7 @@ import asyncio
 import random
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
-from typing import Any, Final, Protocol, runtime_checkable
+from typing import Any, Final, NamedTuple, Protocol, runtime_checkable
 from urllib.parse import urljoin
 
 from amfast._ext.answer import PendingRequest
@@ -19,11 +19,10 @@ from amfast.client.exchange import Call, Exchange, Send
 from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
-from amfast.model.clock import Clock
 from amfast.model.errors import AmfastError
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import ANSWER_S, Begun
-from amfast.model.tracing import Attribute, Tracing
+from amfast.runtime.clock import Clock
+from amfast.runtime.tracing import Attribute, Tracing
 
 REQUESTS_MAX: Final = 10
 """Requests of one call, redirects included (Go's ``net/http``)."""

@@ -18,13 +18,12 @@ from amfast.client.tunnels import SOCKS
 from amfast.client.urls import ascii_host
 from amfast.config.http import HttpConfig
 from amfast.config.url import proxy_problem
-from amfast.model.lazy_regex import pattern
 
 _PORTS: Final = {"http": "80", "https": "443"}
 _REMEMBERED: Final = 100
-_WITH_HOST = pattern(r"([A-Za-z][A-Za-z0-9+\-.]*)://[^/?#]")
-_CIDR = pattern(r"[0-9a-f.:]+/[0-9]{1,3}", re.ASCII)
-_HOST_PORT = pattern(r"(?:\[([^\[\]]*)\]|([^:\[\]]*)):([^:\[\]]*)")
+_WITH_HOST = re.compile(r"([A-Za-z][A-Za-z0-9+\-.]*)://[^/?#]")
+_CIDR = re.compile(r"[0-9a-f.:]+/[0-9]{1,3}", re.ASCII)
+_HOST_PORT = re.compile(r"(?:\[([^\[\]]*)\]|([^:\[\]]*)):([^:\[\]]*)")
 
 Address: TypeAlias = "ipaddress.IPv4Address | ipaddress.IPv6Address"
 

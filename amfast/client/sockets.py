@@ -9,8 +9,8 @@ from typing import Final
 
 import aiohappyeyeballs
 
-from amfast.model.dns import Found, look_up
-from amfast.model.handover import hand_over
+from amfast.runtime.dns import Found, look_up
+from amfast.runtime.handover import hand_over
 
 FOUND_S: Final = 7.0
 """How long somebody waits for the addresses of a host: the system asks a second name server after 5 s. It may go on for

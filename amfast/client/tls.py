@@ -9,7 +9,7 @@ from typing import Final
 from amfast.client.errors import HttpError
 from amfast.config.kinds import Secret
 from amfast.config.tls import TlsConfig
-from amfast.model import tls
+from amfast.runtime import tls
 
 _VERSIONS: Final = {"TLS10": "TLSv1", "TLS11": "TLSv1_1", "TLS12": "TLSv1_2", "TLS13": "TLSv1_3"}
 """What ``ssl`` calls them."""

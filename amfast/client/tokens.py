@@ -11,7 +11,7 @@ import random
 import uuid
 import weakref
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 from urllib.parse import parse_qsl, quote_plus, urlencode
 
@@ -22,8 +22,7 @@ from amfast.client.errors import HttpError
 from amfast.client.redaction import without
 from amfast.config.http import JWT_GRANT, BasicAuth, HttpConfig, OAuth2
 from amfast.config.kinds import Secret
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
+from amfast.runtime.clock import Clock
 
 EARLY_S: Final = 10
 """How long before its end a token is no longer used."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import ipaddress
+import re
 import ssl
 from typing import Final, cast
 
@@ -13,14 +14,13 @@ from amfast.client.heads import basic, joined
 from amfast.client.sockets import HANDSHAKE_S
 from amfast.client.urls import Target
 from amfast.config.http import SecretLists
-from amfast.model.lazy_regex import pattern
 from amfast.model.version import USER_AGENT
 
 SOCKS: Final = ("socks5", "socks5h")
 
 _ANSWER_S: Final = 60.0
 """How long a proxy may take to reach the server."""
-_STATUS: Final = pattern(rb"HTTP/1\.[01] ([1-5][0-9]{2})\b")
+_STATUS: Final = re.compile(rb"HTTP/1\.[01] ([1-5][0-9]{2})\b")
 _OPEN: Final = 2
 """The first digit of the answer to CONNECT."""
 _STRANGER: Final = (401, 407)

@@ -4,20 +4,18 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 from urllib.parse import quote, unquote
 
 from amfast.config.url import URL_CHARS_MAX, proxy_problem, url_problem
-from amfast.model.lazy_regex import pattern
-from amfast.model.named_tuple import NamedTuple
 
 _PORTS: Final = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
 _PORT_MAX: Final = 65535
 _REMEMBERED: Final = 1000
 _AS_GIVEN: Final = "!$%&'()*+,-./:;=?@[]_~"
 """What may stand in a path or a query, beside letters and digits; nothing of that is spelt anew."""
-_SENT_AS_IT_IS: Final = pattern(r"[!$-;=?-\[\]_a-z~]*")
-_CONTROL: Final = pattern(r"[\0-\x1f\x7f]")
+_SENT_AS_IT_IS: Final = re.compile(r"[!$-;=?-\[\]_a-z~]*")
+_CONTROL: Final = re.compile(r"[\0-\x1f\x7f]")
 
 
 Login = tuple[str, str]

@@ -10,14 +10,14 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
 from typing import Protocol
 
-from amfast._ext.pb import (
+from amfast._ext.codec.pb import (
     decode_full_state,
     decode_part,
     encode_part,
     full_state_head,
 )
 from amfast.model.metric import Histogram
-from amfast.model.slices import Slices, completed, exhaust
+from amfast.runtime.slices import Slices, completed, exhaust
 
 GOSSIP_BYTES_MAX = 700
 """The longest Part that travels by gossip: half of a packet. A longer one goes by TCP and is never passed on."""

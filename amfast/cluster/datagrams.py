@@ -6,8 +6,8 @@ import socket
 from contextlib import suppress
 from typing import Protocol
 
-from amfast._ext import udp
-from amfast._ext.swim import Core
+from amfast._ext.gossip import udp
+from amfast._ext.gossip.swim import Core
 from amfast.cluster.address import format_ip, parse_ip
 
 _DATAGRAMS_PER_WAKEUP = 64

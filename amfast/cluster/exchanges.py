@@ -6,12 +6,12 @@ import asyncio
 import logging
 from collections.abc import Callable
 
-from amfast._ext.swim import Dial, Member, RemoteError
+from amfast._ext.gossip.swim import Dial, Member, RemoteError
 from amfast.cluster.channels import Channel
 from amfast.cluster.errors import describe
 from amfast.cluster.network import Network
 from amfast.cluster.node import Node
-from amfast.model.clock import Clock
+from amfast.runtime.clock import Clock
 
 _US = 1_000_000
 

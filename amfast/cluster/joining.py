@@ -10,14 +10,14 @@ import socket
 from collections.abc import Awaitable, Callable
 from typing import Final
 
-from amfast._ext.swim import RemoteError
+from amfast._ext.gossip.swim import RemoteError
 from amfast.cluster.address import format_address
 from amfast.cluster.errors import describe
 from amfast.cluster.metrics import JoinCounters
 from amfast.cluster.node import Node
 from amfast.cluster.options import Options
 from amfast.cluster.resolve import Lookup, resolve, resolve_peers
-from amfast.model.clock import Clock
+from amfast.runtime.clock import Clock
 
 Exchange = Callable[[bytes, int], Awaitable[None]]
 """One push/pull with join intent with an IP address and port. Raises OSError, RemoteError."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from amfast.model.clock import Clock
+from amfast.runtime.clock import Clock
 
 LINES_A_SECOND = 10
 

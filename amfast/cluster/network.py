@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Protocol
 
-from amfast._ext.swim import Core, StreamMessage
+from amfast._ext.gossip.swim import Core, StreamMessage
 
 
 class Stream(Protocol):

@@ -9,15 +9,15 @@ from __future__ import annotations
 import logging
 from functools import partial
 
-from amfast._ext.stream import wrap_stream
-from amfast._ext.swim import ALIVE, SUSPECT, Core, Event, Member, RemoteError, StreamMessage
+from amfast._ext.gossip.stream import wrap_stream
+from amfast._ext.gossip.swim import ALIVE, SUSPECT, Core, Event, Member, RemoteError, StreamMessage
 from amfast.cluster.address import format_address
 from amfast.cluster.channels import Channels
 from amfast.cluster.log_rate_limit import LogRateLimit
 from amfast.cluster.peers import PeerTable
-from amfast.model.clock import Clock
 from amfast.model.metric import Histogram
-from amfast.model.slices import RunInThread, in_turns
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import RunInThread, in_turns
 
 QUEUED_MAX = 4096
 """The number of gossiped updates to which a queue that has grown too long is cut."""

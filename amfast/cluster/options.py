@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from amfast.config import cluster_tls
-from amfast.model.dataclass import dataclass
 
 
 @dataclass(frozen=True, slots=True)

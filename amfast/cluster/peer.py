@@ -8,7 +8,7 @@ import random as randoms
 from collections.abc import Callable, Iterator
 from typing import Literal
 
-from amfast._ext.swim import Core
+from amfast._ext.gossip.swim import Core
 from amfast.cluster.address import (
     format_address,
     format_ip,
@@ -35,12 +35,12 @@ from amfast.cluster.streams import Acceptor, Streams
 from amfast.cluster.tls import network as tls
 from amfast.cluster.transport import Sockets
 from amfast.cluster.ulid import new_ulid
-from amfast.model.clock import Clock, Timer
 from amfast.model.errors import AmfastError
-from amfast.model.gate import Gate
 from amfast.model.metric import Family
-from amfast.model.slices import Slices
-from amfast.model.tasks import Tasks
+from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.gate import Gate
+from amfast.runtime.slices import Slices
+from amfast.runtime.tasks import Tasks
 
 _US = 1_000_000
 _NAME_BYTES_MAX = 255

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import dataclass
 
 from amfast.cluster.address import parse_ip, split_host_port
-from amfast.model.dataclass import dataclass
 
 FAILED_MAX = 1024
 """The most missing peers. Beyond that, the one that has been missing longest is dropped.

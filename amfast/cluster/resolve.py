@@ -7,7 +7,7 @@ import socket
 from collections.abc import Awaitable, Callable, Iterable
 
 from amfast.cluster.address import format_address, is_loopback, parse_ip, shortest, split_host_port
-from amfast.model.dns import look_up
+from amfast.runtime.dns import look_up
 
 Lookup = Callable[[str], Awaitable[list[bytes]]]
 """Finds all addresses of a host name. Raises OSError if there are none."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable
 
-from amfast.model.clock import Clock
+from amfast.runtime.clock import Clock
 
 _EQUAL_POLLS_NEEDED = 3
 _US = 1_000_000

@@ -5,10 +5,10 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Coroutine
 
-from amfast._ext.swim import RemoteError, StreamMessage, StreamReader
-from amfast._ext.wire import LabelError
+from amfast._ext.gossip.swim import RemoteError, StreamMessage, StreamReader
+from amfast._ext.gossip.wire import LabelError
 from amfast.cluster.node import Node
-from amfast.model.slices import RunInThread
+from amfast.runtime.slices import RunInThread
 
 STREAMS_MAX = 256
 PUSH_PULLS_MAX = 127

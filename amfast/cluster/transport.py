@@ -8,12 +8,12 @@ import socket
 from contextlib import suppress
 from typing import cast
 
-from amfast._ext.swim import Core, StreamMessage, StreamReader
+from amfast._ext.gossip.swim import Core, StreamMessage, StreamReader
 from amfast.cluster.address import format_address, format_ip, is_unspecified
 from amfast.cluster.datagrams import Datagrams, datagrams_of
 from amfast.cluster.network import Handler, Stream
-from amfast.model.clock import Clock, Timer
 from amfast.model.errors import AmfastError
+from amfast.runtime.clock import Clock, Timer
 
 _READ_BYTES = 65_536
 _RECEIVE_BUFFER_BYTES = 2 << 20

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Final
 
 from amfast.config.emit import Tree
@@ -10,7 +11,6 @@ from amfast.config.kinds import SECRET_TEXT, Secret, text_of
 from amfast.config.schema import JsonSchema, Kind, Place
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url, normal_url, proxy_problem, url_problem
-from amfast.model.dataclass import dataclass
 
 _HTTP: Final = "^[hH][tT][tT][pP][sS]?://[^/?#]"
 

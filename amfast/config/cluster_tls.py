@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
 
@@ -21,9 +22,8 @@ from amfast.config.server_tls import (
     check_versions,
     pair_of,
 )
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import ConfigError
-from amfast.model.matcher import MatcherMode
 
 
 @dataclass(frozen=True, slots=True)

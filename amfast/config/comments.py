@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.places import join_path
-from amfast.model.lazy_regex import pattern
 
-_WORD = pattern(r"[ \t]+#[^\s#]\S*\s*\Z")
+_WORD = re.compile(r"[ \t]+#[^\s#]\S*\s*\Z")
 """One word: what people write beside a key that has its value below it mostly has several."""
 _SAID = "nothing is set, as # begins a comment: a text that begins with # needs quotes around it"
 

@@ -6,6 +6,7 @@ nodes. So the full size and depth of the tree are counted, and limited, before a
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any, Final
 
 from amfast.config import syntax_errors
@@ -13,7 +14,6 @@ from amfast.config.files import BYTES_MAX
 from amfast.config.libyaml import yaml
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.scalars import resolve
-from amfast.model.dataclass import dataclass
 
 NODES_MAX: Final = 1_000_000
 """The most nodes of a document in which every alias is written out."""

@@ -26,7 +26,7 @@ from amfast.config.schema import (
     shape_of,
     show_rows,
 )
-from amfast.model.matcher import (
+from amfast.matching.matcher import (
     Matcher,
     MatcherError,
     MatchType,

@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 
 from amfast.config.server_tls import ANY, ASKED, IF_GIVEN, Pair, Pem, ServerTls
 from amfast.model.errors import AmfastError
-from amfast.model.tls import PemError, server_context, show, speak, trust
+from amfast.runtime.tls import PemError, server_context, show, speak, trust
 
 Texts: TypeAlias = Mapping[Pem, bytes]
 """The contents of certificates and keys."""

@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
 from typing import Final, TypeVar
 
 from amfast.config.containers import BlockOf, ListOf
 from amfast.config.emit import Flow, FlowText, Tree
 from amfast.config.kinds import TEXT, text_of
 from amfast.config.schema import Block, JsonSchema, Kind, Place, Shape, key
-from amfast.model.dataclass import dataclass
 from amfast.model.interval import Location, Range, TimeInterval, ZoneError, find_location
-from amfast.model.lazy_regex import pattern
 
 T = TypeVar("T")
 
-_NUMBER = pattern(r"[-+]?[0-9]{1,18}")
-_TIME = pattern(r"([01][0-9]|2[0-3]):([0-5][0-9])|24:00")
+_NUMBER = re.compile(r"[-+]?[0-9]{1,18}")
+_TIME = re.compile(r"([01][0-9]|2[0-3]):([0-5][0-9])|24:00")
 _WEEKDAYS: Final = {
     name: number
     for number, name in enumerate(

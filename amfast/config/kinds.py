@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Iterable
+from dataclasses import dataclass
 from typing import Any, Final, TypeVar
 
 from amfast.config.emit import Tree
 from amfast.config.nodes import Scalar
 from amfast.config.scalars import resolve
 from amfast.config.schema import JsonSchema, Kind, Place, describe
-from amfast.model.dataclass import dataclass
 from amfast.model.duration import (
     DurationError,
     format_duration,

@@ -18,8 +18,8 @@ from amfast.config.places import TemplateProblem, any_template
 from amfast.config.schema import Place, Walk
 from amfast.config.tree import read_file
 from amfast.config.types import Config
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import ConfigError
-from amfast.model.matcher import MatcherMode
 
 _HASH_BYTES: Final = 6
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
+
 from amfast.config.containers import Pairs
 from amfast.config.schema import Place
-from amfast.model.lazy_regex import pattern
-from amfast.model.matcher import Matcher, MatchType, matcher_order
+from amfast.matching.matcher import Matcher, MatchType, matcher_order
 
-_CLASSIC_NAME = pattern(r"[a-zA-Z_][a-zA-Z0-9_]*")
+_CLASSIC_NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 
 
 def check_match(place: Place, side: str, match: Pairs, match_re: Pairs) -> None:

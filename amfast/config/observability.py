@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.addresses import SECRET_URL
@@ -11,7 +12,6 @@ from amfast.config.http import HttpConfig
 from amfast.config.kinds import BOOL, DURATION, FILE, FLOAT, INT, SECRET_TEXT, TEXT, Secret, Word
 from amfast.config.schema import Block, Place, key
 from amfast.config.tls import TlsConfig
-from amfast.model.dataclass import dataclass
 
 _CLIENT: Final = Word(("grpc", "http"))
 _GZIP: Final = Word(("", "gzip"))

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Final
 
 from amfast.config import syntax_errors
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.scalars import NULLS
-from amfast.model.dataclass import dataclass
-from amfast.model.matcher import MatcherMode
+from amfast.matching.matcher import MatcherMode
 
 MERGE: Final = "<<"
 

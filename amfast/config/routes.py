@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.containers import (
@@ -19,8 +20,7 @@ from amfast.config.kinds import BOOL, DURATION_OR_UNSET, TEMPLATE, TEXT
 from amfast.config.matching import check_match, united
 from amfast.config.schema import Block, Place, key
 from amfast.config.types import Route
-from amfast.model.dataclass import dataclass
-from amfast.model.matcher import Matcher, valid_label_name
+from amfast.matching.matcher import Matcher, valid_label_name
 
 USES: Final = "uses of receivers"
 """The name under which reading collects pairs of a receiver's name and the place of the route that uses it."""

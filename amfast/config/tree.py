@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Final
 
@@ -20,7 +20,6 @@ from amfast.config.receivers import BUILT, PRINTED, block_of
 from amfast.config.routes import INTERVAL_USES, USES, RouteBlock
 from amfast.config.schema import JsonSchema, Kind, Place, Row, Rows, Shape, is_null, read_rows, show_rows
 from amfast.config.types import IntegrationConfig, Intervals, Receiver
-from amfast.model.dataclass import dataclass
 
 _DEFINED: Final = "defined receivers"
 _UNSUPPORTED: Final = "what receivers cannot do"

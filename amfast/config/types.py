@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import ClassVar, Final, Protocol, Self
 
 from amfast.config.containers import Pairs
 from amfast.config.emit import Printed
 from amfast.config.globals import Global
 from amfast.config.observability import EventRecorder, Tracing
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher import Matcher
 from amfast.model.interval import TimeInterval
-from amfast.model.matcher import Matcher
 
 _SECOND_NS: Final = 1_000_000_000
 DEFAULT_GROUP_WAIT_NS: Final = 30 * _SECOND_NS

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
@@ -11,9 +12,8 @@ from amfast.config.kinds import BOOL_OR_UNSET, GO_DURATION, INT, TEXT, Secret
 from amfast.config.lines import document, lines_of
 from amfast.config.schema import Block, Kind, Place, Walk, is_null, key, read_block
 from amfast.config.server_tls import FILE, ServerTls
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import ConfigError
-from amfast.model.matcher import MatcherMode
 
 HEADERS: Final = {
     "Strict-Transport-Security": (),

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Generator
 
-from amfast._ext.grouping import Members
-from amfast._ext.label_counts import LabelCounts
-from amfast._ext.listing import Listing
-from amfast._ext.text_search import TextSearch
+from amfast._ext.alerts.grouping import Members
+from amfast._ext.listing.label_counts import LabelCounts
+from amfast._ext.listing.listing import Listing
+from amfast._ext.listing.text_search import TextSearch
 from amfast.model.json_text import encode_for_html
 from amfast.web.ports import LabelsAsked
 

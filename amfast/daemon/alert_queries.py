@@ -4,28 +4,27 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Generator, Iterable, Iterator
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Final, TypeVar, cast
 
-from amfast._ext.alert_states import AlertStates, Passing
-from amfast._ext.large import large_list
-from amfast._ext.listing import Listing
-from amfast._ext.pair_tests import Condition
-from amfast._ext.table_version import TableVersion
-from amfast._ext.text_search import TextSearch
+from amfast._ext.alerts.table_version import TableVersion
+from amfast._ext.containers.large import large_list
+from amfast._ext.listing.alert_states import AlertStates, Passing
+from amfast._ext.listing.listing import Listing
+from amfast._ext.listing.text_search import TextSearch
+from amfast._ext.matching.pair_tests import Condition
 from amfast.alerts.store import AlertStore
 from amfast.daemon.alert_counts import count_by_silence, count_labels
 from amfast.daemon.group_summary import rank_of, summarize
 from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.regex_threads import LongSearchError
 from amfast.model.errors import AmfastError
-from amfast.model.matcher import Matcher, MatchType
 from amfast.model.metric import Family
-from amfast.model.regex_threads import LongSearchError
+from amfast.runtime.clock import Clock
 from amfast.web.ports import AlertFilter, LabelsAsked, Page
 
 T = TypeVar("T")

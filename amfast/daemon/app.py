@@ -35,18 +35,14 @@ from amfast.daemon.loop_clock import local_offset_s, loop_fd
 from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.mutes import Mutes
 from amfast.daemon.status import StatusQueries
+from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
 from amfast.history.history import History
-from amfast.model.clock import Clock
+from amfast.matching.matcher import Matcher
 from amfast.model.errors import AmfastError
-from amfast.model.events import Event, Recording, Started, Stopped
 from amfast.model.flush import GroupName
-from amfast.model.matcher import Matcher
 from amfast.model.metric import Family, Measured, single
-from amfast.model.slices import Slices
-from amfast.model.tasks import Tasks
 from amfast.model.timestamp import Time
-from amfast.model.tracing import Tracing
 from amfast.model.version import API_VERSION
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
@@ -60,6 +56,10 @@ from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import RestoredAlerts
 from amfast.notify.stages import ActiveIntervals, Inhibit, MuteIntervals, Settle, Silence, Stage
 from amfast.receivers.mail_client import MailClient, NetworkMail
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import Slices
+from amfast.runtime.tasks import Tasks
+from amfast.runtime.tracing import Tracing
 from amfast.storage.alerts import Restored
 from amfast.tracing.manager import TracingManager
 from amfast.web.message import Request, Response

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from amfast.model.clock import Clock
+from amfast.runtime.clock import Clock
 
 STEP_NS_MIN: Final = 1_000_000_000
 """Smaller corrections, and the drift of the clock, do no harm."""

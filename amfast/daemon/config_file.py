@@ -9,10 +9,10 @@ from amfast.cli.flags import Options
 from amfast.config.types import Config
 from amfast.daemon.environment import ReadConfig
 from amfast.daemon.file_watch import FileWatch
-from amfast.model.clock import Clock
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
-from amfast.model.matcher import MatcherMode
 from amfast.recorder import recorder
+from amfast.runtime.clock import Clock
 from amfast.template import gotime, zones
 from amfast.template.loading import load_templates
 from amfast.template.rendering import Renderer

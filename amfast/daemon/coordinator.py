@@ -6,11 +6,12 @@ import asyncio
 import ipaddress
 import logging
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import TypeVar
 
 from amfast import lazy_import
-from amfast._ext.table import StoredAlert
+from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.client.http import HttpClient
 from amfast.config.kinds import Secret
@@ -21,18 +22,14 @@ from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import Route, build_routes
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
+from amfast.matching.work_queue import WorkQueue
 from amfast.model.errors import AmfastError
 from amfast.model.flush import Flush, FlushPipeline, GroupName
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.model.notification import Notification
-from amfast.model.slices import RunInThread, in_turns
-from amfast.model.tasks import Tasks
 from amfast.model.timestamp import NS
-from amfast.model.work_queue import WorkQueue
 from amfast.mute.inhibition import Inhibitor
 from amfast.notify.attempts import Known, carried_over
 from amfast.notify.delivery_context import DeliveryContext
@@ -41,6 +38,9 @@ from amfast.notify.stages import Stage
 from amfast.receivers.factory import build
 from amfast.receivers.mail_client import MailClient
 from amfast.receivers.template_warnings import typos
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import RunInThread, in_turns
+from amfast.runtime.tasks import Tasks
 from amfast.template import data as seen
 from amfast.template.rendering import Renderer, brief
 

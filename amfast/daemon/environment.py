@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
@@ -14,10 +15,9 @@ from amfast.config.load import load
 from amfast.config.places import TemplateProblem
 from amfast.config.types import Config
 from amfast.history.worker import Worker
-from amfast.model.dataclass import dataclass
-from amfast.model.matcher import MatcherMode
-from amfast.model.slices import RunInThread
+from amfast.matching.matcher import MatcherMode
 from amfast.receivers.mail_client import MailClient
+from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import take_folder
 from amfast.storage.disk import Disk
 from amfast.storage.disk_threads import DiskThreads

@@ -15,7 +15,7 @@ from types import GeneratorType
 from typing import Final
 
 from amfast import lazy_import
-from amfast.model import tls
+from amfast.runtime import tls
 
 _CO_COROUTINE: Final = 0x80
 """Marks the code of an ``async def``."""

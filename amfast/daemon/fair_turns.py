@@ -13,7 +13,7 @@ from contextvars import Context, copy_context
 from functools import partial
 from typing import Any, Final
 
-from amfast.model.tasks import attempt
+from amfast.runtime.tasks import attempt
 
 LONG_US: Final = 2_000
 """After so long no further slice begins in a turn, unless everything else takes long, too. Shorter turns make each

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from amfast._ext.allocator import give_back, young_objects
+from amfast._ext.runtime.allocator import give_back, young_objects
 
 YOUNG_OBJECTS: Final = 1_500
 """So many new objects are looked through at once, which takes a millisecond. Hardly any is part of a cycle."""

@@ -6,13 +6,13 @@ from collections.abc import Callable, Generator, Iterable
 from functools import lru_cache
 from typing import Final
 
-from amfast._ext.alert_states import AlertStates, Passing
-from amfast._ext.grouping import Members
-from amfast._ext.instant import format_times_ms
-from amfast._ext.listing import Listing
-from amfast._ext.message import json_labels, json_text
-from amfast._ext.summary import Summary
-from amfast._ext.worst_alerts import WorstAlerts
+from amfast._ext.alerts.grouping import Members
+from amfast._ext.codec.instant import format_times_ms
+from amfast._ext.listing.alert_states import AlertStates, Passing
+from amfast._ext.listing.listing import Listing
+from amfast._ext.listing.summary import Summary
+from amfast._ext.listing.worst_alerts import WorstAlerts
+from amfast._ext.messages.message import json_labels, json_text
 from amfast.dispatch.group import Group
 from amfast.model.json_text import encode_for_html
 from amfast.web.ports import AlertFilter, GroupPlace, Page

@@ -6,14 +6,14 @@ import asyncio
 import time
 from collections.abc import Callable
 
-from amfast._ext.request_timer import monotonic_us
+from amfast._ext.http.request_timer import monotonic_us
 from amfast.daemon.fair_turns import FairTurns
 from amfast.daemon.garbage import collect_young
-from amfast.model.clock import Timer
+from amfast.runtime.clock import Timer
 
 
 class LoopClock:
-    """A :class:`amfast.model.clock.Clock` for the event loop that runs when it is made."""
+    """A :class:`amfast.runtime.clock.Clock` for the event loop that runs when it is made."""
 
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
@@ -28,6 +28,9 @@ class LoopClock:
 
     async def sleep(self, seconds: float) -> None:
         await (asyncio.sleep(seconds) if seconds > 0 else self._turns.wait())
+
+    async def pause(self) -> None:
+        await self.sleep(0)
 
 
 class FlushClock(LoopClock):

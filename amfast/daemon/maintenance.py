@@ -15,11 +15,11 @@ from amfast.daemon.clock_watch import ClockWatch
 from amfast.daemon.config_file import ConfigFile
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.mutes import Mutes
-from amfast.model.clock import Clock
 from amfast.model.errors import AmfastError
-from amfast.model.slices import in_turns
-from amfast.model.tasks import Tasks
 from amfast.model.timestamp import NS
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import in_turns
+from amfast.runtime.tasks import Tasks
 
 if TYPE_CHECKING:
     from amfast.web.settings import Settings

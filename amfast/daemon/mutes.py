@@ -7,16 +7,16 @@ from collections.abc import Iterable
 from functools import lru_cache, partial
 from typing import Any, Final
 
-from amfast._ext.listing import ask_rules_again
-from amfast._ext.pair_tests import Sieve, Wanted
-from amfast._ext.table import ALL_MARKS, SILENCE_ANCHOR, SOURCE_ANCHOR, TARGET_ANCHOR, Table
-from amfast.model.clock import Clock
+from amfast._ext.alerts.table import ALL_MARKS, SILENCE_ANCHOR, SOURCE_ANCHOR, TARGET_ANCHOR, Table
+from amfast._ext.listing.listing import ask_rules_again
+from amfast._ext.matching.pair_tests import Sieve, Wanted
+from amfast.matching.matcher_conditions import Index, Pair
+from amfast.matching.regex_threads import LongSearchError, UnfinishedError, searches
 from amfast.model.json_text import encode_for_html, receivers_json
 from amfast.model.labels import Labels
-from amfast.model.matcher_conditions import Index, Pair
-from amfast.model.regex_threads import LongSearchError, UnfinishedError, searches
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
+from amfast.runtime.clock import Clock
 
 STATUSES_REMEMBERED: Final = 4096
 """How many statuses of alerts are kept as JSON. Each takes some hundred bytes."""

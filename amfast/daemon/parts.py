@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from amfast._ext.changes import Changes
+from amfast._ext.messages.changes import Changes
 from amfast.alerts.store import AlertStore
 from amfast.cli.flags import Options
 from amfast.client.dial_metrics import CALLER
@@ -27,19 +27,19 @@ from amfast.config.tls import TlsConfig
 from amfast.daemon.config_file import log_lines, matcher_mode
 from amfast.daemon.environment import Environment
 from amfast.daemon.loop_clock import local_offset_s
+from amfast.events import Recording
 from amfast.history.history import FILE as HISTORY_FILE
 from amfast.history.history import History
 from amfast.history.store import Store as HistoryStore
-from amfast.model.clock import Clock
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
-from amfast.model.events import Recording
 from amfast.model.flush import GroupName
-from amfast.model.matcher import MatcherMode
-from amfast.model.slices import Slices
 from amfast.mute.silences import Limits, Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import Slices
 from amfast.storage.alerts import AlertsFile, Contents
 from amfast.storage.disk import Machine
 from amfast.storage.folder import DataFolder

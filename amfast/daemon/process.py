@@ -15,15 +15,15 @@ from threading import get_ident
 from typing import Final
 
 from amfast import codecache
-from amfast._ext.allocator import keep_freed
+from amfast._ext.runtime.allocator import keep_freed
 from amfast.cli.flags import Options
 from amfast.daemon import event_loop, garbage
 from amfast.daemon.app import App
 from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
 from amfast.logs import log_unheard
-from amfast.model.regex_threads import searches
-from amfast.model.tasks import Tasks
+from amfast.matching.regex_threads import searches
+from amfast.runtime.tasks import Tasks
 
 FREED_BYTES_KEPT: Final = 4 << 20
 

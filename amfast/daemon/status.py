@@ -9,9 +9,9 @@ from amfast._ext.attempts import Sending
 from amfast.cluster.peer import Peer
 from amfast.daemon.coordinator import Coordinator
 from amfast.dispatch.route import Route
-from amfast.model.clock import Clock
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
+from amfast.runtime.clock import Clock
 from amfast.web.ports import ClusterStatus, IntegrationStatus, RouteStatus
 
 

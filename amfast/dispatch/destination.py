@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Final
 
 from amfast.dispatch.route import Route
 from amfast.dispatch.value_kinds import ValueKinds
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher import Matcher
+from amfast.matching.matcher_conditions import LITERALS_MAX, told_apart
+from amfast.matching.regex_threads import LongSearchError
 from amfast.model.json_text import receivers_json
 from amfast.model.labels import Labels
-from amfast.model.matcher import Matcher
-from amfast.model.matcher_conditions import LITERALS_MAX, told_apart
-from amfast.model.regex_threads import LongSearchError
 
 REMEMBERED: Final = 1000
 LETTERS_REMEMBERED: Final = 1000

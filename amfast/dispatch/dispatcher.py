@@ -8,26 +8,26 @@ import logging
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
+from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.table import StoredAlert
+from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.deadlines import Deadlines
 from amfast._ext.flush_timers import Appointment
 from amfast._ext.group import GroupRoute
-from amfast._ext.grouping import Members, Places
-from amfast._ext.large import LargeDict, large_list
-from amfast._ext.table import StoredAlert
 from amfast.dispatch.destination import Destination, Destinations
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group import Group, GroupContext, group_route
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.route import Route
+from amfast.events import AlertCreated, AlertGrouped, Event, Recording
+from amfast.matching.regex_threads import LongSearchError
+from amfast.matching.work_queue import WorkQueue
 from amfast.model.alert import Alert, make_alert
-from amfast.model.clock import Clock
-from amfast.model.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.model.flush import FlushPipeline, GroupName, RenderLabels
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
-from amfast.model.regex_threads import LongSearchError
-from amfast.model.slices import completed, emptying, portions
-from amfast.model.work_queue import WorkQueue
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import completed, emptying, portions
 
 GROUPS_A_SLICE = 100
 """Started or stopped before the event loop may go on."""

@@ -12,8 +12,8 @@ from __future__ import annotations
 from typing import Protocol
 
 from amfast._ext.flush_timers import CALLS_A_TURN, EARLY_US, LONG_US, SPACING_US, PlainTimers
-from amfast.model.clock import Clock
-from amfast.model.tasks import tell
+from amfast.runtime.clock import Clock
+from amfast.runtime.tasks import tell
 
 __all__ = ["CALLS_A_TURN", "EARLY_US", "LONG_US", "SPACING_US", "Due", "FlushTimers"]
 

@@ -9,21 +9,19 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable, Coroutine
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final, cast
 
+from amfast._ext.alerts.grouping import Places
+from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.deadlines import Deadlines
 from amfast._ext.group import GroupRoute, PlainGroup, Sent
-from amfast._ext.grouping import Places
-from amfast._ext.snapshot import Snapshot
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.route import Route
+from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.model.alert import make_alert
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
-from amfast.model.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.model.flush import (
     STAGGER,
     Flush,
@@ -38,6 +36,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import id_of
 from amfast.model.labels import labels_order
 from amfast.model.notification import NotifyError
+from amfast.runtime.clock import Clock
 
 _NOTHING: Final[frozenset[int]] = frozenset()
 ALERTS_A_SLICE = 1000

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Generator
 
-from amfast._ext.grouping import Members
-from amfast._ext.snapshot import Snapshot
+from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.snapshot import Snapshot
 from amfast.dispatch.route import Route
 from amfast.model.alert import make_alert
-from amfast.model.clock import Clock
 from amfast.model.flush import Flush, RenderLabels
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode
 from amfast.model.labels import Labels
+from amfast.runtime.clock import Clock
 
 ALERTS_A_STEP = 1000
 """Looked at before the event loop may go on: a millisecond."""

@@ -6,12 +6,12 @@ from array import array
 from collections.abc import Generator, Iterator
 from itertools import chain, islice
 
-from amfast._ext.grouping import Members
-from amfast._ext.large import LargeDict
+from amfast._ext.alerts.grouping import Members
+from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.group import Group
 from amfast.dispatch.group_order import GroupOrder
 from amfast.dispatch.route import Route
-from amfast.model.slices import emptying
+from amfast.runtime.slices import emptying
 
 
 class GroupList:

@@ -9,10 +9,10 @@ from heapq import merge
 from itertools import chain, islice
 from typing import Final
 
-from amfast._ext.grouping import Members
-from amfast._ext.large import large_list
+from amfast._ext.alerts.grouping import Members
+from amfast._ext.containers.large import large_list
 from amfast.dispatch.group import Group
-from amfast.model.slices import batches, emptying, portions
+from amfast.runtime.slices import batches, emptying, portions
 
 A_SLICE: Final = 100
 """Groups, of which the labels are compared with a dozen others each."""

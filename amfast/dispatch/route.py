@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import field
+from dataclasses import dataclass, field
 
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_GROUP_WAIT_NS, DEFAULT_REPEAT_INTERVAL_NS
 from amfast.config.types import Route as RouteConfig
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher import Matcher, format_matchers
+from amfast.matching.matcher_conditions import Index, conditions, label_values
 from amfast.model.labels import Labels, format_labels, make_labels
-from amfast.model.matcher import Matcher, format_matchers
-from amfast.model.matcher_conditions import Index, conditions, label_values
 from amfast.model.timestamp import NS
 
 FLUSH_TIME_MIN_S = 10.0

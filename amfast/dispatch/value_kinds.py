@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from amfast._ext.pair_tests import Sieve
+from amfast._ext.matching.pair_tests import Sieve
 from amfast.dispatch.route import Route
-from amfast.model.matcher_conditions import Index, Need, filed_by
-from amfast.model.regex import Pattern
+from amfast.matching.matcher_conditions import Index, Need, filed_by
+from amfast.matching.regex import Pattern
 
 KINDS_MAX: Final = 250
 """Values of further kinds are each one of its own."""

@@ -11,16 +11,14 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from amfast._ext.snapshot import Snapshot
-from amfast._ext.table import StoredAlert
+from amfast._ext.alerts.snapshot import Snapshot
+from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.group import ALERTS_A_SLICE, COMPARISONS_A_SLICE, Group
+from amfast.events import Recording
 from amfast.model.alert import make_alert
-from amfast.model.clock import Clock, Timer
-from amfast.model.events import Recording
 from amfast.model.flush import outcome_of
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
-from amfast.model.tracing import Tracing
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.notify.attempts import Attempts
@@ -31,6 +29,8 @@ from amfast.notify.metrics import Counts
 from amfast.notify.nflog import LogKey
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import ActiveIntervals, Inhibit, MuteIntervals, Settle, Silence, Stage, one_by_one
+from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.tracing import Tracing
 
 _UNHEARD: Final = logging.getLogger("amfast.rehearsal")
 _UNHEARD.disabled = True
@@ -79,6 +79,9 @@ class ShiftedClock:
 
     async def sleep(self, _seconds: float) -> None:
         await self._clock.sleep(0)
+
+    async def pause(self) -> None:
+        await self.sleep(0)
 
 
 class _Listener:

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from heapq import nsmallest
 from typing import Final, NamedTuple, Self
 
+from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
+from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.attempts import Sending
-from amfast._ext.fingerprint import alert_hash, label_fingerprint
-from amfast._ext.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
 from amfast.config.types import Intervals
@@ -22,16 +22,16 @@ from amfast.explain.dry_run import Mutes, key_of
 from amfast.explain.explanation_json import as_json
 from amfast.explain.forecast import Forecast, due_us
 from amfast.explain.intervals import RouteIntervals
+from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.alert import NEVER_NS
-from amfast.model.clock import Clock
 from amfast.model.flush import STAGGER
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, make_labels
-from amfast.model.matcher import Matcher, MatchType
 from amfast.mute.silences import Silences
 from amfast.notify.delivery import Delivery
 from amfast.notify.nflog import LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
+from amfast.runtime.clock import Clock
 
 ALERTS_A_SLICE: Final = 2000
 """Alerts that are looked at before the event loop gets its turn."""

@@ -5,14 +5,14 @@ Times are nanoseconds since 1970, or None.
 
 from __future__ import annotations
 
+import re
+from dataclasses import dataclass
 from typing import Final, Literal, NamedTuple
 
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher import Matcher
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import pattern
-from amfast.model.matcher import Matcher
 
-_NOBODYS_NAME: Final = pattern("[0-9A-Z]{26}")
+_NOBODYS_NAME: Final = re.compile("[0-9A-Z]{26}")
 """Names that a node makes for itself if it was given none."""
 State = Literal["firing", "resolved", "absent"]
 """``absent`` means that there is no such alert, or none any more."""

@@ -8,10 +8,10 @@ from typing import Final
 from amfast.dispatch.group import Group
 from amfast.explain.dry_run import DryRun, Line, Mutes
 from amfast.explain.explanation import NextNotification
-from amfast.model.clock import Clock
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
+from amfast.runtime.clock import Clock
 
 FLUSHES_MAX: Final = 16
 """The most flushes of one group that are rehearsed to find the next that mentions an alert.

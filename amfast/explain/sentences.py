@@ -19,9 +19,9 @@ from amfast.explain.explanation import (
     NextNotification,
     Turn,
 )
+from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels
-from amfast.model.matcher import format_matchers
 from amfast.model.timestamp import NS, Time, format_nano
 
 

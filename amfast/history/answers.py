@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Final
 
 from amfast.history.database import telling_errors
 from amfast.history.packing import numbers, unpack
+from amfast.history.query import HistoryQuery, TooMuch
 from amfast.history.rows import CHANGES, Entry, entries, lines
-from amfast.model.history_query import HistoryQuery, TooMuch
+from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.json_text import encode
-from amfast.model.lazy_regex import pattern
-from amfast.model.matcher import Matcher, MatchType
 from amfast.model.timestamp import Time, format_ms
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ LINES_MAX: Final = 2_000_000
 ALERTS_MAX: Final = 300_000
 """A question may not be about more alerts, as each takes a hundred bytes."""
 _NOTIFICATIONS: Final = ("notified", "failed")
-_PLAIN: Final = pattern(r"[A-Za-z0-9_./:@ -]+")
+_PLAIN: Final = re.compile(r"[A-Za-z0-9_./:@ -]+")
 """Matches a text that JSON writes as it is."""
 _BLOCKS: Final = """
 SELECT number, changes, about, said FROM entries

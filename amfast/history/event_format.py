@@ -6,9 +6,8 @@ from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final, Protocol
 
-from amfast._ext.fingerprint import alert_hash
-from amfast.history.batch import Row
-from amfast.model.events import (
+from amfast._ext.alerts.fingerprint import alert_hash
+from amfast.events import (
     GroupInfo,
     GroupMuted,
     InhibitionMuted,
@@ -17,6 +16,7 @@ from amfast.model.events import (
     SilenceChanged,
     Silenced,
 )
+from amfast.history.batch import Row
 from amfast.model.goquote import quote
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.json_text import encode

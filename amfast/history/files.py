@@ -5,9 +5,8 @@ from __future__ import annotations
 import logging
 import shutil
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.storage.disk import free_bytes
 
 ASIDE: Final = ".aside"

@@ -11,25 +11,25 @@ from functools import partial
 from operator import itemgetter
 from typing import Final, TypeVar
 
-from amfast._ext.changes import Changes as Finder
-from amfast._ext.event_queue import EventQueue
-from amfast.history.batch import Batch, Changes, Notifications, Row
-from amfast.history.event_format import EventFormatter, number_of
-from amfast.history.files import ASIDE
-from amfast.history.store import Store, Written
-from amfast.model.clock import Clock
-from amfast.model.events import (
+from amfast._ext.containers.event_queue import EventQueue
+from amfast._ext.messages.changes import Changes as Finder
+from amfast.events import (
     Delivered,
     GroupMuted,
     RareEvent,
     Recording,
     SilenceChanged,
 )
-from amfast.model.history_query import HistoryQuery, NoHistory
+from amfast.history.batch import Batch, Changes, Notifications, Row
+from amfast.history.event_format import EventFormatter, number_of
+from amfast.history.files import ASIDE
+from amfast.history.query import HistoryQuery, NoHistory
+from amfast.history.store import Store, Written
 from amfast.model.json_text import encode_in_parts
 from amfast.model.metric import Family, Kind, single
 from amfast.model.silence import Silence
-from amfast.model.slices import RunInThread, emptying, in_turns
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import RunInThread, emptying, in_turns
 
 T = TypeVar("T")
 

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast._ext.history_lines import notification_lines
+from amfast._ext.messages.history_lines import notification_lines
+from amfast.events import GroupInfo
 from amfast.history.batch import Notifications
 from amfast.history.packing import number_bytes, numbers, pack, unpack
-from amfast.model.events import GroupInfo
 from amfast.model.group_name import id_of
 from amfast.model.json_text import encode
-from amfast.model.named_tuple import NamedTuple
 
 CHANGES: Final = ("fired", "ended")
 """Entries of alerts that came to fire or ended."""

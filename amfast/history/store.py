@@ -6,15 +6,14 @@ import contextlib
 import tempfile
 import threading
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast._ext.allocator import give_back
+from amfast._ext.runtime.allocator import give_back
 from amfast.history.answers import answer
 from amfast.history.batch import Batch
 from amfast.history.database import Database, Unusable
 from amfast.history.files import ROOM_MIN, Files, Room, log
-from amfast.model.history_query import HistoryQuery
-from amfast.model.named_tuple import NamedTuple
+from amfast.history.query import HistoryQuery
 
 _BUSY_S: Final = 0.25
 """A writer that needs room waits so long for the history's thread, and then looks whether that has made some."""

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from amfast.model.errors import AmfastError
-from amfast.model.extras import way_to
+from amfast.runtime.extras import way_to
 
 _INTERRUPTED: Final = 130
 

@@ -7,11 +7,10 @@ A part keeps its own integers and hands them out as :class:`Family` values when 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Literal, Protocol
 
-from amfast._ext.histogram import Histogram
-from amfast.model.dataclass import dataclass
+from amfast._ext.containers.histogram import Histogram
 
 __all__ = ["Family", "Histogram", "Kind", "Measured", "Summary", "Value", "single"]
 

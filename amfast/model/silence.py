@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from dataclasses import dataclass
+from typing import Literal, NamedTuple
 
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 
 SilenceState = Literal["active", "pending", "expired"]
 

@@ -21,17 +21,17 @@ from itertools import islice
 from operator import attrgetter
 from typing import Any, Final
 
-from amfast._ext.large import LargeDict
+from amfast._ext.containers.large import LargeDict
 from amfast.config.types import InhibitRule
-from amfast.model.clock import Clock
+from amfast.matching.matcher_conditions import Index, Pair
+from amfast.matching.regex_threads import WAIT_MAX_S, LongSearchError
+from amfast.matching.unfinished import AT_ONCE, Steps, Unfinished, everything_matching
 from amfast.model.labels import Labels, label_key
-from amfast.model.matcher_conditions import Index, Pair
-from amfast.model.regex_threads import WAIT_MAX_S, LongSearchError
-from amfast.model.slices import LET_GO_AT_ONCE, batches, emptying
-from amfast.model.unfinished import AT_ONCE, Steps, Unfinished, everything_matching
 from amfast.mute.inhibition_shelves import NOTHING, Equal, Found, Source, SourceAlert, Sources, Targets
 from amfast.mute.rule_sides import NO_RULE, RuleSides, Side, first_between
 from amfast.mute.source_ends import SourceEnds
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import LET_GO_AT_ONCE, batches, emptying
 
 COMPARED_MAX: Final = 16
 """When a source has ended, the one that ends last is looked for among so many that agree in the equal labels."""

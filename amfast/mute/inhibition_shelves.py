@@ -9,10 +9,10 @@ from collections import OrderedDict
 from collections.abc import Callable, Collection, Iterator
 from typing import Final, Generic, Protocol, TypeVar
 
-from amfast._ext.bits import bits_of, with_bits
-from amfast._ext.large import LargeDict
+from amfast._ext.containers.bits import bits_of, with_bits
+from amfast._ext.containers.large import LargeDict
+from amfast.matching.matcher_conditions import label_values
 from amfast.model.labels import Labels
-from amfast.model.matcher_conditions import label_values
 from amfast.mute.rule_sides import NO_RULE, Side
 
 CROWD: Final = 64

@@ -9,13 +9,13 @@ from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from typing import Final
 
-from amfast._ext.silence_records import SilenceRecord
-from amfast.model.gate import Gate
-from amfast.model.matcher import Matcher, MatchType
-from amfast.model.matcher_conditions import Condition, conditions
-from amfast.model.regex import CompileBudget, may_be_large
+from amfast._ext.codec.silence_records import SilenceRecord
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.matcher_conditions import Condition, conditions
+from amfast.matching.regex import CompileBudget, may_be_large
 from amfast.model.silence import Silence
-from amfast.model.slices import RunInThread
+from amfast.runtime.gate import Gate
+from amfast.runtime.slices import RunInThread
 
 MATCHERS_MAX: Final = 1000
 """How many matchers a silence can have."""

@@ -11,12 +11,12 @@ from functools import partial
 from threading import get_ident
 from typing import Final
 
-from amfast._ext.large import LargeDict
+from amfast._ext.containers.large import LargeDict
+from amfast.matching.matcher_conditions import Condition, Index, Needs, Pair
+from amfast.matching.regex_threads import searches
+from amfast.matching.unfinished import Steps, Unfinished, matching
 from amfast.model.labels import Labels, label_key
-from amfast.model.matcher_conditions import Condition, Index, Needs, Pair
-from amfast.model.regex_threads import searches
-from amfast.model.slices import emptying
-from amfast.model.unfinished import Steps, Unfinished, matching
+from amfast.runtime.slices import emptying
 
 REMEMBERED_MAX: Final = 1_000_000
 """So many label sets are remembered. Beyond it everything is worked out anew, which is slow but bounded."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from amfast._ext.fingerprint import label_fingerprint
-from amfast._ext.large import LargeDict
-from amfast.model.events import InhibitionMuted, Recording, Silenced, SilenceMuted
+from amfast._ext.alerts.fingerprint import label_fingerprint
+from amfast._ext.containers.large import LargeDict
+from amfast.events import InhibitionMuted, Recording, Silenced, SilenceMuted
 from amfast.model.flush import CachedVerdicts
 from amfast.model.flush_alerts import Alerts, Asked
 from amfast.model.labels import Labels

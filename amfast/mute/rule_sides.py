@@ -10,10 +10,10 @@ import sys
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from amfast._ext.bits import with_bits
+from amfast._ext.containers.bits import with_bits
 from amfast.config.types import InhibitRule
-from amfast.model.matcher import Matcher
-from amfast.model.matcher_conditions import Index, conditions
+from amfast.matching.matcher import Matcher
+from amfast.matching.matcher_conditions import Index, conditions
 
 NO_RULE: Final = sys.maxsize
 """Stands after every rule."""

@@ -10,13 +10,11 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable, Collection, Generator, Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from operator import attrgetter
 
-from amfast._ext.large import large_list
-from amfast._ext.pb import DELIMITED_BYTES_MAX, decode_silences, encode_silence, in_portions
-from amfast._ext.request_timer import Timed
-from amfast._ext.silence_records import (
+from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences, encode_silence, in_portions
+from amfast._ext.codec.silence_records import (
     SilenceRecord,
     active_of,
     in_order,
@@ -28,23 +26,24 @@ from amfast._ext.silence_records import (
     scan_with_needs,
     store_many,
 )
+from amfast._ext.containers.large import large_list
+from amfast._ext.http.request_timer import Timed
+from amfast.events import Recording, SilenceChanged, SilenceCreated, SilenceUpdated
+from amfast.matching.matcher_conditions import Index, Needs, Pair, conditions_of, filed_by
+from amfast.matching.regex import Pattern, may_be_large
+from amfast.matching.regex_threads import searches
 from amfast.model.alert import NEVER_NS
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
-from amfast.model.events import Recording, SilenceChanged, SilenceCreated, SilenceUpdated
-from amfast.model.expiry import Expiry
 from amfast.model.labels import Labels
-from amfast.model.matcher_conditions import Index, Needs, Pair, conditions_of, filed_by
 from amfast.model.metric import Family, Histogram, Kind, single
-from amfast.model.persistence import NoPersistence, Persistence
-from amfast.model.regex import Pattern, may_be_large
-from amfast.model.regex_threads import searches
 from amfast.model.silence import Silence, SilenceNotFound, SilenceRefused
-from amfast.model.slices import Slices, batches, completed, exhaust
 from amfast.model.timestamp import NS
 from amfast.mute.large_silences import MATCHERS_MAX, SMALL_BYTES_MAX, LargeSilences, Sets, is_large, read
 from amfast.mute.match_cache import MatchCache
 from amfast.mute.stored_silences import StoredSilences, decoded, record_of
+from amfast.runtime.clock import Clock
+from amfast.runtime.expiry import Expiry
+from amfast.runtime.persistence import NoPersistence, Persistence
+from amfast.runtime.slices import Slices, batches, completed, exhaust
 
 TIMED_EVERY = 16
 """One question in so many is timed, as reading the clock costs nearly what an answer does."""
@@ -82,7 +81,7 @@ class Silences:
         retention_ns: int,
         new_id: Callable[[], str],
         log: logging.Logger,
-        limits: Limits = Limits(),  # noqa: B008 - frozen
+        limits: Limits = Limits(),
         recording: Recording | None = None,
         stopwatch_ns: Callable[[], int] | None = None,
         slices: Slices | None = None,

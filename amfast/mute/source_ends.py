@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterator
 from heapq import heappop, heappush, heapreplace
 from typing import Final
 
-from amfast._ext.large import LargeDict
-from amfast.model.slices import batches, emptying
+from amfast._ext.containers.large import LargeDict
 from amfast.mute.inhibition_shelves import Source
+from amfast.runtime.slices import batches, emptying
 
 SLICE: Final = 1_000
 """So many ends are looked at before somebody else may have a turn."""

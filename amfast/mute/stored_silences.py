@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import cast
 
-from amfast._ext.pb import decode_silences, encode_silence
-from amfast._ext.silence_records import SilenceRecord
+from amfast._ext.codec.pb import decode_silences, encode_silence
+from amfast._ext.codec.silence_records import SilenceRecord
 from amfast.model.silence import MatcherSpec, Silence
 
 

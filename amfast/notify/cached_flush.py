@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from amfast._ext.pb import EntryFields
-from amfast.model.events import Recording
+from amfast._ext.codec.pb import EntryFields
+from amfast.events import Recording
 from amfast.model.flush import CachedVerdicts, Flush, Outcome
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.attempts import Attempts

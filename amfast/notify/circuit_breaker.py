@@ -14,8 +14,8 @@ from collections.abc import Awaitable
 from typing import Final
 
 from amfast._ext.attempts import PlainBreaker, PlainBreakers
-from amfast.model.clock import Clock, Timer
-from amfast.model.gate import at_once
+from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.gate import at_once
 
 FREE: Final = 100
 """Attempts that may begin after the last one that worked, before the breaker trips."""

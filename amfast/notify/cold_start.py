@@ -10,10 +10,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
-from amfast.model.clock import Clock
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.notify.stages import ALERTS_A_SLICE, Marks
+from amfast.runtime.clock import Clock
 
 REPEATED_S: Final = 120.0
 """Within this Prometheus repeats what fires, with its defaults."""

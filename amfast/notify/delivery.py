@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import Final
 
+from amfast._ext.codec.pb import EntryFields
 from amfast._ext.delivery import PendingNotification, Telling
-from amfast._ext.pb import EntryFields
-from amfast.model.dataclass import maker
-from amfast.model.events import Notified
+from amfast.events import Notified
 from amfast.model.flush import STAGGER, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Notification
@@ -17,7 +15,6 @@ from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
 from amfast.notify.retries import RetryingDelivery
 
-_new_notified: Final = maker(Notified)
 Renew = Callable[[Flush], Awaitable[tuple[Flush, Alerts]]]
 """Gives a flush and its alerts as they are now."""
 
@@ -106,7 +103,7 @@ class Delivery(RetryingDelivery):
         record = self.context.recording.record
         if record is not None and flush.told_of is not None:
             record(
-                _new_notified(
+                Notified(
                     alerts=notification.alerts,
                     firing=news.firing,
                     resolved=news.resolved,

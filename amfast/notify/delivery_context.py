@@ -5,17 +5,16 @@ from __future__ import annotations
 import logging
 import random
 from collections.abc import Callable
-from dataclasses import field
+from dataclasses import dataclass, field
 
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
-from amfast.model.events import Recording
-from amfast.model.tracing import Tracing
+from amfast.events import Recording
 from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.cold_start import ColdStart
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import NOTHING_RESTORED, RestoredAlerts
+from amfast.runtime.clock import Clock
+from amfast.runtime.tracing import Tracing
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,21 +7,20 @@ wherever two meet (docs/alertmanager/storage.md, Merging).
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Generator, Iterable, Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast._ext.large import large_list
+from amfast._ext.codec.pb import EntryFields, decode_entries, in_portions
+from amfast._ext.containers.large import large_list
+from amfast._ext.http.request_timer import Timed
 from amfast._ext.notification_log import MET_NS, Logged, PlainLog, without_known
-from amfast._ext.pb import EntryFields, decode_entries, in_portions
-from amfast._ext.request_timer import Timed
-from amfast.model.clock import Clock
-from amfast.model.expiry import Expiry
 from amfast.model.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.metric import Family, Histogram, single
-from amfast.model.named_tuple import NamedTuple
-from amfast.model.persistence import NoPersistence, Persistence
-from amfast.model.slices import batches, completed, emptying, portions
 from amfast.notify.pending_resolved import KEPT_US, Key, PendingResolved
+from amfast.runtime.clock import Clock
+from amfast.runtime.expiry import Expiry
+from amfast.runtime.persistence import NoPersistence, Persistence
+from amfast.runtime.slices import batches, completed, emptying, portions
 
 PORTION_BYTES: Final = 64 << 10
 """So much of what a peer sends is read before the event loop may go on: a millisecond."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import Final, TypeAlias
 
-from amfast._ext.large import LargeDict
-from amfast.model.clock import Clock
-from amfast.model.slices import portions
+from amfast._ext.containers.large import LargeDict
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import portions
 
 KEPT_US: Final = 86_400 * 1_000_000
 """After the time at which the group should have been flushed again: it is gone, or goes another way since a reload."""

@@ -9,7 +9,6 @@ from amfast._ext.pipeline import PlainPipeline
 from amfast.model.flush import Flush, outcome_of
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, NotifyError
-from amfast.model.tracing import Attribute, Tracing
 from amfast.notify.attempts import Attempts
 from amfast.notify.cached_flush import CachedFlush, cache_of
 from amfast.notify.cold_start import ColdStart
@@ -17,6 +16,7 @@ from amfast.notify.delivery import Delivery, Renew
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.stages import Inhibit, Settle, Silence, Stage
 from amfast.notify.traced import traced
+from amfast.runtime.tracing import Attribute, Tracing
 
 _NOTHING: frozenset[int] = frozenset()
 

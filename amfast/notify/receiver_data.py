@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 # What these read and write, a text and bytes, is also the form of a field here, and of a value that is a text.
-from amfast._ext.pb import decode_part, encode_part
+from amfast._ext.codec.pb import decode_part, encode_part
 
 _FIELD: Final = b"\x42"
 """The tag of each field of the entry."""

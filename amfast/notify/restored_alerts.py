@@ -7,9 +7,9 @@ or of a life that ended by a crash, knows more of them than this node does.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
-from amfast._ext.pb import EntryFields
-from amfast.model.dataclass import dataclass
+from amfast._ext.codec.pb import EntryFields
 from amfast.model.flush_alerts import Alerts
 
 

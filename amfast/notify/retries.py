@@ -7,7 +7,7 @@ import logging
 from typing import Final, cast
 
 from amfast._ext.delivery import PlainDelivery, Telling, answer_s
-from amfast.model.events import Delivered, NotNotified
+from amfast.events import Delivered, NotNotified
 from amfast.model.flush import Flush
 from amfast.model.notification import (
     ANSWER_S,

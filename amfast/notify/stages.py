@@ -7,17 +7,17 @@ the pipeline (docs/alertmanager/notify.md, Pipeline).
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import ClassVar, Protocol
 
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
+from amfast.matching.regex_threads import WAIT_MAX_S, searches
 from amfast.model.flush import CachedVerdicts, Flush
 from amfast.model.flush_alerts import Alerts, Asked
 from amfast.model.labels import Labels
-from amfast.model.regex_threads import WAIT_MAX_S, searches
 from amfast.notify.cached_flush import CachedFlush, cache_of
 from amfast.notify.metrics import Counts
+from amfast.runtime.clock import Clock
 
 ALERTS_A_SLICE = 500
 """Asked about before the event loop may go on: a few milliseconds, where many silences might match."""

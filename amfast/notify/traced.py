@@ -8,8 +8,8 @@ from amfast._ext.delivery import PendingNotification, Telling
 from amfast.model.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification, NotifyError
-from amfast.model.tracing import Attribute, Tracing
 from amfast.notify.delivery import Delivery
+from amfast.runtime.tracing import Attribute, Tracing
 
 
 def traced(delivery: Delivery) -> Delivery:

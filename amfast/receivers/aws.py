@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Final, TypeVar
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.sns import Sigv4
 from amfast.model.errors import AmfastError
-from amfast.model.extras import way_to
 from amfast.model.notification import NotifyError
 from amfast.receivers.payload import shown
 from amfast.receivers.signature import Signer, signed
+from amfast.runtime.extras import way_to
 
 if TYPE_CHECKING:
     from botocore.credentials import Credentials

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
-from amfast._ext.webhook import short_message
+from amfast._ext.messages.webhook import short_message
 from amfast.config.http import Authorization, HttpConfig
 from amfast.config.kinds import Secret
 from amfast.config.receivers.incidentio import IncidentioConfig

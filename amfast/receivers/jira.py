@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 from urllib.parse import urlsplit
 
 from amfast.client.answers import Answer
 from amfast.client.credentials import host_of
 from amfast.config.receivers.common import default
 from amfast.config.receivers.jira import JiraConfig
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.pager import Pager, check

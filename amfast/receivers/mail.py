@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
-
-from amfast.model.named_tuple import NamedTuple
+from typing import NamedTuple
 
 
 class Login(NamedTuple):

@@ -5,9 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 _COMMENT: Final = r"\((?:[^()\\]|\\.|\((?:[^()\\]|\\.)*+\))*+\)"
 """Within it another one may stand."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from amfast._ext.webhook import webhook_message
+from amfast._ext.messages.webhook import webhook_message
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.payload import Pause

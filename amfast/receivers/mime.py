@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from string import ascii_letters, digits
 from typing import Final
 
-from amfast._ext.escape import quoted_printable
+from amfast._ext.template.escape import quoted_printable
 from amfast.receivers.mail_addresses import mailboxes
 from amfast.receivers.requests import cut_to_chars
 from amfast.template.quoting import bytes_of

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Awaitable, Callable, Collection, Generator, Mapping
 from typing import Any, Final, TypeVar
 
 from amfast.client.answers import Answer
 from amfast.client.redaction import without, without_url
-from amfast.model.lazy_regex import pattern
 from amfast.model.notification import FailureReason, NotifyError
 from amfast.model.version import USER_AGENT
 
@@ -24,7 +24,7 @@ Pause = Callable[[], Awaitable[None]]
 _TOO_MANY: Final = 429
 _SECONDS_DIGITS: Final = 9
 _DETAIL_CHARS: Final = 256
-_HALF_A_WORD: Final = pattern(r"""[^\s"'<>(){}\[\],;]*\Z""")
+_HALF_A_WORD: Final = re.compile(r"""[^\s"'<>(){}\[\],;]*\Z""")
 
 _REASONS: Final[dict[int, FailureReason]] = {401: "authError", 403: "authError", 429: "rateLimited"}
 _BY_CLASS: Final[dict[int, FailureReason]] = {4: "clientError", 5: "serverError"}

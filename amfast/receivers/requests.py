@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import lru_cache
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 from urllib.parse import parse_qsl, urlencode, urlsplit, urlunsplit
 
-from amfast._ext.escape import query_escaped
-from amfast._ext.json_value import json_value
+from amfast._ext.messages.json_value import json_value
+from amfast._ext.template.escape import query_escaped
 from amfast.client.http import Sign
 from amfast.config.http import HttpConfig
 from amfast.config.url import Url
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.template import gojson

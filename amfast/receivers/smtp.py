@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from amfast._ext.escape import dots_doubled
 from amfast._ext.smtp_replies import Reply
+from amfast._ext.template.escape import dots_doubled
 from amfast.model import notification
 from amfast.model.notification import NotifyError
 from amfast.receivers.mime import ascii_address

@@ -6,14 +6,13 @@ import hashlib
 import os
 import re
 from dataclasses import replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.client.answers import Answer
 from amfast.client.http import HttpClient
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.common import default
 from amfast.config.receivers.sns import SnsConfig
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.model.version import USER_AGENT
 from amfast.receivers.aws import Aws, check_can_sign

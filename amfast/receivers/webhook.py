@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from amfast._ext.webhook import PlainWebhook
+from amfast._ext.messages.webhook import PlainWebhook
 from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.http import HttpClient, PromptClient

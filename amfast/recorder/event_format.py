@@ -7,9 +7,8 @@ from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Any, Final
 
-from amfast._ext.fingerprint import alert_hash
-from amfast.model.alert import Alert
-from amfast.model.events import (
+from amfast._ext.alerts.fingerprint import alert_hash
+from amfast.events import (
     AlertCreated,
     AlertGrouped,
     AlertResolved,
@@ -23,8 +22,9 @@ from amfast.model.events import (
     Started,
     Stopped,
 )
+from amfast.matching.matcher import Matcher, MatcherError, MatchType
+from amfast.model.alert import Alert
 from amfast.model.labels import Labels
-from amfast.model.matcher import Matcher, MatcherError, MatchType
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.recorder.protobuf_json import (
     BOOL,

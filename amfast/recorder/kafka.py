@@ -13,13 +13,13 @@ from typing import Any, Final
 
 from amfast.config.observability import KafkaOutput as KafkaConfig
 from amfast.config.tls import TlsConfig
-from amfast.model.clock import Clock
 from amfast.model.errors import AmfastError
-from amfast.model.extras import way_to
-from amfast.model.tasks import Tasks
 from amfast.recorder.metrics import Counts
 from amfast.recorder.outputs import CLOSE_S, Entry
 from amfast.recorder.queued import QUEUE_MAX, Queued
+from amfast.runtime.clock import Clock
+from amfast.runtime.extras import way_to
+from amfast.runtime.tasks import Tasks
 
 MakeContext = Callable[[TlsConfig], "ssl.SSLContext"]
 MakeProducer = Callable[..., Any]

@@ -7,6 +7,7 @@ import contextlib
 import logging
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
@@ -14,18 +15,17 @@ from amfast.config.http import HttpConfig
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import KafkaOutput as KafkaConfig
 from amfast.config.observability import WebhookOutput as WebhookConfig
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
+from amfast.events import Event, Recording
 from amfast.model.errors import AmfastError
-from amfast.model.events import Event, Recording
 from amfast.model.metric import Family, single
-from amfast.model.tasks import Tasks
 from amfast.recorder.event_format import kind_of, words_for
 from amfast.recorder.kafka import KafkaOutput, MakeContext, check_kafka, producer_options
 from amfast.recorder.metrics import Counts
 from amfast.recorder.outputs import CLOSE_S, END_S, PATIENCE_S, Entry, Output, file_output, stdout_output
 from amfast.recorder.protobuf_json import Tree
 from amfast.recorder.webhook import Post, WebhookOutput
+from amfast.runtime.clock import Clock
+from amfast.runtime.tasks import Tasks
 
 QUEUE_MAX: Final = 8192
 """The most events that wait. Further ones are dropped."""

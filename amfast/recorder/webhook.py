@@ -12,11 +12,11 @@ from urllib.parse import urlsplit
 
 from amfast.config.http import HttpConfig
 from amfast.config.observability import WebhookOutput as WebhookConfig
-from amfast.model.clock import Clock
-from amfast.model.tasks import Tasks
 from amfast.recorder.metrics import Counts
 from amfast.recorder.outputs import CLOSE_S, Entry
 from amfast.recorder.queued import Queued
+from amfast.runtime.clock import Clock
+from amfast.runtime.tasks import Tasks
 
 Post = Callable[[str, bytes, float, HttpConfig], Awaitable[str]]
 """Posts a body to a URL within some seconds. Gives the reason if that failed, or an empty text."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Final, Literal, NamedTuple
 
-from amfast._ext.fingerprint import alert_hash
-from amfast.model.dataclass import dataclass
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.model.labels import Labels
 from amfast.replay.node import RecordedNotification
 from amfast.replay.past import Past

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from heapq import heappop, heapreplace
 from typing import Final
 
@@ -14,10 +14,9 @@ from amfast.config.types import InhibitRule
 from amfast.dispatch.flush_timers import EARLY_US, Due, FlushTimers
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher_conditions import Index, conditions, label_values
 from amfast.model.labels import Labels
-from amfast.model.matcher_conditions import Index, conditions, label_values
+from amfast.runtime.clock import Clock
 
 Key = tuple[Route, tuple[str, ...]]
 """A group: its route, and the values that it is grouped by."""

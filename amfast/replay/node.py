@@ -13,8 +13,8 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from amfast._ext.pb import encode_silence
-from amfast._ext.table import StoredAlert
+from amfast._ext.alerts.table import StoredAlert
+from amfast._ext.codec.pb import encode_silence
 from amfast.alerts.store import AlertStore
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.daemon.mutes import Mutes

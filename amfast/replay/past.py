@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 
-from amfast.model.dataclass import dataclass
 from amfast.model.silence import Silence
 
 

@@ -6,9 +6,9 @@ import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
+from amfast.matching.matcher import MatcherMode, MatchType, parse_matchers
 from amfast.model.errors import AmfastError
 from amfast.model.labels import make_labels
-from amfast.model.matcher import MatcherMode, MatchType, parse_matchers
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import parse_rfc3339
 from amfast.replay.past import Change, Past

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sys import intern
 
-from amfast._ext.swim import ALIVE, Event
+from amfast._ext.gossip.swim import ALIVE, Event
 from amfast.sim.clock import MILLION
 from amfast.sim.node import SimNode, index_of, name_of
 from amfast.sim.timing import GOSSIP_TO_DEAD_US

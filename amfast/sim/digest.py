@@ -6,7 +6,7 @@ import struct
 
 import xxhash
 
-from amfast._ext.swim import Event
+from amfast._ext.gossip.swim import Event
 
 _HEAD = struct.Struct("<qii").pack
 

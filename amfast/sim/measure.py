@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from statistics import median
 
-from amfast._ext.swim import Event
+from amfast._ext.gossip.swim import Event
 from amfast.sim.clock import MILLION
 from amfast.sim.node import SimNode, index_of
 from amfast.sim.world import World

@@ -7,7 +7,16 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from random import Random
 
-from amfast._ext.swim import ALIVE, SUSPECT, Core, Event, Member, RemoteError, StreamMessage, StreamReader
+from amfast._ext.gossip.swim import (
+    ALIVE,
+    SUSPECT,
+    Core,
+    Event,
+    Member,
+    RemoteError,
+    StreamMessage,
+    StreamReader,
+)
 from amfast.cluster.channels import Channel, Channels
 from amfast.cluster.peer import USER_COPIES
 from amfast.sim.clock import NodeClock, Timeline

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from amfast._ext.broadcast import retransmits
-from amfast._ext.state import suspicion_span_us
+from amfast._ext.gossip.broadcast import retransmits
+from amfast._ext.gossip.state import suspicion_span_us
 
 SCORE_MAX = 7
 GOSSIP_TO_DEAD_US = 30_000_000

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 
 import msgpack  # type: ignore[import-untyped]
 
-from amfast._ext.swim import ALIVE, Event, Member, StreamMessage
+from amfast._ext.gossip.swim import ALIVE, Event, Member, StreamMessage
 from amfast.sim.clock import MILLION, NodeClock, Timeline
 from amfast.sim.digest import Digest
 from amfast.sim.network import Link, Network

@@ -11,17 +11,16 @@ import errno
 import json
 import logging
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final
 
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.flush import GroupName
 from amfast.model.metric import Family, Kind, Summary, Value, single
-from amfast.model.slices import RunInThread, portions
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import RunInThread, portions
 from amfast.storage.atomic_files import NewFile, open_if_there, remove_leftovers, set_aside
 from amfast.storage.disk import MACHINE, Disk, in_time
 from amfast.storage.frames import CONTENT_BYTES_MAX, frame, frames_of

@@ -14,9 +14,9 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from amfast.model.clock import Clock
 from amfast.model.metric import Family
-from amfast.model.tasks import Tasks
+from amfast.runtime.clock import Clock
+from amfast.runtime.tasks import Tasks
 from amfast.storage.alerts import AlertsFile, Restored
 from amfast.storage.atomic_files import used_by
 from amfast.storage.snapshot import SnapshotFile

@@ -11,14 +11,13 @@ import contextlib
 import os
 import threading
 from collections.abc import Awaitable, Callable, Iterator
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import BinaryIO, Final
+from typing import BinaryIO, Final, NamedTuple
 
-from amfast.model.dataclass import dataclass
-from amfast.model.gate import Gate
-from amfast.model.named_tuple import NamedTuple
-from amfast.model.slices import RunInThread
+from amfast.runtime.gate import Gate
+from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import read_all, size_of, sync_folder, write_all, write_atomically
 from amfast.storage.disk import MACHINE, WAIT_MAX_S, Disk
 from amfast.storage.frames import frame, frames_of

@@ -11,10 +11,10 @@ from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final, Protocol
 
-from amfast.model.clock import Clock
 from amfast.model.metric import Family, Kind, Summary, Value, single
-from amfast.model.persistence import Persistence
-from amfast.model.slices import RunInThread, completed, in_turns
+from amfast.runtime.clock import Clock
+from amfast.runtime.persistence import Persistence
+from amfast.runtime.slices import RunInThread, completed, in_turns
 from amfast.storage.atomic_files import open_if_there, remove_leftovers, set_aside, size_of, write_atomically
 from amfast.storage.disk import MACHINE, Disk, in_time
 from amfast.storage.frames import frames_of

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from operator import attrgetter, methodcaller
 from typing import Any, Final
 
-from amfast._ext.render_budget import Call
+from amfast._ext.template.render_budget import Call
 
 from . import values
 from .conversions import needs_typing, typed, wrong_call, zero

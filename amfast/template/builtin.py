@@ -7,7 +7,7 @@ from functools import partial
 from itertools import pairwise
 from typing import Any, Final
 
-from amfast._ext.escape import query_escaped
+from amfast._ext.template.escape import query_escaped
 
 from .conversions import VALUE, is_assignable, is_nillable, typed, zero
 from .printf import sprint, sprintf, sprintln, text

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, ClassVar, Final
 
-from amfast._ext.keyvalues import Pair, sorted_names, sorted_pairs, sorted_values, with_status
-from amfast.model.dataclass import dataclass, maker
+from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sorted_values, with_status
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels
 from amfast.model.notification import Notification, receiver_seen
@@ -192,8 +191,6 @@ POINTER: Final = Type("*template.Data", Kind.POINTER, elem=DATA, is_exact=True)
 Data.go_type, DataItself.go_type = POINTER, DATA
 
 
-_new_alert: Final = maker(Alert)
-_new_data: Final = maker(Data)
 PAIRS_A_STEP: Final = 3_000
 """Labels and annotations that are gone through before others may go on: about a millisecond."""
 
@@ -209,7 +206,7 @@ def data_in_steps(
     while not seen.go_on(PAIRS_A_STEP):
         yield
     alerts = Alerts(seen.made)
-    return _new_data(
+    return Data(
         receiver=receiver_seen(notification.receiver),
         status="firing" if any(one.status == "firing" for one in alerts) else "resolved",
         alerts=alerts,
@@ -264,7 +261,7 @@ def _alert(
     generator_url: str,
     fingerprint: int,
 ) -> Alert:
-    return _new_alert(
+    return Alert(
         "resolved" if ends_at else "firing",
         KeyValues(labels),
         KeyValues(annotations),

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, nullcontext
-from dataclasses import fields, is_dataclass, replace
+from dataclasses import dataclass, fields, is_dataclass, replace
 from typing import Any
-
-from amfast.model.dataclass import dataclass
 
 from . import nodes
 from .access import Chain, find_field, find_method, is_unexported

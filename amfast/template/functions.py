@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
-from amfast._ext.template_text import joined
+from amfast._ext.template.template_text import joined
 
 from . import casing, content, encodings, gojson, gotime, regexes, timeparsing, zones
 from .durations import DURATION, duration

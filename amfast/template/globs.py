@@ -12,11 +12,9 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Final
 
-from amfast.model.lazy_regex import pattern
-
 FILES_MAX: Final = 10_000
 """Names looked at in all for one pattern."""
-_META = pattern(r"[*?\[\\]")
+_META = re.compile(r"[*?\[\\]")
 
 
 class GlobError(ValueError):

@@ -5,11 +5,10 @@ from __future__ import annotations
 import base64
 import json
 import math
+import re
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Any, Final
-
-from amfast.model.lazy_regex import pattern
 
 from .floats import format_float
 from .gotime import TIME, Time
@@ -20,7 +19,7 @@ from .values import INTS, STRING, UINTS, FunctionError, Kind, Type, Value, type_
 _encode: Final = json.JSONEncoder(
     ensure_ascii=False, separators=(",", ":"), check_circular=False, allow_nan=False
 ).encode
-_SURROGATE: Final = pattern("[\ud800-\udfff]")
+_SURROGATE: Final = re.compile("[\ud800-\udfff]")
 _ESCAPES: Final = [(char, f"\\u{ord(char):04x}") for char in "<>&\u2028\u2029"]
 """What Python's encoder leaves as it is and Go's does not."""
 _ALL_DIGITS: Final = range(-6, 21)

@@ -6,11 +6,11 @@ Unlike Go's, a time has no second reading of a clock that cannot be set, so ``{{
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from functools import lru_cache
 from typing import ClassVar, Final
 
 from amfast.model import timestamp
-from amfast.model.dataclass import dataclass
 from amfast.model.timestamp import DAY_S, NS, ZERO_NS, civil_from_days, days_from_civil
 
 from .durations import DURATION, MONTH, MONTHS, WEEKDAY, duration, wrapped

@@ -5,9 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 from .durations import DAYS, MONTHS
 from .values import FunctionError

@@ -5,9 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from enum import Enum, auto
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 from .quoting import bytes_of, is_printable, quote, valid
 

@@ -2,14 +2,14 @@
 
 A step is what the cheapest action costs, about a tenth of a microsecond. Generated code takes the steps of a block from
 ``left`` at its start; loops, templates and functions check whether there are any. Functions take theirs as
-``_ext/render_budget.pyx`` says.
+``_ext/template/render_budget.pyx`` says.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
-from amfast._ext.render_budget import RenderBudget
+from amfast._ext.template.render_budget import RenderBudget
 
 from .errors import at
 from .nodes import Node, Tree

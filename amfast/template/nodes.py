@@ -7,9 +7,7 @@ line and column. The HTML escaper rewrites trees in place, so nodes can be chang
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import field
-
-from amfast.model.dataclass import dataclass
+from dataclasses import dataclass, field
 
 
 @dataclass(slots=True)

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Container
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Final, NoReturn
-
-from amfast.model.dataclass import dataclass
 
 from . import nodes
 from .errors import TemplateError

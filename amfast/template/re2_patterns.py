@@ -7,10 +7,9 @@ from typing import Final
 
 import re2
 
-from amfast.model.lazy_regex import pattern
-from amfast.model.regex import PatternError
+from amfast.matching.regex import PatternError
 
-_ESCAPES = pattern(r"\\Q.*?(?:\\E|\Z)|\\(.)", re.DOTALL)
+_ESCAPES = re.compile(r"\\Q.*?(?:\\E|\Z)|\\(.)", re.DOTALL)
 _GO_WORDS: Final = {
     "missing )": "missing closing )",
     "missing ]": "missing closing ]",

@@ -9,7 +9,7 @@ from typing import Final
 
 import re2
 
-from amfast.model.regex import PatternError
+from amfast.matching.regex import PatternError
 
 from .printing import OUTPUT_MAX
 from .quoting import bytes_of, can_backquote, quote, text_of, valid, whole

@@ -10,7 +10,6 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from amfast.config.template_marks import TEMPLATE_MARK
-from amfast.model.lazy_regex import pattern
 from amfast.template import builtin, functions, gotime, quoting, templates, values
 from amfast.template import data as seen
 from amfast.template.errors import TemplateError
@@ -25,8 +24,8 @@ NESTED_MAX: Final = 16
 
 
 _ERROR_CHARS_MAX: Final = 1000
-_PLACE: Final = pattern(r"template: :(\d+):(?:(\d+):)?")
-_UNKNOWN: Final = pattern(r'function "(\w+)" not defined')
+_PLACE: Final = re.compile(r"template: :(\d+):(?:(\d+):)?")
+_UNKNOWN: Final = re.compile(r'function "(\w+)" not defined')
 _QUOTED: Final = r"""
     (?P<harmless>
         (?<=function\ )"\w{1,30}" | (?<=variable\ )"\$\w{0,30}" | (?<=unexpected\ )"[^\w\\"]{1,2}" |

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from dataclasses import dataclass
 from functools import partial
 from typing import Any, Final, NoReturn
 
-from amfast._ext.render_budget import Call, Entry
-from amfast.model.dataclass import dataclass
+from amfast._ext.template.render_budget import Call, Entry
 
 from .access import Fields, find_field, find_method, is_keyed_by_strings, nil_receiver, no_field
 from .conversions import constant, conversion, needs_typing, parameter_type, typed, wrong_call

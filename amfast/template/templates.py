@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
-from typing import Final, Self, TypeAlias
+from typing import Final, NamedTuple, Self, TypeAlias
 
-from amfast._ext.render_budget import Run
-from amfast.model.named_tuple import NamedTuple
+from amfast._ext.template.render_budget import Run
 
 from . import html
 from .access import type_of_all

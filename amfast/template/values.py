@@ -20,12 +20,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from collections.abc import Mapping as MappingLike
-from dataclasses import field
+from dataclasses import dataclass, field
 from enum import Enum
 from functools import cache
 from typing import Any, Final, Self
-
-from amfast.model.dataclass import dataclass
 
 Value = Any
 """A Go value, as the table above says."""

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import time
 import zoneinfo
 from collections.abc import Callable
+from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import ClassVar, Final
-
-from amfast.model.dataclass import dataclass
-from amfast.model.lazy_regex import pattern
-from amfast.model.named_tuple import NamedTuple
+from typing import ClassVar, Final, NamedTuple
 
 from .values import STRING, Function, FunctionError, Kind, Type
 
@@ -20,7 +18,7 @@ _FIRST_S: Final = -62_104_060_800
 """The year 2: the first rules that Python can ask for, and no zone has one before."""
 _END_S: Final = 253_339_228_800
 """The year 9998."""
-_NAME: Final = pattern(r"[A-Za-z0-9_+\-/]+")
+_NAME: Final = re.compile(r"[A-Za-z0-9_+\-/]+")
 
 LOCATION: Final = Type("*time.Location", Kind.POINTER)
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
-from amfast.model.dataclass import dataclass
 from amfast.model.timestamp import ZERO
 from amfast.tool import formats, times
 from amfast.tool.call import Call, Common

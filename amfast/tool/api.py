@@ -6,13 +6,13 @@ import json
 import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import cached_property
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from typing import Any, Final, Protocol
 from urllib.parse import SplitResult, unquote, urlencode, urljoin, urlsplit
 
 from amfast import __version__
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 
 REQUESTS_MAX: Final = 10
@@ -62,7 +62,7 @@ class Direct:
         """See :class:`Transport`."""
         if url.scheme == "http":
             return HTTPConnection(host_of(url), timeout=timeout_s), ""
-        from amfast.model.tls import client_context, trust  # noqa: PLC0415 - only this needs it
+        from amfast.runtime.tls import client_context, trust  # noqa: PLC0415 - only this needs it
 
         context = client_context()
         trust(context, None)

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 
-from amfast.model.errors import AmfastError
-from amfast.model.goquote import quote
-from amfast.model.matcher import (
+from amfast.matching.matcher import (
     Matcher,
     MatcherError,
     MatcherMode,
@@ -15,6 +13,8 @@ from amfast.model.matcher import (
     MatchType,
     parse_matcher,
 )
+from amfast.model.errors import AmfastError
+from amfast.model.goquote import quote
 
 _MODES: Final = {"classic-mode": MatcherMode.CLASSIC, "utf8-strict-mode": MatcherMode.UTF8}
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final
 
 from amfast.cli.declare import flag
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.version import REFERENCE_VERSION
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import ipaddress
+from dataclasses import dataclass
 from typing import Any, Final
 
-from amfast.model.dataclass import dataclass
 from amfast.tool import formats
 from amfast.tool.call import Call
 from amfast.tool.commands import command, group

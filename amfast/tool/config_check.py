@@ -10,10 +10,10 @@ from typing import Final
 from amfast.config.load import load, loads
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.types import Config
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
-from amfast.model.extras import way_to
-from amfast.model.matcher import MatcherMode
 from amfast.receivers.template_warnings import typos
+from amfast.runtime.extras import way_to
 from amfast.template import gotime
 from amfast.template.loading import load_templates
 from amfast.template.rendering import Renderer, problem

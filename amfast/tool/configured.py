@@ -16,8 +16,8 @@ from amfast.config.files import read_bytes
 from amfast.config.http import HttpConfig, OAuth2
 from amfast.config.lines import document, lines_of
 from amfast.config.schema import Place, Walk, read_block
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
-from amfast.model.matcher import MatcherMode
 from amfast.tool.api import Direct, basic, host_of
 
 _DEFAULT: Final = HttpConfig(proxy_from_environment=True)

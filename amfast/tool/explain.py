@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import urlsplit
 
 from amfast.cli.declare import flag, words
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 from amfast.tool import formats, times

@@ -5,10 +5,10 @@ from __future__ import annotations
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.tool import formats, times
 from amfast.tool.api import ApiError

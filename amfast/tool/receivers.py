@@ -5,10 +5,10 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Final
 
 from amfast.cli.declare import flag, words
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.tool.call import Call
 from amfast.tool.commands import command, group

@@ -5,11 +5,11 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from amfast.cli.declare import flag
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.tool import formats, times
 from amfast.tool.call import Call
@@ -125,7 +125,7 @@ def _begin_ns(since: str, now_ns: int) -> int:
 
 
 def _pattern(text: str) -> Callable[[str], bool]:
-    from amfast.model.regex import Pattern, PatternError  # noqa: PLC0415 - not for the help
+    from amfast.matching.regex import Pattern, PatternError  # noqa: PLC0415 - not for the help
 
     if not text:
         return lambda _name: True

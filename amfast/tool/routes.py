@@ -7,9 +7,9 @@ from typing import Final, NamedTuple
 
 from amfast.config.load import load, loads
 from amfast.dispatch.route import Route, build_routes
+from amfast.matching.matcher import format_matchers
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
-from amfast.model.matcher import format_matchers
 from amfast.template.rendering import problem
 from amfast.tool.call import Call
 from amfast.tool.formats import expected

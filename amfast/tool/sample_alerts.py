@@ -7,10 +7,10 @@ from codecs import BOM_UTF8
 from collections.abc import Mapping
 from typing import Final
 
-from amfast._ext.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
-from amfast._ext.grouping import Members, Places
-from amfast._ext.snapshot import Snapshot
-from amfast._ext.table import Table
+from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
+from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.snapshot import Snapshot
+from amfast._ext.alerts.table import Table
 from amfast.model.alert import make_alert
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts

@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass
 from operator import itemgetter
 from typing import Any, Final
 from urllib.parse import quote
 
 from amfast.cli.declare import flag, words
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.tool import formats, times

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Final
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.tls import TlsConfig
 from amfast.model.errors import AmfastError
-from amfast.model.extras import way_to
-from amfast.model.tracing import Tracing
+from amfast.runtime.extras import way_to
+from amfast.runtime.tracing import Tracing
 from amfast.tracing.exporters import MakeContext, make_exporter
 
 if TYPE_CHECKING:

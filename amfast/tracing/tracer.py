@@ -24,8 +24,8 @@ from opentelemetry.sdk.trace.sampling import ParentBased, TraceIdRatioBased
 from opentelemetry.sdk.version import __version__ as sdk_version
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
-from amfast.model.tracing import Attribute, Span, SpanKind
 from amfast.model.version import REFERENCE_VERSION
+from amfast.runtime.tracing import Attribute, Span, SpanKind
 
 _KINDS: Final = {
     "internal": trace.SpanKind.INTERNAL,
@@ -35,7 +35,7 @@ _KINDS: Final = {
 
 
 class OtelTracer:
-    """A :class:`amfast.model.tracing.Tracer` that exports its spans in batches, from a thread."""
+    """A :class:`amfast.runtime.tracing.Tracer` that exports its spans in batches, from a thread."""
 
     def __init__(self, exporter: SpanExporter, sampling_fraction: float) -> None:
         share = min(sampling_fraction, 1.0) if sampling_fraction > 0 else 0.0
@@ -66,7 +66,7 @@ class OtelTracer:
         *,
         stays: bool,
     ) -> Iterator[Span]:
-        """See :meth:`amfast.model.tracing.Tracing.span`."""
+        """See :meth:`amfast.runtime.tracing.Tracing.span`."""
         above = None if caller is None else self._propagator.extract(caller, contexts.Context())
         span = self._tracer.start_span(name, above, _KINDS[kind], attributes)
         token = contexts.attach(trace.set_span_in_context(span))
@@ -78,7 +78,7 @@ class OtelTracer:
                 contexts.detach(token)
 
     def headers(self) -> Mapping[str, str]:
-        """See :meth:`amfast.model.tracing.Tracing.headers`."""
+        """See :meth:`amfast.runtime.tracing.Tracing.headers`."""
         carrier: dict[str, str] = {}
         self._propagator.inject(carrier)
         return carrier

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from amfast.model.clock import Clock
+from amfast.runtime.clock import Clock
 from amfast.web.message import Headers, reason
 
 REMEMBERED_MAX: Final = 64

@@ -7,8 +7,8 @@ from concurrent.futures import Future
 from threading import Thread
 from typing import Final, TypeVar
 
-from amfast.model.clock import Clock
-from amfast.model.regex import may_be_large
+from amfast.matching.regex import may_be_large
+from amfast.runtime.clock import Clock
 
 LARGE_BYTES: Final = 16 * 1024
 _LOOK_EVERY_S: Final = 0.002

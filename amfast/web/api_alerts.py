@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Awaitable, Iterator, Sequence
 from typing import Final
 
-from amfast._ext.alert_parser import BodyEmpty, BodyError, BodyInvalid, PostedAlerts
+from amfast._ext.alerts.alert_parser import BodyEmpty, BodyError, BodyInvalid, PostedAlerts
+from amfast.matching.matcher import MatcherMode
 from amfast.model.goquote import quote
-from amfast.model.matcher import MatcherMode
 from amfast.model.metric import Family
 from amfast.web.errors import RequestRefused, body_unreadable, required, wrong_format
 from amfast.web.filters import BadParameter, read_filter, read_labels_asked, read_page

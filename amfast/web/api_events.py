@@ -7,8 +7,8 @@ from functools import partial
 from itertools import islice
 from typing import Final
 
-from amfast.model.clock import Clock, Timer
 from amfast.model.timestamp import Time, format_ms
+from amfast.runtime.clock import Clock, Timer
 from amfast.web.message import Request, Response
 from amfast.web.ports import AlertReader, SilenceStore, StatusReader
 from amfast.web.streaming import Feed

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Awaitable
 from typing import Final
 
-from amfast.model.clock import Clock
-from amfast.model.matcher import Matcher, MatcherMode
+from amfast.matching.matcher import Matcher, MatcherMode
 from amfast.model.timestamp import Time, format_ms
+from amfast.runtime.clock import Clock
 from amfast.web.filters import BadParameter, parse_filter
 from amfast.web.json_out import json_response
 from amfast.web.message import Request, Response

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Awaitable
 from typing import Final
 
-from amfast.model.clock import Clock
+from amfast.history.query import KINDS, SHOWN, HistoryQuery, NoHistory, TooMuch
+from amfast.matching.matcher import MatcherMode
 from amfast.model.duration import parse_duration
-from amfast.model.history_query import KINDS, SHOWN, HistoryQuery, NoHistory, TooMuch
-from amfast.model.lazy_regex import pattern
-from amfast.model.matcher import MatcherMode
 from amfast.model.timestamp import parse_rfc3339
+from amfast.runtime.clock import Clock
 from amfast.web.filters import BadParameter, parse_filter, receiver_pattern
 from amfast.web.json_out import JSON_HEADERS, json_response
 from amfast.web.message import Request, Response
@@ -20,7 +20,7 @@ from amfast.web.ports import HistoryReader
 ENTRIES: Final = 50
 ENTRIES_MAX: Final = 1000
 ALERTS_MAX: Final = 10_000
-_NUMBER = pattern(r"[0-9]{1,18}")
+_NUMBER = re.compile(r"[0-9]{1,18}")
 
 
 class HistoryApi:

@@ -10,12 +10,12 @@ from typing import Final
 
 from xxhash import xxh3_64
 
-from amfast._ext.instant import format_times_ms
-from amfast._ext.message import json_labels, json_text
-from amfast.model.clock import Clock
-from amfast.model.matcher import MatcherMode, valid_label_name
-from amfast.model.regex import Pattern
+from amfast._ext.codec.instant import format_times_ms
+from amfast._ext.messages.message import json_labels, json_text
+from amfast.matching.matcher import MatcherMode, valid_label_name
+from amfast.matching.regex import Pattern
 from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
+from amfast.runtime.clock import Clock
 from amfast.web.apart import apart, is_large
 from amfast.web.errors import wrong_format
 from amfast.web.filters import BadParameter, parse_filter

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import logging
 
+from amfast.matching.matcher import MatcherMode, MatchType
 from amfast.model.duration import format_go_duration
 from amfast.model.labels import make_labels
-from amfast.model.matcher import MatcherMode, MatchType
 from amfast.model.timestamp import Time, format_ms
 from amfast.web.filters import BadParameter, parse_filter
 from amfast.web.json_out import json_response

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final, TypeAlias
 
+from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, parse_matcher, parse_matchers
+from amfast.matching.regex import CompileBudget, Pattern, PatternError
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import pattern
-from amfast.model.matcher import Matcher, MatcherError, MatcherMode, parse_matcher, parse_matchers
-from amfast.model.regex import CompileBudget, Pattern, PatternError
 from amfast.web.params import Params
 from amfast.web.ports import AlertFilter, GroupPlace, LabelsAsked, Page, ReceiverFilter
 
@@ -21,8 +21,8 @@ LABELS: Final = 20
 LABELS_MAX: Final = 100
 WORDS_MAX: Final = 8
 WORD_MAX: Final = 200
-_NUMBER = pattern(r"[0-9]{1,6}")
-_PLACE = pattern(r"([01])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
+_NUMBER = re.compile(r"[0-9]{1,6}")
+_PLACE = re.compile(r"([01])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
 
 
 class BadParameter(Exception):  # noqa: N818 - an answer more than an error

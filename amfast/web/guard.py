@@ -8,7 +8,7 @@ from collections.abc import Awaitable
 from typing import Final
 
 from amfast.config.web_config import RateLimit
-from amfast.model.clock import Clock
+from amfast.runtime.clock import Clock
 from amfast.web.message import TEXT_HEADERS, Handler, Request, Response, text_error
 from amfast.web.passwords import Passwords
 from amfast.web.settings import Settings

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Final
 
-from amfast._ext.request_timer import Meter
+from amfast._ext.http.request_timer import Meter
 from amfast.model.metric import Family, Histogram
 from amfast.web.message import Handler, Response
 

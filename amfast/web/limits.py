@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Iterator
 from functools import partial
 from typing import Final
 
-from amfast.model.clock import Clock
 from amfast.model.metric import Family
+from amfast.runtime.clock import Clock
 from amfast.web.message import Handler, Request, Response, text_error
 
 _HTML = (("Content-Type", "text/html; charset=utf-8"),)

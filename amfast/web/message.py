@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 from urllib.parse import unquote_to_bytes
 
-from amfast._ext.http_message import RequestFields, ResponseFields
-from amfast.model.named_tuple import NamedTuple
+from amfast._ext.http.http_message import RequestFields, ResponseFields
 
 Headers: TypeAlias = Sequence[tuple[str, str]]
 
@@ -36,7 +35,7 @@ class Target(NamedTuple):
 
 
 class Request(RequestFields):
-    """One whole request: see :class:`amfast._ext.http_message.RequestFields`."""
+    """One whole request: see :class:`amfast._ext.http.http_message.RequestFields`."""
 
     __slots__ = ()
 
@@ -59,7 +58,7 @@ class Request(RequestFields):
 
 
 class Response(ResponseFields):
-    """What goes back: see :class:`amfast._ext.http_message.ResponseFields`."""
+    """What goes back: see :class:`amfast._ext.http.http_message.ResponseFields`."""
 
     __slots__ = ()
 

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
-from amfast.model.lazy_regex import pattern
 from amfast.web.errors import media_type_unreadable, media_type_unsupported, not_acceptable
 from amfast.web.message import Request
 
 _NAME: Final = r"[!#$%&'*+\-.^_`|~0-9A-Za-z]+"
-_MEDIA_TYPE = pattern(rf"\s*({_NAME})/({_NAME})\s*")
-_PARAMETER = pattern(rf';\s*({_NAME})=({_NAME}|"(?:[^"\\]|\\.)*")\s*')
-_TRAILING = pattern(r";?\s*")
-_ACCEPT_ITEM = pattern(r'(?:[^",]|"(?:[^"\\]|\\.)*(?:"|\Z))+')
+_MEDIA_TYPE = re.compile(rf"\s*({_NAME})/({_NAME})\s*")
+_PARAMETER = re.compile(rf';\s*({_NAME})=({_NAME}|"(?:[^"\\]|\\.)*")\s*')
+_TRAILING = re.compile(r";?\s*")
+_ACCEPT_ITEM = re.compile(r'(?:[^",]|"(?:[^"\\]|\\.)*(?:"|\Z))+')
 
 
 def check_media_types(request: Request) -> None:

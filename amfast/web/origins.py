@@ -12,16 +12,15 @@ from collections.abc import Iterable
 from itertools import pairwise
 from typing import Final
 
-from amfast.model.clock import Clock
+from amfast.matching.regex import Pattern, PatternError
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import pattern
-from amfast.model.regex import Pattern, PatternError
+from amfast.runtime.clock import Clock
 from amfast.web.errors import RequestRefused
 from amfast.web.message import Handler, Headers, Request, Response
 
 _HOST: Final = r"(?:[\w.-]+|\[[0-9a-f:.]+\])(?::\d+)?"
-_URL: Final = pattern(rf"(?i)(https?)://(?:[^/@]*@)?({_HOST})(?:/[\w./~%-]*)?")
-_SUBDOMAINS: Final = pattern(rf"(?i)(https?://)\*(\.{_HOST})")
+_URL: Final = re.compile(rf"(?i)(https?)://(?:[^/@]*@)?({_HOST})(?:/[\w./~%-]*)?")
+_SUBDOMAINS: Final = re.compile(rf"(?i)(https?://)\*(\.{_HOST})")
 _DEFAULT_PORTS: Final = {"http": ":80", "https": ":443"}
 
 _READS: Final = ("GET", "HEAD", "OPTIONS")

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache
 from urllib.parse import unquote_plus
 
-from amfast.model.lazy_regex import pattern
-
 _TRUE = frozenset(("true", "1", "yes", "ok", "y", "on", "selected", "checked", "t", "enabled"))
-_BROKEN_ESCAPE = pattern("%(?![0-9a-fA-F]{2})")
+_BROKEN_ESCAPE = re.compile("%(?![0-9a-fA-F]{2})")
 
 
 class Params:

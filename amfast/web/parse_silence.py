@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Any, Final, TypeAlias
 
-from amfast.model.dataclass import dataclass
+from amfast.matching.regex import CompileBudget, Pattern, PatternError
 from amfast.model.goquote import quote
 from amfast.model.labels import make_labels
-from amfast.model.regex import CompileBudget, Pattern, PatternError
 from amfast.model.silence import MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import ZERO_NS, Time
 from amfast.web import json_in

@@ -7,9 +7,9 @@ from contextlib import suppress
 from typing import Final
 from urllib.parse import unquote_plus
 
-from amfast.model.clock import Clock
-from amfast.model.matcher import MatcherMode
-from amfast.model.regex_threads import LongSearchError, searches
+from amfast.matching.matcher import MatcherMode
+from amfast.matching.regex_threads import LongSearchError, searches
+from amfast.runtime.clock import Clock
 from amfast.web.apart import apart, is_large
 from amfast.web.filters import BadParameter, parse_filter, receiver_pattern
 from amfast.web.message import Handler, Request, Response

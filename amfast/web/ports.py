@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Sequence
-from typing import Literal, Protocol, TypeAlias
+from dataclasses import dataclass
+from typing import Literal, NamedTuple, Protocol, TypeAlias
 
-from amfast._ext.alert_parser import PostedAlerts
-from amfast.model.dataclass import dataclass
-from amfast.model.history_query import HistoryQuery
+from amfast._ext.alerts.alert_parser import PostedAlerts
+from amfast.history.query import HistoryQuery
+from amfast.matching.matcher import Matcher
 from amfast.model.labels import Labels
-from amfast.model.matcher import Matcher
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time
 

@@ -1,7 +1,8 @@
 """What comes in on a connection: bytes in, whole requests and refusals out.
 
 The parser is llhttp through ``httptools``. A head that it has parsed before is not parsed again: see
-:mod:`amfast._ext.request_heads`. The body behind such a head lands where the handler looks at it, and is not copied.
+:mod:`amfast._ext.http.request_heads`. The body behind such a head lands where the handler looks at it,
+without a copy.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from typing import Final, TypeAlias
 
 import httptools
 
-from amfast._ext.http_protocol import HttpProtocol
+from amfast._ext.http.http_protocol import HttpProtocol
 from amfast.web import bounds
 from amfast.web.message import Handler, Request, Response, Target, parse_target, refusal
 from amfast.web.server_context import ServerContext

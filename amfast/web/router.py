@@ -8,10 +8,9 @@ from __future__ import annotations
 import html
 import posixpath
 from collections.abc import Callable
-from typing import Final
+from typing import Final, NamedTuple
 from urllib.parse import quote
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.web.message import Handler, Request, Response, text_error
 
 _HTML_HEADER: Final = ("Content-Type", "text/html; charset=utf-8")

@@ -9,9 +9,9 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from amfast.model.clock import Clock, Timer
 from amfast.model.errors import AmfastError
-from amfast.model.tasks import attempt
+from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.tasks import attempt
 from amfast.web.connection import Connection
 from amfast.web.message import Handler
 from amfast.web.server_context import ServerContext

@@ -5,9 +5,9 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING, Protocol
 
-from amfast._ext.http_protocol import ServerShared
-from amfast._ext.request_heads import Heads
-from amfast.model.clock import Clock
+from amfast._ext.http.http_protocol import ServerShared
+from amfast._ext.http.request_heads import Heads
+from amfast.runtime.clock import Clock
 from amfast.web import bounds
 from amfast.web.answer_heads import AnswerHeads
 from amfast.web.message import Handler, Request

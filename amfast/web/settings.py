@@ -11,7 +11,7 @@ from amfast.config.contexts import RenewedContext, server_source
 from amfast.config.files import read_bytes
 from amfast.config.web_config import WebConfig, parse_web_config
 from amfast.model.errors import AmfastError, ConfigError
-from amfast.model.tls import subject_names
+from amfast.runtime.tls import subject_names
 
 _WHAT: Final = "the file of --web.config.file"
 

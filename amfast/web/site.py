@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable, Iterable, Iterator
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import partial
 
-from amfast.model.clock import Clock
-from amfast.model.dataclass import dataclass
+from amfast.matching.matcher import MatcherMode
 from amfast.model.duration import format_go_duration
-from amfast.model.matcher import MatcherMode
 from amfast.model.metric import Family, Measured
-from amfast.model.tracing import Tracing
+from amfast.runtime.clock import Clock
+from amfast.runtime.tracing import Tracing
 from amfast.web import management, page
 from amfast.web.api_alerts import AlertsApi
 from amfast.web.api_events import EventsApi

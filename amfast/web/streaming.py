@@ -8,7 +8,7 @@ import struct
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from amfast.model.clock import Clock, Timer
+from amfast.runtime.clock import Clock, Timer
 from amfast.web.message import Response
 
 _RESET: Final = struct.pack("ii", 1, 0)

@@ -8,7 +8,7 @@ import ssl
 from contextlib import suppress
 from typing import Any, Final
 
-from amfast.model.tls_errors import TlsError, TlsErrors, refusal_of
+from amfast.runtime.tls_errors import TlsError, TlsErrors, refusal_of
 from amfast.web.connection import Connection
 from amfast.web.server_context import ServerContext
 from amfast.web.settings import Settings

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Awaitable
 from typing import Final
 
-from amfast._ext.middleware import Traced
-from amfast.model.tracing import Attribute, Tracing
+from amfast._ext.http.middleware import Traced
+from amfast.runtime.tracing import Attribute, Tracing
 from amfast.web.message import Handler, Request, Response
 
 _SERVER_ERROR: Final = 500

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final, TypeAlias
 from urllib.parse import quote, unquote
 
-from amfast._ext.middleware import WithHeaders
+from amfast._ext.http.middleware import WithHeaders
 from amfast.web.api_alerts import AlertsApi
 from amfast.web.api_events import EventsApi
 from amfast.web.api_explain import ExplainApi

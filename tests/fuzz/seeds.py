@@ -7,10 +7,10 @@ import random
 from collections.abc import Iterator
 from pathlib import Path
 
-from amfast._ext import pb
-from amfast._ext.alert_parser import AlertParser
-from amfast._ext.alert_rows import dump
-from amfast._ext.table import Table
+from amfast._ext.alerts.alert_parser import AlertParser
+from amfast._ext.alerts.alert_rows import dump
+from amfast._ext.alerts.table import Table
+from amfast._ext.codec import pb
 from tests.fuzz.targets import KNOWN, NOW_NS
 from tests.support.posts import Poster, spoilt
 

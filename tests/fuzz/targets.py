@@ -7,23 +7,23 @@ import json
 
 import re2
 
-from amfast._ext import pb
-from amfast._ext.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
-from amfast._ext.alert_rows import dump, restore
-from amfast._ext.finder import Finder
-from amfast._ext.globs import globs_of
-from amfast._ext.grouping import Members, Places
-from amfast._ext.listing import Listing
-from amfast._ext.lzw import compress, decompress
-from amfast._ext.regex_search import Regex
-from amfast._ext.regex_set import RegexSet
-from amfast._ext.silence_records import scan_with_needs
+from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
+from amfast._ext.alerts.alert_rows import dump, restore
+from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.snapshot import Snapshot, Told
+from amfast._ext.alerts.table import Table
+from amfast._ext.codec import pb
+from amfast._ext.codec.silence_records import scan_with_needs
+from amfast._ext.gossip.lzw import compress, decompress
+from amfast._ext.gossip.swim import LEFT, Core, RemoteError, StreamMessage, StreamReader
+from amfast._ext.listing.listing import Listing
+from amfast._ext.matching.finder import Finder
+from amfast._ext.matching.globs import globs_of
+from amfast._ext.matching.regex_search import Regex
+from amfast._ext.matching.regex_set import RegexSet
 from amfast._ext.smtp_replies import SmtpReplies
-from amfast._ext.snapshot import Snapshot, Told
-from amfast._ext.swim import LEFT, Core, RemoteError, StreamMessage, StreamReader
-from amfast._ext.table import Table
+from amfast.matching.regex import Pattern, PatternError
 from amfast.model.alert import make_alert
-from amfast.model.regex import Pattern, PatternError
 from amfast.storage.recovery import salvage
 from amfast.template.re2_patterns import compiled
 from amfast.web.connection import Connection

@@ -17,9 +17,9 @@ from pathlib import Path
 
 import pytest
 
-from amfast._ext.alert_parser import AlertParser, PostedAlerts
-from amfast._ext.table import Table
-from amfast.model.matcher import MatcherMode
+from amfast._ext.alerts.alert_parser import AlertParser, PostedAlerts
+from amfast._ext.alerts.table import Table
+from amfast.matching.matcher import MatcherMode
 from amfast.model.timestamp import NS
 from amfast.web.api_alerts import AlertsApi
 from amfast.web.errors import RequestRefused

@@ -13,7 +13,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from amfast._ext.pb import decode_silences, encode_silence
+from amfast._ext.codec.pb import decode_silences, encode_silence
 from amfast.cluster.options import Options
 from amfast.cluster.peer import Peer
 from amfast.daemon.loop_clock import LoopClock

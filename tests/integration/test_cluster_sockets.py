@@ -15,7 +15,7 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.streams import STREAMS_MAX
 from amfast.daemon.loop_clock import LoopClock
 from amfast.model.errors import AmfastError
-from amfast.model.slices import Slices
+from amfast.runtime.slices import Slices
 from tests.e2e.ports import free_port
 
 TEST_TIMEOUT_S = 90.0

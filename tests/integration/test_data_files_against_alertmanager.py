@@ -12,7 +12,7 @@ import pytest
 
 from amfast.storage.recovery import record_end
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
-from tests.unit.test_pb import OFFICIAL, delimited, undelimited
+from tests.unit._ext.test_pb import OFFICIAL, delimited, undelimited
 
 CONFIG = "route: {receiver: d}\nreceivers: [{name: d}]\n"
 NOW_S = int(time.time())

@@ -17,11 +17,11 @@ from amfast.client.tls import make_context
 from amfast.config.observability import EventRecorder, KafkaOutput
 from amfast.config.tls import TlsConfig
 from amfast.daemon.loop_clock import LoopClock
-from amfast.model.events import Recording, Started
+from amfast.events import Recording, Started
 from amfast.recorder.recorder import Environment, Recorder
 from tests.support.certificates import Authority
 from tests.support.kafka import Broker
-from tests.unit.test_event_format import OFFICIAL
+from tests.unit.recorder.test_event_format import OFFICIAL
 
 LOG = logging.getLogger("test")
 MESSAGE_TOO_LARGE = 10

@@ -6,10 +6,10 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cmp_to_key
 
+from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.alert import Alert
 from amfast.model.json_text import encode_for_html
 from amfast.model.labels import Labels
-from amfast.model.matcher import Matcher, MatchType
 from amfast.model.timestamp import Time, format_ms
 from tests.models.intake import NameCheck, parse_alerts
 from tests.models.labels import compare_labels

@@ -7,7 +7,7 @@ from collections.abc import Container, Iterator
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from amfast._ext.fingerprint import alert_hash
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.model.alert import Alert
 from amfast.model.flush_alerts import Make
 from amfast.model.labels import Labels

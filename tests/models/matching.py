@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable
 
 from amfast.dispatch.route import Route
+from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.labels import Labels
-from amfast.model.matcher import Matcher, MatchType
 
 
 def fulfils(labels: Labels, matchers: Iterable[Matcher]) -> bool:

@@ -19,7 +19,8 @@ from pkgutil import get_data
 
 def main():
     import json, ssl
-    from amfast._ext import first, second
+    from amfast._ext import first
+    from amfast._ext import second
     said = [
         sys.argv[1:],
         get_data("amfast", "texts/one.txt").decode(),

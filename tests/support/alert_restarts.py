@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
-from amfast._ext.table import ALL_MARKS
+from amfast._ext.alerts.table import ALL_MARKS
 from amfast.client.http import Answer
 from amfast.config.load import loads
 from amfast.config.types import Config

@@ -7,24 +7,24 @@ import logging
 import uuid
 from collections.abc import Generator, Mapping, Sequence
 
-from amfast._ext.alert_parser import PostedAlerts
-from amfast._ext.table import StoredAlert
+from amfast._ext.alerts.alert_parser import PostedAlerts
+from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.config.load import loads
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import Route, build_routes
+from amfast.events import Recording
+from amfast.matching.work_queue import WorkQueue
 from amfast.model.alert import Alert, make_alert
-from amfast.model.clock import Clock
-from amfast.model.events import Recording
 from amfast.model.flush import Flush, FlushPipeline
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, format_nano
-from amfast.model.work_queue import WorkQueue
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
+from amfast.runtime.clock import Clock
 from amfast.web.uri import is_request_uri
 
 LOG = logging.getLogger("test")

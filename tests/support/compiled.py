@@ -23,7 +23,7 @@ setup(ext_modules=modules, script_args=["--quiet", "build_ext", "--inplace"])
 
 def compiled(name: str, source: str) -> ModuleType:
     """The module, which is compiled once for all tests, and again when anything that it may include has changed."""
-    headers = sorted((ROOT / "amfast" / "_ext").glob("*.pxd"))
+    headers = sorted((ROOT / "amfast" / "_ext").rglob("*.pxd"))
     seen = sha256("\0".join([sys.version, source, *(path.read_text() for path in headers)]).encode())
     folder = ROOT / "build" / "tests" / f"{name}-{seen.hexdigest()[:16]}"
     folder.mkdir(parents=True, exist_ok=True)

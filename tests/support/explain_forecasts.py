@@ -15,8 +15,8 @@ from random import Random
 from typing import NamedTuple
 
 from amfast.dispatch.group import Group
+from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.flush import GroupName
-from amfast.model.matcher import Matcher, MatchType
 from amfast.notify.delivery import STAGGER
 from amfast.notify.nflog import LogKey
 from amfast.sim.contract.draw import add_operators, add_senders, draw_promises

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from amfast._ext.alert_parser import AlertParser
-from amfast._ext.alert_rows import dump, restore
-from amfast._ext.grouping import Members, Places
-from amfast._ext.snapshot import Snapshot, Told
-from amfast._ext.table import Table
+from amfast._ext.alerts.alert_parser import AlertParser
+from amfast._ext.alerts.alert_rows import dump, restore
+from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.snapshot import Snapshot, Told
+from amfast._ext.alerts.table import Table
 from amfast.model.alert import Alert, make_alert
 from amfast.web.uri import is_request_uri
 from tests.support.alert_side import FAR_NS, body_of

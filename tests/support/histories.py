@@ -12,7 +12,7 @@ from amfast.cli.flags import parse
 from amfast.client.answers import Answer
 from amfast.daemon.app import App
 from amfast.daemon.environment import Environment
-from amfast.model.matcher import MatcherMode
+from amfast.matching.matcher import MatcherMode
 from amfast.web.api_history import read_question
 from amfast.web.params import Params
 from tests.support.alert_restarts import at_once

@@ -21,8 +21,8 @@ _codec = compiled(
     "calls_wire",
     """
 from libc.stdint cimport uint8_t
-from amfast._ext.wire cimport WHOLE, Fields, Reader, clear, decode, encode, slice_of
-from amfast._ext.wire import RemoteError
+from amfast._ext.gossip.wire cimport WHOLE, Fields, Reader, clear, decode, encode, slice_of
+from amfast._ext.gossip.wire import RemoteError
 
 def write(int shape, texts, numbers):
     cdef Fields fields

@@ -8,7 +8,7 @@ from collections.abc import Coroutine, Mapping
 from random import Random
 from typing import Any, Final, Self, TypeVar
 
-from amfast.model.matcher import MatcherMode, parse_matcher
+from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sim.contract.loop import START_NS, VirtualLoop, WallClock

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import random
 
+from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.labels import make_labels
-from amfast.model.matcher import Matcher, MatchType
 
 NAMES = ("a", "b", "c", "d")
 VALUES = ("1", "2", "3", "x.y")

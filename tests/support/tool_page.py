@@ -17,7 +17,7 @@ from typing import Any
 from unittest.mock import patch
 from urllib.parse import parse_qs, urlsplit
 
-from amfast.model.matcher import MatcherMode, parse_matcher
+from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.tool.__main__ import main
 from tests.support.amtool import NEW_ID, Node

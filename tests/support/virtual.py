@@ -89,6 +89,9 @@ class VirtualClock:
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
 
+    async def pause(self) -> None:
+        await self.sleep(0)
+
 
 async def most_in_a_turn(things: Sized, work: Awaitable[object]) -> int:
     """The most that were added to some things in one turn of the event loop, while the work was done."""

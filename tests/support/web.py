@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from typing import NamedTuple, Self
 
+from amfast.matching.matcher import Matcher
 from amfast.model.labels import Labels
-from amfast.model.matcher import Matcher
 from amfast.model.timestamp import NS, Time
 from amfast.web.connection import Connection
 from amfast.web.message import Handler
@@ -42,6 +42,9 @@ class RealClock:
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
+
+    async def pause(self) -> None:
+        await self.sleep(0)
 
 
 class SteeredClock(RealClock):

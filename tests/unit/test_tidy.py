@@ -16,25 +16,17 @@ PACKAGE = ROOT / "amfast"
 FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 
-LEAVES = ("model", "_ext")
+LEAVES = ("model", "runtime", "matching", "events", "_ext")
 STATION = (*LEAVES, "config")
 EVERYTHING = ("",)
 ALLOWED = {
     "_ext": (),
-    "model": (
-        "_ext.matcher_index",
-        "_ext.finder",
-        "_ext.fingerprint",
-        "_ext.flush",
-        "_ext.globs",
-        "_ext.glushkov",
-        "_ext.histogram",
-        "_ext.large",
-        "_ext.notification",
-        "_ext.regex_search",
-    ),
+    "model": ("_ext.alerts.fingerprint", "_ext.containers.histogram", "_ext.flush", "_ext.notification"),
+    "runtime": ("model", "_ext.containers"),
+    "matching": ("model", "runtime", "_ext.matching", "_ext.containers"),
+    "events": ("model", "matching"),
     "config": LEAVES,
-    "web": STATION,
+    "web": (*STATION, "history.query"),
     "alerts": STATION,
     "dispatch": STATION,
     "mute": STATION,
@@ -46,17 +38,17 @@ ALLOWED = {
     "tracing": STATION,
     "recorder": STATION,
     "history": (*STATION, "storage.disk", "storage.disk_threads"),
-    "storage": ("model",),
+    "storage": ("model", "runtime"),
     "logs": ("model",),
     "codecache": (),
     "lazy_import": (),
-    "cli": ("model",),
+    "cli": ("model", "runtime", "matching"),
     "explain": EVERYTHING,
     "daemon": EVERYTHING,
     "sim": EVERYTHING,
     "replay": EVERYTHING,
     "svg": (),
-    "load": ("model", "svg"),
+    "load": ("model", "runtime", "matching", "svg"),
     "tool": EVERYTHING,
     "__main__": EVERYTHING,
     "program": EVERYTHING,
@@ -65,6 +57,8 @@ ALLOWED = {
 
 CLOCKLESS = (
     "model",
+    "runtime",
+    "matching",
     "config",
     "alerts",
     "dispatch",
@@ -209,7 +203,7 @@ def test_no_modules_import_one_another_in_a_circle():
 
 def test_tls_contexts_are_made_in_one_place():
     makes = re.compile(r"ssl\.(SSLContext|\w*create\w*context)\(")
-    assert [name_of(path) for path in modules() if makes.search(path.read_text())] == ["amfast.model.tls"]
+    assert [name_of(path) for path in modules() if makes.search(path.read_text())] == ["amfast.runtime.tls"]
 
 
 @pytest.mark.parametrize(
@@ -219,8 +213,8 @@ def test_tls_contexts_are_made_in_one_place():
         ("amfast.alerts.store", "amfast.alerts.gc", False),
         ("amfast.alerts.store", "amfast.dispatch.group.Group", True),
         ("amfast.cluster.peer", "amfast.notify.nflog", True),
-        ("amfast.model.alert", "amfast._ext.fingerprint.alert_hash", False),
-        ("amfast.model.alert", "amfast._ext.swim.Core", True),
+        ("amfast.model.alert", "amfast._ext.alerts.fingerprint.alert_hash", False),
+        ("amfast.model.alert", "amfast._ext.gossip.swim.Core", True),
         ("amfast.model.alert", "amfast.modelling", True),
         ("amfast.config.load", "amfast.web.server", True),
         ("amfast.cli", "amfast.config.load", True),
@@ -237,7 +231,7 @@ def test_compiled_modules_know_nothing_of_amfast_outside_themselves():
     wrong = [
         f"{path.name}: {line}"
         for suffix in ("*.pyx", "*.pxd", "*.pyi")
-        for path in (PACKAGE / "_ext").glob(suffix)
+        for path in (PACKAGE / "_ext").rglob(suffix)
         for line in re.findall(r"^\s*(?:from|import|cimport)\s+amfast\b.*", path.read_text(), re.MULTILINE)
         if not re.match(r"\s*(from|cimport|import)\s+amfast\._ext\b", line)
     ]
@@ -285,8 +279,8 @@ def test_nothing_is_left_lying_about():
 
 
 def test_every_compiled_module_has_a_stub_and_every_stub_a_module():
-    sources = {path.stem for path in (PACKAGE / "_ext").glob("*.pyx")}
-    assert sources == {path.stem for path in (PACKAGE / "_ext").glob("*.pyi")}
+    sources = {path.stem for path in (PACKAGE / "_ext").rglob("*.pyx")}
+    assert sources == {path.stem for path in (PACKAGE / "_ext").rglob("*.pyi")}
 
 
 def test_whatever_is_imported_is_declared_as_a_dependency():

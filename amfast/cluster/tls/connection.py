@@ -7,8 +7,8 @@ import ssl
 from typing import cast
 
 from amfast.cluster.tls.session import Session
-from amfast.model.clock import Clock, Timer
-from amfast.model.tls_errors import TlsError, TlsRefusedError, refusal_of
+from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.tls_errors import TlsError, TlsRefusedError, refusal_of
 
 _GOODBYE_S = 1.0
 """Seconds in which the other side must read the last bytes."""

@@ -8,7 +8,7 @@ import ssl
 from amfast.config.cluster_tls import ClientTls, ClusterTls
 from amfast.config.contexts import RenewedContext, Texts, configure, server_source
 from amfast.model.errors import AmfastError
-from amfast.model.tls import client_context
+from amfast.runtime.tls import client_context
 
 
 class Contexts:

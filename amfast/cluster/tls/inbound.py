@@ -13,8 +13,8 @@ from amfast.cluster.tls.context import Contexts
 from amfast.cluster.tls.counters import Counters
 from amfast.cluster.tls.frame import FrameError, FrameReader, Packet
 from amfast.cluster.tls.session import Session
-from amfast.model.clock import Clock
-from amfast.model.tls_errors import TlsError, TlsErrors
+from amfast.runtime.clock import Clock
+from amfast.runtime.tls_errors import TlsError, TlsErrors
 
 HANDSHAKES_MAX: Final = 128
 """The most connections whose handshake is not complete. One more closes the oldest: a real peer takes milliseconds."""

@@ -7,7 +7,7 @@ import logging
 import socket
 from collections.abc import Iterator
 
-from amfast._ext.swim import Core, StreamMessage
+from amfast._ext.gossip.swim import Core, StreamMessage
 from amfast.cluster.address import format_address
 from amfast.cluster.network import Handler
 from amfast.cluster.tls.context import Contexts
@@ -18,9 +18,9 @@ from amfast.cluster.tls.outbound import Dialler, Outbound
 from amfast.cluster.tls.pool import Pool
 from amfast.cluster.transport import bound_socket, cannot_listen, read_message
 from amfast.config.cluster_tls import ClusterTls
-from amfast.model.clock import Clock
 from amfast.model.metric import Family
-from amfast.model.tls_errors import TlsErrors
+from amfast.runtime.clock import Clock
+from amfast.runtime.tls_errors import TlsErrors
 
 
 class TlsNetwork:

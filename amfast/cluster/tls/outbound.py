@@ -10,9 +10,9 @@ from amfast.cluster.address import format_address, format_ip
 from amfast.cluster.tls.connection import Connection
 from amfast.cluster.tls.context import Contexts
 from amfast.cluster.tls.session import Session
-from amfast.model.clock import Clock
-from amfast.model.handover import hand_over
-from amfast.model.tls_errors import TlsError, TlsErrors
+from amfast.runtime.clock import Clock
+from amfast.runtime.handover import hand_over
+from amfast.runtime.tls_errors import TlsError, TlsErrors
 
 
 class Dialler:

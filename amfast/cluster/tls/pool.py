@@ -16,8 +16,8 @@ from amfast.cluster.errors import describe
 from amfast.cluster.tls.counters import Counters
 from amfast.cluster.tls.frame import packet_frame
 from amfast.cluster.tls.outbound import Dialler, Outbound
-from amfast.model.clock import Clock
-from amfast.model.tasks import Tasks
+from amfast.runtime.clock import Clock
+from amfast.runtime.tasks import Tasks
 
 ADDRESSES_MAX: Final = 1024
 """The most connections that are kept. One more closes the one that was used least recently."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ssl
 from contextlib import suppress
 
-from amfast.model.tls import subject_names
+from amfast.runtime.tls import subject_names
 
 _READ_BYTES = 65_536
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final, Self, TypeVar
 
 from amfast.config.containers import BlockOf
@@ -10,7 +10,6 @@ from amfast.config.globals import global_of
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import BOOL
 from amfast.config.schema import Block, Place, key
-from amfast.model.dataclass import dataclass
 
 T = TypeVar("T")
 

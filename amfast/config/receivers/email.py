@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import HOST_PORT, HostPort
@@ -13,7 +13,6 @@ from amfast.config.kinds import BOOL, BOOL_OR_UNSET, HTML_TEMPLATE, PATH, SECRET
 from amfast.config.receivers.common import Integration, default, inherited, needed
 from amfast.config.schema import Block, Place, key
 from amfast.config.tls import TlsConfig
-from amfast.model.dataclass import dataclass
 
 _THREADED: Final = ("none", "daily")
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from amfast.config.addresses import SECRET_URL
@@ -10,7 +10,6 @@ from amfast.config.globals import global_of
 from amfast.config.kinds import PATH, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.schema import Place, key
-from amfast.model.dataclass import dataclass
 
 
 @dataclass(frozen=True, slots=True)

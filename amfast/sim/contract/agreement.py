@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections.abc import Iterable
 
-from amfast._ext.pb import decode_entries, decode_silences
+from amfast._ext.codec.pb import decode_entries, decode_silences
 from amfast.mute.silences import Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.sim.checkers import Violations

@@ -6,7 +6,7 @@ import logging
 from pathlib import Path
 from random import Random
 
-from amfast._ext.pb import decode_entries, decode_silences
+from amfast._ext.codec.pb import decode_entries, decode_silences
 from amfast.model.flush import GroupName
 from amfast.mute.silences import Silences
 from amfast.notify.nflog import NotificationLog

@@ -152,7 +152,7 @@ class WallClock:
 
 
 class ProcessClock:
-    """The :class:`amfast.model.clock.Clock` of one process, whose monotonic time has its own start."""
+    """The :class:`amfast.runtime.clock.Clock` of one process, whose monotonic time has its own start."""
 
     def __init__(self, loop: VirtualLoop, process: Process, wall: WallClock, monotonic_0_us: int = 0) -> None:
         self._loop = loop
@@ -175,3 +175,6 @@ class ProcessClock:
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
+
+    async def pause(self) -> None:
+        await self.sleep(0)

@@ -13,8 +13,8 @@ from amfast.config.places import TemplateProblem
 from amfast.config.types import Config
 from amfast.daemon.app import App
 from amfast.daemon.environment import Environment
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
-from amfast.model.matcher import MatcherMode
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.disk import Disk, Machine
 from amfast.sim.contract.loop import Process, ProcessClock, VirtualLoop, WallClock

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from amfast._ext.swim import Core, StreamMessage, StreamReader
+from amfast._ext.gossip.swim import Core, StreamMessage, StreamReader
 from amfast.cluster.network import Handler
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.loop import Process

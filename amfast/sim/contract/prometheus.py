@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from math import floor
 
-from amfast._ext.fingerprint import label_fingerprint
+from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import Time, format_nano
 from amfast.sim.clock import MILLION

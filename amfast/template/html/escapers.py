@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from amfast._ext.template_text import Escaper
+from amfast._ext.template.template_text import Escaper
 from amfast.template.values import ANY, STRING, Function
 
 from . import css, jsvalues, markup, urls

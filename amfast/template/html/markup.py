@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from amfast._ext.template_text import html_escaped
+from amfast._ext.template.template_text import html_escaped
 from amfast.template.content import HTML, HTML_ATTR
 from amfast.template.values import Value
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from typing import Final
 
-from amfast.model.dataclass import dataclass
 from amfast.template.quoting import quote
 
 from . import attributes, css, js, tags, urls

@@ -8,10 +8,9 @@ failed walk has found out is undone.
 from __future__ import annotations
 
 from collections.abc import Generator, Mapping
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Final, TypeAlias
 
-from amfast.model.dataclass import dataclass
 from amfast.template.errors import TemplateError
 from amfast.template.nodes import Action, Break, Call, Continue, If, Listing, Node, Range, Text, Tree, With
 from amfast.template.quoting import bytes_of, quote

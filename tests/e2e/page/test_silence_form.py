@@ -11,7 +11,7 @@ from urllib.parse import quote
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from amfast.model.matcher import MatcherMode, parse_matchers
+from amfast.matching.matcher import MatcherMode, parse_matchers
 from tests.e2e.api import call
 from tests.e2e.page.conftest import Visitor
 from tests.support.reference import OurAlertmanager

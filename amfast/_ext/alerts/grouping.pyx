@@ -1,0 +1,638 @@
+# cython: freethreading_compatible=True
+"""Places, which remember where alerts with certain labels are routed, and the members of groups."""
+
+cimport cython
+from cpython.ref cimport PyObject, Py_INCREF, Py_XDECREF
+from cpython.tuple cimport PyTuple_GET_SIZE
+from libc.stdint cimport uint8_t, uint32_t
+from libc.stdlib cimport free, malloc, realloc
+from libc.string cimport memcmp, memcpy, memmove, memset
+
+from amfast._ext.codec.instant cimport Instant, instant_of, is_before, is_unset
+from amfast._ext.containers.numbers cimport is_roomy, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take
+from amfast._ext.alerts.pool cimport Pair, Pool, compare_bytes, free_pairs, numbers_of, room_for_pairs
+from amfast._ext.containers.sections cimport section_of, sections_clear, sections_fit, sections_free, sections_init
+from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove, slots_resize
+from amfast._ext.alerts.table cimport STORED, Row, StoredAlert, Table
+from amfast._ext.alerts.verdicts cimport verdicts_refresh
+
+cdef enum:
+    FEW = 16  # members that are put in their places one by one
+    LOOKED_THROUGH_MAX = 64  # members of a group that is searched without an index
+    SHARED_TEXTS = 1000  # values of labels that groups have in common
+    SHARED_LETTERS = 100  # of the longest of them
+    TESTED = 2
+
+cdef enum:  # kinds of pairs; those that several have are in between
+    UNASKED = 0
+    UNSEEN = 1
+    OWN = 255
+
+
+@cython.final
+cdef class Places(Router):
+    """Puts every row that is reported into the groups of its place."""
+
+    def __cinit__(self, Table table):
+        self.table = table
+        self.unplaced = []
+        self.texts = {}
+        self.relevant, self.tested = set(), set()
+        memset(self.examples, 0xFF, sizeof(self.examples))
+        sections_init(&self.by_pairs)
+        table.router = self
+
+    def __dealloc__(self):
+        cdef uint32_t i
+        for i in range(self.places_size):
+            if self.places[i].groups != NULL:
+                free_pairs(&self.places[i].pairs, self.places[i].size)
+                Py_XDECREF(self.places[i].groups)
+                Py_XDECREF(self.places[i].receivers)
+                Py_XDECREF(self.places[i].names)
+        numbers_free(&self.place_numbers, self.places, sizeof(Place))
+        free(self.is_relevant)
+        free(self.kinds.by_id)
+        sections_free(&self.by_pairs)
+
+    def begin(self, names, tested=(), kind_of=None, Sieve sieve=None):
+        cdef uint32_t i, number
+        sections_clear(&self.by_pairs)
+        for i in range(self.places_size):
+            self.places[i].is_alive = False  # each goes with its last row
+        self.unplaced = []
+        if self.relevant is not None:
+            for number in self.relevant:
+                self.table.pool.drop_name(number)
+        for i in range(<uint32_t>OWN):
+            if self.examples[i] != NOTHING:
+                self.table.pool.drop(self.examples[i])
+                self.examples[i] = NOTHING
+        free(self.kinds.by_id)
+        self.kinds.by_id, self.kinds.size = NULL, 0
+        self.relevant, self.tested, self.kind_of, self.sieve = None, set(), kind_of, sieve
+        if names is not None:
+            numbers = {text: self._name_number(text.encode()) for text in set(names)}
+            self.relevant = set(numbers.values())
+            self.tested = {numbers[text] for text in tested}
+        self.relevant_size = 0
+        self.epoch += 1
+
+    cdef uint32_t _name_number(self, bytes name) except? 0xFFFFFFFF:
+        return self.table.pool.name_number(name, len(name))
+
+    def close(self):
+        cdef uint32_t i
+        cdef tuple nothing = ()
+        self.begin(None)
+        for i in range(self.places_size):
+            if self.places[i].groups != NULL:  # a row is still there
+                Py_INCREF(nothing)
+                Py_XDECREF(self.places[i].groups)
+                self.places[i].groups = <PyObject*>nothing
+
+    cdef int _look_at_names(self) except -1:
+        """Note for each name whether routing looks at it; again whenever there are more names."""
+        cdef uint32_t size = self.table.pool.names_size + 64, number
+        cdef void* grown = realloc(self.is_relevant, size)
+        if grown == NULL:
+            raise MemoryError
+        self.is_relevant = <uint8_t*>grown
+        memset(self.is_relevant, self.relevant is None, size)
+        if self.relevant is not None:
+            for number in self.relevant:
+                self.is_relevant[number] = TESTED if number in self.tested else 1
+        self.relevant_size = size
+        return 0
+
+    cdef uint8_t _ask(self, uint32_t pair) except 0:
+        """The kind of a pair whose name is tested."""
+        cdef Pool pool = self.table.pool
+        number = self.kind_of(pool.name_texts[pool.pairs[pair].name], pool.value_text(pair))
+        cdef uint8_t kind = OWN if number is None else min(UNSEEN + number, OWN)
+        if UNSEEN < kind < OWN and self.examples[kind] == NOTHING:
+            self.examples[kind] = pair
+            pool.pairs[pair].refs += 1
+        self.kinds.by_id[pair] = kind
+        return kind
+
+    cdef uint32_t _project(self, uint32_t id, uint32_t* pairs, bint may_ask) except? 0xFFFFFFFF:
+        """Write the pairs that routing sees; returns how many, or NOTHING if it would have to be asked about one."""
+        cdef Row* row = &self.table.rows[id]
+        cdef uint32_t i, pair, size = 0
+        cdef uint8_t relevance, kind
+        if self.relevant_size < self.table.pool.names_size:
+            self._look_at_names()
+        if self.tested:
+            verdicts_refresh(&self.kinds, self.table.pool)
+        for i in range(row.labels_size):
+            pair = row.labels[i]
+            relevance = self.is_relevant[self.table.pool.pairs[pair].name]
+            kind = self.kinds.by_id[pair] if relevance == TESTED else OWN if relevance else UNSEEN
+            if kind == UNASKED:
+                if self.sieve is not None and self.sieve.rules_out(self.table.pool, pair):
+                    kind = self.kinds.by_id[pair] = UNSEEN
+                elif may_ask:
+                    kind = self._ask(pair)
+                else:
+                    return NOTHING
+            if kind != UNSEEN:
+                pairs[size] = pair if kind == OWN else self.examples[kind]
+                size += 1
+        return size
+
+    cdef uint32_t _tag(self, const uint32_t* pairs, uint32_t size) noexcept:
+        return self.table.tag_of_pairs(pairs, size)
+
+    cdef uint32_t _find(self, uint32_t tag, const uint32_t* pairs, uint32_t size) noexcept:
+        cdef Slots* slots = section_of(&self.by_pairs, tag)
+        cdef uint32_t at = slots_home(slots, tag)
+        cdef Place* place
+        while slots.at[at].id != NOTHING:
+            if slots.at[at].tag == tag:
+                place = &self.places[slots.at[at].id]
+                if place.size == size and memcmp(
+                    numbers_of(&place.pairs, size), pairs, size * sizeof(uint32_t)
+                ) == 0:
+                    return slots.at[at].id
+            at = slots_next(slots, at)
+        return NOTHING
+
+    cdef int take(self, Table table, uint32_t id) except -1:
+        """See that a row is in its groups; what no place is known for waits for :meth:`take_unplaced`."""
+        if not self._join(id, False):  # to ask may take long, and is done in slices
+            self.unplaced.append(table.look_at(id))
+        return 0
+
+    cdef bint _join(self, uint32_t id, bint may_ask) except -1:
+        """Put a row into the groups of its place, if one is known."""
+        cdef Row* row = &self.table.rows[id]
+        cdef uint32_t* pairs
+        cdef uint32_t size, place
+        cdef uint32_t few[32]
+        if row.place != NOTHING and self.places[row.place].is_alive:
+            if row.placed >= <uint32_t>PyTuple_GET_SIZE(<tuple>self.places[row.place].groups):
+                return True
+            if self._is_open(row.place):
+                self._enter(id, row.place)
+                return True
+            self._kill(row.place)
+        pairs = few
+        if row.labels_size > 32:
+            pairs = <uint32_t*>malloc(row.labels_size * sizeof(uint32_t))
+            if pairs == NULL:
+                raise MemoryError
+        try:
+            size = self._project(id, pairs, may_ask)
+            place = NOTHING if size == NOTHING else self._find(self._tag(pairs, size), pairs, size)
+        finally:
+            if pairs != few:
+                free(pairs)
+        if place != NOTHING and not self._is_open(place):
+            self._kill(place)
+            place = NOTHING
+        if place == NOTHING:
+            return False
+        self._enter(id, place)
+        return True
+
+    cdef int _enter(self, uint32_t id, uint32_t place) except -1:
+        cdef Row* row = &self.table.rows[id]
+        cdef Members group
+        cdef bint is_new
+        if row.place == place:
+            is_new = row.placed == 0
+        else:  # a group of this epoch may have been one of the row's last place, too
+            is_new = row.groups == 0 or row.place == NOTHING or self.places[row.place].epoch != self.epoch
+        if row.place != place:
+            if row.place != NOTHING:
+                self.leave(row.place)
+            row.place = place
+            row.placed = 0
+            self.places[place].refs += 1
+        for group in <tuple>self.places[place].groups:
+            if is_new or not group.has(id):
+                group.add(id)
+        row.placed = <uint32_t>len(<tuple>self.places[place].groups)
+        return 0
+
+    cdef void leave(self, uint32_t number) noexcept:
+        cdef Place* place = &self.places[number]
+        place.refs -= 1
+        if place.refs == 0:
+            if place.is_alive:
+                self._kill(number)
+            else:
+                self._free(number)
+
+    cdef bint _is_open(self, uint32_t number) noexcept:
+        """Whether all groups of a place still take alerts."""
+        cdef Members group
+        for group in <tuple>self.places[number].groups:
+            if group.is_closed:
+                return False
+        return True
+
+    cdef void _kill(self, uint32_t number) noexcept:
+        """Let nobody come to a place any more."""
+        cdef Place* place = &self.places[number]
+        slots_remove(section_of(&self.by_pairs, place.tag), place.tag, number)
+        place.is_alive = False
+        if place.refs == 0:
+            self._free(number)
+
+    cdef void _free(self, uint32_t number) noexcept:
+        cdef Place* place = &self.places[number]
+        cdef uint32_t i
+        for i in range(place.size if self.table is not None else 0):  # None when everything goes
+            self.table.pool.drop(numbers_of(&place.pairs, place.size)[i])
+        free_pairs(&place.pairs, place.size)
+        Py_XDECREF(place.groups)
+        place.groups = NULL
+        Py_XDECREF(place.receivers)
+        Py_XDECREF(place.names)
+        numbers_give(&self.place_numbers, number)
+
+    cdef bint has_waiting(self) noexcept:
+        return len(self.unplaced) > 0
+
+    def take_unplaced(self):
+        unplaced, self.unplaced = self.unplaced, []
+        return unplaced
+
+    def join(self, StoredAlert stored not None):
+        return self._join(stored.row, True)
+
+    def routed_labels(self, StoredAlert stored not None):
+        cdef Row* row = &self.table.rows[stored.row]
+        cdef dict labels = {}
+        cdef uint32_t i, name
+        if self.relevant_size < self.table.pool.names_size:
+            self._look_at_names()
+        for i in range(row.labels_size):
+            name = self.table.pool.pairs[row.labels[i]].name
+            if self.is_relevant[name]:
+                labels[self.table.pool.name_texts[name]] = self._shared(self.table.pool.value_text(row.labels[i]))
+        return labels
+
+    cdef str _shared(self, str text):
+        """The same text, if possible as others have it: each group keeps the values by which it is told apart."""
+        if len(text) > SHARED_LETTERS:
+            return text
+        if len(self.texts) >= SHARED_TEXTS:
+            self.texts = {}
+        return <str>self.texts.setdefault(text, text)
+
+    def put(self, StoredAlert stored, tuple groups, bytes receivers, tuple names):
+        cdef Row* row = &self.table.rows[stored.row]
+        cdef uint32_t* pairs = <uint32_t*>malloc(max(row.labels_size, 1) * sizeof(uint32_t))
+        cdef uint32_t size, tag, number, i
+        cdef Place* place
+        if pairs == NULL:
+            raise MemoryError
+        try:
+            size = self._project(stored.row, pairs, True)
+        except BaseException:
+            free(pairs)
+            raise
+        tag = self._tag(pairs, size)
+        number = self._find(tag, pairs, size)
+        if number != NOTHING and <tuple>self.places[number].groups == groups:
+            # An alert like this one was put there since this one was reported.
+            free(pairs)
+            self._enter(stored.row, number)
+            return
+        if number != NOTHING:
+            self._kill(number)
+        number = numbers_take(&self.place_numbers)
+        if number == NOTHING:
+            self._resize(self.places_size + self.places_size // 2 + 64)
+            number = numbers_take(&self.place_numbers)
+        self.places_size = max(self.places_size, number + 1)
+        place = &self.places[number]
+        memset(place, 0, sizeof(Place))
+        memcpy(room_for_pairs(&place.pairs, size), pairs, size * sizeof(uint32_t))
+        place.size = size
+        place.tag = tag
+        place.is_alive = True
+        place.epoch = self.epoch
+        for i in range(size):
+            self.table.pool.pairs[pairs[i]].refs += 1
+        free(pairs)
+        for kept in (groups, receivers, names):
+            Py_INCREF(kept)
+        place.groups, place.receivers, place.names = <PyObject*>groups, <PyObject*>receivers, <PyObject*>names
+        slots_add(section_of(&self.by_pairs, tag), tag, number)
+        self._enter(stored.row, number)
+
+    cdef int _resize(self, uint32_t room) except -1:
+        return numbers_make_room(&self.place_numbers, <void**>&self.places, sizeof(Place), room)
+
+    cdef int fit(self) except -1:
+        """Give back room when little is left of what was here."""
+        cdef uint32_t end = numbers_end(&self.place_numbers)
+        if is_roomy(self.place_numbers.room, end):
+            self.places_size = end
+            self._resize(end + end // 2 + 64)
+        sections_fit(&self.by_pairs)
+        return 0
+
+    def sweep(self, uint32_t start, uint32_t count):
+        cdef uint32_t id, end = min(self.table.rows_size, start + count)
+        cdef Row* row
+        for id in range(start, end):
+            row = &self.table.rows[id]
+            if not (self.table.states[id] & STORED or row.groups):
+                continue  # nobody has still to hear of it
+            if row.place == NOTHING or not self.places[row.place].is_alive:
+                self.take(self.table, id)
+        return end if end < self.table.rows_size else 0
+
+
+cdef bint comes_before(Table table, uint32_t a, uint32_t b) noexcept:
+    """Order of the alerts of a group: job, instance, then label set.
+
+    See docs/alertmanager/notify.md, Order within a group.
+    """
+    cdef Row* x = &table.rows[a]
+    cdef Row* y = &table.rows[b]
+    cdef Pair* p
+    cdef Pair* q
+    cdef int order = compare_pairs(table, x.job, y.job)
+    cdef uint32_t i
+    if order == 0:
+        order = compare_pairs(table, x.instance, y.instance)
+    if order:
+        return order < 0
+    if x.labels_size != y.labels_size:
+        return x.labels_size < y.labels_size
+    for i in range(x.labels_size):
+        if x.labels[i] != y.labels[i]:
+            p = table.pool.pairs[x.labels[i]]
+            q = table.pool.pairs[y.labels[i]]
+            if p.name != q.name:  # the set holding the earlier name has what the other lacks
+                return compare_bytes(
+                    table.pool.names[p.name].bytes, table.pool.names[p.name].size,
+                    table.pool.names[q.name].bytes, table.pool.names[q.name].size,
+                ) > 0
+            return compare_bytes(p.bytes + p.value_at, p.value_size, q.bytes + q.value_at, q.value_size) < 0
+    return False
+
+
+cdef inline int compare_pairs(Table table, uint32_t a, uint32_t b) noexcept:
+    """By value; alerts that have the label come before those that lack it."""
+    cdef Pair* p
+    cdef Pair* q
+    if a == b:
+        return 0
+    if a == NOTHING or b == NOTHING:
+        return 1 if a == NOTHING else -1
+    p = table.pool.pairs[a]
+    q = table.pool.pairs[b]
+    return compare_bytes(p.bytes + p.value_at, p.value_size, q.bytes + q.value_at, q.value_size)
+
+
+cdef inline uint32_t tag_of_row(uint32_t row) noexcept nogil:
+    return <uint32_t>(row * <uint64_t>0x9E3779B97F4A7C15ULL >> 32)
+
+
+@cython.final
+cdef class Members:
+    """The rows of one group."""
+
+    def __cinit__(self, Places places, str receiver, make_tail, tuple values=(), bint keeps_tail=True):
+        self.places = places
+        self.table = places.table
+        self.receiver = receiver
+        self.values = values
+        self.muted_by = ()
+        self.make_tail = make_tail
+        self.keeps_tail = keeps_tail
+        self.epoch = places.epoch
+
+    def __dealloc__(self):
+        self._stop_sorting()
+        self._forget_index()
+        free(self.rows)
+
+    def __len__(self):
+        return self.size
+
+    @property
+    def name(self):
+        return self.make_tail.name_of(self.values)
+
+    cdef int add(self, uint32_t row) except -1:
+        if self.size == self.room:
+            self._resize(self.room + self.room // 2 + 6)
+        if self.index.at != NULL:
+            slots_add(&self.index, tag_of_row(row), row)
+        self.rows[self.size] = row
+        self.size += 1
+        self.version += 1
+        self.table.rows[row].groups += 1
+        if self.on_join is not None:
+            self.on_join()
+        return 0
+
+    cdef int _resize(self, uint32_t room) except -1:
+        cdef void* moved = realloc(self.rows, room * sizeof(uint32_t))
+        if moved == NULL:
+            raise MemoryError
+        self.rows = <uint32_t*>moved
+        self.room = room
+        return 0
+
+    cdef bint has(self, uint32_t row) except -1:
+        """Whether a row is here. Alerts that fire again ask by the thousand, so a large group is looked through once."""
+        cdef uint32_t i
+        if self.size > LOOKED_THROUGH_MAX:
+            if self.index.at == NULL:
+                self._make_index()
+            i = slots_home(&self.index, tag_of_row(row))
+            while self.index.at[i].id != NOTHING and self.index.at[i].id != row:
+                i = slots_next(&self.index, i)
+            return self.index.at[i].id == row
+        self.places.searched += self.size
+        for i in range(self.size):
+            if self.rows[i] == row:
+                return True
+        return False
+
+    cdef int _make_index(self) except -1:
+        cdef uint32_t i, room = 256
+        while room < 2 * <size_t>self.size:
+            room *= 2
+        slots_resize(&self.index, room)
+        for i in range(self.size):
+            slots_add(&self.index, tag_of_row(self.rows[i]), self.rows[i])
+        self.places.searched += self.size
+        return 0
+
+    cdef void _forget_index(self) noexcept:
+        free(self.index.at)
+        memset(&self.index, 0, sizeof(Slots))
+
+    def close(self, uint32_t count=NOTHING):
+        self.is_closed = True
+        self._stop_sorting()
+        self._forget_index()
+        self.sorted_size = 0
+        while self.size and count:
+            self.size -= 1
+            count -= 1
+            self.drop(self.rows[self.size])
+        return self.size == 0
+
+    def sort(self, uint32_t comparisons):
+        return self.sort_some(comparisons)
+
+    cdef bint sort_some(self, uint32_t comparisons) except -1:
+        """Bring the members into order, within so many comparisons or so; whether all are."""
+        cdef uint32_t tail = self.size - self.sorted_size
+        cdef Merge* merge = self.merge
+        if tail == 0:
+            return True
+        if merge == NULL:
+            if tail <= FEW:
+                self._insert_tail()
+                return True
+            merge = <Merge*>malloc(sizeof(Merge))
+            if merge == NULL:
+                raise MemoryError
+            memset(merge, 0, sizeof(Merge))
+            self.merge = merge
+            merge.first, merge.size, merge.width = self.sorted_size, tail, 1
+            merge.source = <uint32_t*>malloc(tail * sizeof(uint32_t))
+            merge.target = <uint32_t*>malloc(tail * sizeof(uint32_t))
+            if merge.source == NULL or merge.target == NULL:
+                self._stop_sorting()
+                raise MemoryError
+            memcpy(merge.source, self.rows + self.sorted_size, tail * sizeof(uint32_t))
+            merge.right = 1
+        if not merge_runs(self.table, merge, &comparisons):
+            return False
+        if merge.whole == NULL:
+            merge.whole = <uint32_t*>malloc((merge.first + merge.size) * sizeof(uint32_t))
+            if merge.whole == NULL:
+                self._stop_sorting()
+                raise MemoryError
+            merge.left = merge.right = merge.at = 0
+        if not merge_whole(self.table, merge, self.rows, &comparisons):
+            return False
+        memcpy(self.rows, merge.whole, merge.at * sizeof(uint32_t))
+        self.sorted_size = merge.at
+        self._stop_sorting()
+        return self.sorted_size == self.size or self.sort_some(comparisons)
+
+    cdef void _insert_tail(self) noexcept:
+        cdef uint32_t at, row, comparisons = NOTHING
+        while self.sorted_size < self.size:
+            row = self.rows[self.sorted_size]
+            at = first_behind(self.table, row, self.rows, 0, self.sorted_size, self.sorted_size, &comparisons)
+            memmove(self.rows + at + 1, self.rows + at, (self.sorted_size - at) * sizeof(uint32_t))
+            self.rows[at] = row
+            self.sorted_size += 1
+
+    cdef void _stop_sorting(self) noexcept:
+        if self.merge != NULL:
+            free(self.merge.source)
+            free(self.merge.target)
+            free(self.merge.whole)
+            free(self.merge)
+            self.merge = NULL
+
+    cdef void drop(self, uint32_t id) noexcept:
+        """Let a row know that it is here no more."""
+        cdef Row* row = &self.table.rows[id]
+        self.version += 1
+        row.groups -= 1
+        if self.epoch == self.places.epoch and row.placed > 0:
+            row.placed -= 1
+        self.table.let_go(id)
+
+    def stored(self):
+        return [self.table.look_at(self.rows[i]) for i in range(self.size)]
+
+    def all_fire(self, now_ns):
+        cdef Instant now = instant_of(now_ns, 0)
+        cdef Instant* ends
+        cdef uint32_t i
+        for i in range(self.size):
+            ends = &self.table.rows[self.rows[i]].ends
+            if not is_unset(ends) and not is_before(&now, ends):
+                return False
+        return True
+
+
+cdef bint merge_runs(Table table, Merge* merge, uint32_t* comparisons) noexcept:
+    """Merge neighbouring runs until one is left; false when the comparisons are used up before."""
+    cdef uint32_t middle, high
+    cdef uint32_t* swapped
+    while merge.width < merge.size:
+        while merge.low < merge.size:
+            middle = min(merge.low + merge.width, merge.size)
+            high = min(middle + merge.width, merge.size)
+            while merge.at < high:
+                if comparisons[0] == 0:
+                    return False
+                comparisons[0] -= 1
+                if merge.right >= high or (
+                    merge.left < middle
+                    and not comes_before(table, merge.source[merge.right], merge.source[merge.left])
+                ):
+                    merge.target[merge.at] = merge.source[merge.left]
+                    merge.left += 1
+                else:
+                    merge.target[merge.at] = merge.source[merge.right]
+                    merge.right += 1
+                merge.at += 1
+            merge.low = merge.left = merge.at = high
+            merge.right = min(high + merge.width, merge.size)
+        swapped = merge.source
+        merge.source = merge.target
+        merge.target = swapped
+        merge.width *= 2
+        merge.low = merge.left = merge.at = 0
+        merge.right = min(merge.width, merge.size)
+    return True
+
+
+cdef bint merge_whole(Table table, Merge* merge, const uint32_t* before, uint32_t* comparisons) noexcept:
+    """Merge what was sorted before with what is sorted now, which may be little: what is between two is copied."""
+    cdef uint32_t left, row
+    while merge.right < merge.size:
+        if comparisons[0] == 0:
+            return False
+        row = merge.source[merge.right]
+        left = first_behind(table, row, before, merge.left, merge.first, 1, comparisons)
+        memcpy(merge.whole + merge.at, before + merge.left, (left - merge.left) * sizeof(uint32_t))
+        merge.at += left - merge.left
+        merge.left = left
+        merge.whole[merge.at] = row
+        merge.at += 1
+        merge.right += 1
+    memcpy(merge.whole + merge.at, before + merge.left, (merge.first - merge.left) * sizeof(uint32_t))
+    merge.at += merge.first - merge.left
+    return True
+
+
+cdef uint32_t first_behind(
+    Table table, uint32_t row, const uint32_t* rows, uint32_t low, uint32_t size, uint32_t step, uint32_t* comparisons
+) noexcept:
+    """The first place from ``low`` whose row comes behind this one; with small steps a near one is found sooner."""
+    cdef uint32_t high = low, middle, asked = 0
+    while high < size and not comes_before(table, row, rows[high]):
+        low = high + 1
+        high = low + min(step, size - low)
+        step *= 2
+        asked += 1
+    while low < high:
+        middle = low + (high - low) // 2
+        if comes_before(table, row, rows[middle]):
+            high = middle
+        else:
+            low = middle + 1
+        asked += 1
+    comparisons[0] -= min(asked + 1, comparisons[0])
+    return low

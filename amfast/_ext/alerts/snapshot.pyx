@@ -1,0 +1,443 @@
+# cython: freethreading_compatible=True
+"""The alerts of a group as one flush sees them, and those of them that are told.
+
+The group goes on meanwhile: what is told is noted, and its texts are held, so that it stays what it was.
+"""
+
+cimport cython
+from cpython.bytes cimport PyBytes_FromStringAndSize
+from libc.stdint cimport int64_t, uint32_t, uint64_t
+from libc.stdlib cimport free, malloc, realloc
+from libc.string cimport memcpy
+
+from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.codec.instant cimport Instant, Second, instant_of, is_before, is_unset, total_ns
+from amfast._ext.messages.message cimport Seen, Text, hash_of, keep_common, object_of, write_alert
+from amfast._ext.containers.numbers cimport is_roomy
+from amfast._ext.alerts.pool cimport ALL_MARKS, Pool
+from amfast._ext.containers.slots cimport NOTHING
+from amfast._ext.alerts.table cimport RESTORED, TIMEOUT, Form, Row, Table, notes_of
+
+
+cdef inline void* memory(size_t size) except NULL:
+    cdef void* taken = malloc(size if size else 1)
+    if taken == NULL:
+        raise MemoryError
+    return taken
+
+
+@cython.final
+@cython.no_gc_clear  # the texts are given back to a table that is still there
+cdef class Snapshot:
+    """The members that were in order. The group outlives it while the flush goes on, and so do their rows."""
+
+    def __cinit__(self, Members members not None, now_ns, make_alert):
+        self.members = members
+        self.table = members.table
+        self.make_alert = make_alert
+        self.now_ns = now_ns
+        self.now = instant_of(now_ns, 0)
+        self.rows = <uint32_t*>memory(members.sorted_size * sizeof(uint32_t))
+        self.changes = <uint32_t*>memory(members.sorted_size * sizeof(uint32_t))
+        self.size = members.sorted_size
+        self.version = members.version
+        if self.size:
+            memcpy(self.rows, members.rows, self.size * sizeof(uint32_t))
+
+    def __dealloc__(self):
+        cdef size_t i
+        for i in range(self.pairs_size):
+            self.table.pool.drop(self.pairs[i])
+        free(self.rows)
+        free(self.changes)
+        free(self.seen)
+        free(self.pairs)
+
+    def __len__(self):
+        return self.size
+
+    cpdef bint look(self, uint32_t count, bint closely) except -1:
+        cdef uint32_t end = min(self.size, self.noted + min(count, self.size))
+        if closely and self.seen == NULL:
+            self.seen = <Seen*>memory(self.size * sizeof(Seen))
+        while self.noted < end:
+            self.changes[self.noted] = self.table.rows[self.rows[self.noted]].changes
+            if closely:
+                self._see(self.rows[self.noted], &self.seen[self.noted])
+            self.noted += 1
+        return self.noted == self.size
+
+    def look_back(self, uint32_t count):
+        cdef uint32_t end = min(self.size, self.looked_back + min(count, self.size))
+        if self.seen == NULL:
+            self.seen = <Seen*>memory(self.size * sizeof(Seen))
+        while self.looked_back < end:
+            self._see(self.rows[self.looked_back], &self.seen[self.looked_back])
+            self.seen[self.looked_back].has_ended = False
+            self.looked_back += 1
+        return self.looked_back == self.size
+
+    cdef int _see(self, uint32_t id, Seen* seen) except -1:
+        cdef Row* row = &self.table.rows[id]
+        cdef Form* form = &self.table.forms[row.said]
+        seen.fingerprint = row.fingerprint
+        seen.hash = hash_of(self.table.pool, row.labels, row.labels_size)
+        seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated
+        seen.has_ended = not is_unset(&row.ends) and not is_before(&self.now, &row.ends)
+        self.has_ended |= seen.has_ended
+        seen.is_timeout = self.table.states[id] & TIMEOUT
+        seen.is_restored = self.table.states[id] & RESTORED
+        seen.first = self.pairs_size
+        seen.labels_size, seen.notes_size, seen.url = row.labels_size, form.notes_size, form.url
+        self._hold(row.labels, row.labels_size)
+        self._hold(notes_of(form), form.notes_size)
+        if form.url != NOTHING:
+            self._hold(&form.url, 1)
+        return 0
+
+    cdef int _hold(self, const uint32_t* pairs, uint32_t size) except -1:
+        cdef size_t room
+        cdef void* grown
+        cdef uint32_t i
+        if self.pairs_size + size > self.pairs_room:
+            room = self.pairs_size + self.pairs_size // 2 + size + 8
+            grown = realloc(self.pairs, room * sizeof(uint32_t))
+            if grown == NULL:
+                raise MemoryError
+            self.pairs = <uint32_t*>grown
+            self.pairs_room = room
+        for i in range(size):
+            self.table.pool.pairs[pairs[i]].refs += 1
+            self.pairs[self.pairs_size] = pairs[i]
+            self.pairs_size += 1
+        return 0
+
+    cpdef Told told(self):
+        if self.noted < self.size:
+            raise ValueError("not everything was looked at")
+        cdef Told told = Told.__new__(Told)
+        told.snapshot = self
+        told.size = self.size
+        return told
+
+    cpdef uint32_t forget_ended(self, owed=frozenset()) except? 0xFFFFFFFF:
+        """See the stub. Both lists are in the same order, but for what came to the group in between."""
+        cdef Members members = self.members
+        cdef uint32_t i, row, next = 0, to = 0, sorted_size = 0
+        if members.is_closed:
+            return 0
+        self.owed = owed if owed else None
+        next = self._next_ended(0)
+        if next == self.size:
+            return 0
+        members._stop_sorting()
+        members._forget_index()
+        for i in range(members.size):
+            row = members.rows[i]
+            if next < self.size and row == self.rows[next]:
+                next = self._next_ended(next + 1)
+                members.drop(row)
+                continue
+            members.rows[to] = row
+            to += 1
+            sorted_size += i < members.sorted_size
+        i = members.size - to
+        members.size = to
+        members.sorted_size = sorted_size
+        if is_roomy(members.room, to):
+            members._resize(to + to // 2 + 4)
+        return i
+
+    cdef uint32_t _next_ended(self, uint32_t at) except? 0xFFFFFFFF:
+        """The next that had ended and was not said anew since, and whose end is not owed."""
+        cdef Row* row
+        while at < self.noted:
+            row = &self.table.rows[self.rows[at]]
+            if not is_unset(&row.ends) and not is_before(&self.now, &row.ends) and row.changes == self.changes[at]:
+                if self.owed is None or self.seen[at].hash not in self.owed:
+                    return at
+            at += 1
+        return self.size
+
+
+@cython.final
+cdef class Told:
+    """All alerts of a snapshot, or some of them."""
+
+    def __dealloc__(self):
+        free(self.places)
+
+    def __len__(self):
+        return self.size
+
+    cdef uint32_t _place(self, uint32_t i) noexcept:
+        return i if self.places == NULL else self.places[i]
+
+    cdef Seen* _seen(self) except NULL:
+        if self.snapshot.seen == NULL:
+            raise ValueError("nobody looked closely")
+        return self.snapshot.seen
+
+    cdef Told _some(self, uint32_t* places, uint32_t size):
+        """Those at these places of the snapshot (malloc'ed, taken over)."""
+        cdef Told some = Told.__new__(Told)
+        some.snapshot = self.snapshot
+        some.places = places
+        some.size = size
+        return some
+
+    def __iter__(self):
+        cdef uint32_t i
+        for i in range(self.size):
+            yield self._alert(&self._seen()[self._place(i)])
+
+    cdef object _alert(self, Seen* seen):
+        cdef Table table = self.snapshot.table
+        cdef const uint32_t* labels = self.snapshot.pairs + seen.first
+        return self.snapshot.make_alert(
+            table._texts(labels, seen.labels_size),
+            table._texts(labels + seen.labels_size, seen.notes_size),
+            (total_ns(&seen.starts), seen.starts.offset_s),
+            (total_ns(&seen.ends), seen.ends.offset_s),
+            (total_ns(&seen.updated), seen.updated.offset_s),
+            "" if seen.url == NOTHING else table.pool.value_text(seen.url),
+            bool(seen.is_timeout),
+            self.snapshot.now_ns,
+        )
+
+    # What is asked of the labels, for which the rows serve while the flush goes on
+
+    cdef bint _is_marked(self, uint32_t i, uint32_t marks) except -1:
+        return marks == ALL_MARKS or self.snapshot.table.has_mark(self.snapshot.rows[self._place(i)], marks)
+
+    cpdef bint has_marked(self, uint32_t marks) except -1:
+        cdef uint32_t i
+        for i in range(self.size):
+            if self._is_marked(i, marks):
+                return True
+        return False
+
+    cpdef list marked(self, uint32_t start, uint32_t count, uint32_t marks):
+        cdef Table table = self.snapshot.table
+        cdef uint32_t i
+        cdef list found = []
+        for i in range(start, min(self.size, start + count)):
+            if self._is_marked(i, marks):
+                found.append((i, table.key_of(self.snapshot.rows[self._place(i)])))
+        return found
+
+    def labels_at(self, uint32_t i):
+        if i >= self.size:
+            raise IndexError(i)
+        cdef Row* row = &self.snapshot.table.rows[self.snapshot.rows[self._place(i)]]
+        return self.snapshot.table._texts(row.labels, row.labels_size)
+
+    # Some of them
+
+    cpdef Told without(self, list gone):
+        cdef uint32_t* places
+        cdef uint32_t i, size = 0
+        cdef Py_ssize_t next = 0
+        if not gone:
+            return self
+        places = <uint32_t*>memory(self.size * sizeof(uint32_t))
+        for i in range(self.size):
+            if next < len(gone) and gone[next] == i:
+                next += 1
+            else:
+                places[size] = self._place(i)
+                size += 1
+        return self._some(places, size)
+
+    def first(self, uint32_t count):
+        cdef uint32_t* places
+        cdef uint32_t i
+        if count >= self.size:
+            return self
+        places = <uint32_t*>memory(count * sizeof(uint32_t))
+        for i in range(count):
+            places[i] = self._place(i)
+        return self._some(places, count)
+
+    cpdef Told still_firing(self):
+        cdef Seen* seen = self._seen()
+        return self.without([i for i in range(self.size) if seen[self._place(i)].has_ended])
+
+    def ended(self):
+        cdef Seen* seen = self._seen()
+        return self.without([i for i in range(self.size) if not seen[self._place(i)].has_ended])
+
+    def begun_before(self, time_ns):
+        cdef Seen* seen = self._seen()
+        cdef Instant time = instant_of(time_ns, 0)
+        cdef uint32_t i
+        return [i for i in range(self.size) if is_before(&seen[self._place(i)].starts, &time)]
+
+    def heard(self, since_ns, also):
+        cdef Seen* seen = self._seen()
+        cdef Instant since = instant_of(since_ns, 0)
+        cdef Seen* one
+        cdef uint32_t i
+        cdef list gone = []
+        for i in range(self.size):
+            one = &seen[self._place(i)]
+            if one.is_restored and is_before(&one.updated, &since) and one.hash not in also:
+                gone.append(i)
+        return self.without(gone)
+
+    # As the log knows them
+
+    @property
+    def hashes(self):
+        if self.known_hashes is None:
+            seen = self._seen()
+            self.known_hashes = tuple([seen[self._place(i)].hash for i in range(self.size)])
+        return self.known_hashes
+
+    @property
+    def firing(self):
+        return self.hashes_of(False)
+
+    @property
+    def resolved(self):
+        return self.hashes_of(True)
+
+    cdef tuple hashes_of(self, bint has_ended):
+        """Of those that have ended, or of those that fire."""
+        if has_ended:
+            if self.known_resolved is None:
+                self.known_resolved = self._hashes(True)
+            return self.known_resolved
+        if self.known_firing is None:
+            self.known_firing = self._hashes(False)
+        return self.known_firing
+
+    cdef tuple _hashes(self, bint has_ended):
+        cdef Seen* seen = self._seen()
+        cdef uint32_t i
+        return tuple([seen[self._place(i)].hash for i in range(self.size) if seen[self._place(i)].has_ended == has_ended])
+
+    def json(self):
+        return AlertsJson(self)
+
+    def made(self, make):
+        return AlertsMade(self, make)
+
+    def common(self):
+        cdef AlertsMade seen = AlertsMade(self, None)
+        while seen.next < self.size:
+            seen.step()
+        return seen.common_labels, seen.common_annotations
+
+
+@cython.no_gc_clear
+cdef class Walk:
+    """Goes through alerts, and knows the pairs that all it has seen have in common."""
+
+    cdef Told told
+    cdef uint32_t next
+    cdef uint32_t* labels  # in common so far
+    cdef uint32_t* notes
+    cdef uint32_t labels_size, notes_size
+
+    def __cinit__(self, Told told not None, *_):
+        cdef Seen* first
+        self.told = told
+        if told.size:
+            first = &told._seen()[told._place(0)]
+            self.labels = copied(told.snapshot.pairs + first.first, first.labels_size)
+            self.labels_size = first.labels_size
+            self.notes = copied(told.snapshot.pairs + first.first + first.labels_size, first.notes_size)
+            self.notes_size = first.notes_size
+
+    def __dealloc__(self):
+        free(self.labels)
+        free(self.notes)
+
+    cdef Seen* step(self) except NULL:
+        """The next alert."""
+        cdef Pool pool = self.told.snapshot.table.pool
+        cdef Seen* seen = &self.told._seen()[self.told._place(self.next)]
+        cdef const uint32_t* labels = self.told.snapshot.pairs + seen.first
+        cdef const uint32_t* notes = labels + seen.labels_size
+        self.labels_size = keep_common(pool, self.labels, self.labels_size, labels, seen.labels_size)
+        self.notes_size = keep_common(pool, self.notes, self.notes_size, notes, seen.notes_size)
+        self.next += 1
+        return seen
+
+
+@cython.final
+cdef class AlertsMade(Walk):
+    """What somebody makes of each alert, some at a time."""
+
+    cdef object make
+    cdef readonly list made
+
+    def __init__(self, _, make):
+        self.make = make
+        self.made = []
+
+    def go_on(self, int64_t most):
+        cdef Table table = self.told.snapshot.table
+        cdef Seen* seen
+        cdef const uint32_t* labels
+        while self.next < self.told.size and most > 0:
+            seen = self.step()
+            labels = self.told.snapshot.pairs + seen.first
+            self.made.append(self.make(
+                table._texts(labels, seen.labels_size),
+                table._texts(labels + seen.labels_size, seen.notes_size),
+                (total_ns(&seen.starts), seen.starts.offset_s),
+                (total_ns(&seen.ends), seen.ends.offset_s) if seen.has_ended else None,
+                "" if seen.url == NOTHING else table.pool.value_text(seen.url),
+                seen.fingerprint,
+            ))
+            most -= 1 + seen.labels_size + seen.notes_size
+        return self.next == self.told.size
+
+    @property
+    def common_labels(self):
+        return self.told.snapshot.table._texts(self.labels, self.labels_size)
+
+    @property
+    def common_annotations(self):
+        return self.told.snapshot.table._texts(self.notes, self.notes_size)
+
+
+@cython.final
+cdef class AlertsJson(Walk):
+    """What a message says of alerts, written some at a time."""
+
+    cdef Text text
+    cdef Second second  # the one that was written last
+
+    def __dealloc__(self):
+        free(self.text.bytes)
+
+    def go_on(self, size_t most):
+        cdef Snapshot snapshot = self.told.snapshot
+        cdef size_t end = self.text.size + most
+        cdef bint follows
+        while self.next < self.told.size and self.text.size < end:
+            follows = self.next > 0
+            write_alert(&self.text, snapshot.table.pool, self.step(), snapshot.pairs, &self.second, follows)
+        return self.next == self.told.size
+
+    @property
+    def alerts(self):
+        return PyBytes_FromStringAndSize(<const char*>self.text.bytes, self.text.size)
+
+    @property
+    def common_labels(self):
+        return object_of(self.told.snapshot.table.pool, self.labels, self.labels_size)
+
+    @property
+    def common_annotations(self):
+        return object_of(self.told.snapshot.table.pool, self.notes, self.notes_size)
+
+
+cdef inline uint32_t* copied(const uint32_t* pairs, uint32_t size) except NULL:
+    cdef uint32_t* copy = <uint32_t*>memory(size * sizeof(uint32_t))
+    if size:
+        memcpy(copy, pairs, size * sizeof(uint32_t))
+    return copy

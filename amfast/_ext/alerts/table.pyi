@@ -1,0 +1,136 @@
+from collections.abc import Callable, Iterable, Iterator
+from typing import Self, final
+
+from typing_extensions import disjoint_base
+
+from amfast._ext.alerts.pool import Pool
+
+SILENCE_ANCHOR: int
+"""Marks the pairs that silences ask for."""
+SOURCE_ANCHOR: int
+"""Marks the pairs that inhibition rules ask for in their sources."""
+TARGET_ANCHOR: int
+"""Marks the pairs that inhibition rules ask for in their targets."""
+ALL_MARKS: int
+"""Stands for every alert, marked or not."""
+
+@disjoint_base
+class Router:
+    """Base of whoever puts rows into groups."""
+
+@disjoint_base
+class PairTest:
+    """Base of whoever knows which label pairs are asked for."""
+
+@final
+class Table:
+    """Alerts by label set, merged as they are reported, and the bytes in which they were last said."""
+
+    pool: Pool
+    stored: int
+    """How many alerts are listed; alerts that only groups still hold are not."""
+    held: int
+    """How many alerts are here, listed or not."""
+    make_room: Callable[[StoredAlert], bool] | None
+    """Asked before an alert that is not stored comes in; False drops it."""
+    on_forgotten: Callable[[StoredAlert], None] | None
+    """Told of every alert that is stored no longer."""
+    on_shortened: Callable[[StoredAlert], None] | None
+    """Told of every stored alert that ends earlier than before."""
+    keeps_told: bool
+    """Whether each alert that is stored is kept for :meth:`take_told`."""
+    all_are_sources: bool
+    """Every alert may be a source of an inhibition rule, not only those with a marked pair."""
+
+    silences_want: PairTest | None
+    """Knows of pairs without the mark for silences whether some silence asks for them."""
+    rules_want: PairTest | None
+    """The same of the targets of inhibition rules."""
+    sources_want: PairTest | None
+    """The same of their sources, for :attr:`StoredAlert.may_inhibit`."""
+
+    def __new__(cls, seed: int = 0) -> Self:
+        """``seed`` (64 bit) makes the places of the hash tables unknown to senders."""
+
+    def __len__(self) -> int: ...
+    def __iter__(self) -> Iterator[StoredAlert]:
+        """Everything stored, by fingerprint."""
+
+    def collect(self, now_ns: int, start: int, count: int) -> tuple[int, int]:
+        """Forget what has ended among ``count`` rows from ``start``; returns where to go on (0: done) and how many."""
+
+    def clock_set(self, step_ns: int, start: int, count: int) -> int:
+        """Move the ends that were made by this node's clock, which has just been set by so much.
+
+        Looks at ``count`` rows from ``start``; returns where to go on, 0 at the end.
+        """
+
+    def sweep(self, start: int, count: int) -> int:
+        """Let go of those among ``count`` rows from ``start`` that nobody holds any more, as after :meth:`collect`.
+
+        Returns where to go on, 0 at the end.
+        """
+
+    def fit(self) -> Iterator[None]:
+        """Give back room where little is left of what was here, as after a storm, in steps of milliseconds."""
+
+    def watch(self, mark: int, added: Iterable[tuple[str, str]], removed: Iterable[tuple[str, str]]) -> None:
+        """Mark label pairs, or take the mark from pairs that were added under it before."""
+
+    def sources(self, start: int, count: int) -> tuple[int, list[StoredAlert]]:
+        """Possible sources of inhibition among ``count`` rows from ``start``, after where to go on (0: done)."""
+
+    def having(self, pairs: list[tuple[str, str]], start: int, count: int) -> tuple[int, list[StoredAlert]]:
+        """What is stored with all of these labels among ``count`` rows from ``start``.
+
+        It follows where to go on (0: done).
+        """
+
+    def take_news(self) -> list[StoredAlert]:
+        """Possible sources of inhibition that came to fire, ended, or end earlier than before, since the last call."""
+
+    def take_told(
+        self,
+    ) -> list[
+        tuple[
+            bool,
+            tuple[
+                dict[str, str], dict[str, str], tuple[int, int], tuple[int, int], tuple[int, int], str, bool
+            ],
+        ]
+    ]:
+        """What was stored since the last call, in order: whether it is new, and ``StoredAlert.fields`` of it."""
+
+@final
+class StoredAlert:
+    """One row of the table, as it is now. The row lives at least as long as this."""
+
+    row: int
+    @property
+    def fingerprint(self) -> int: ...
+    @property
+    def key(self) -> int:
+        """A number that no other label set has; others may share the fingerprint."""
+
+    @property
+    def labels(self) -> dict[str, str]:
+        """In name order."""
+
+    @property
+    def starts_at_ns(self) -> int: ...
+    @property
+    def ends_at_ns(self) -> int: ...
+    def fields(
+        self,
+    ) -> tuple[dict[str, str], dict[str, str], tuple[int, int], tuple[int, int], tuple[int, int], str, bool]:
+        """Labels, annotations, start, end, update (each in ns and offset in s), URL, whether the end is a timeout."""
+
+    @property
+    def may_inhibit(self) -> bool:
+        """Whether it has what the sources of some rule need. It takes longer than the table has for each report."""
+
+    def forget(self) -> None:
+        """Take it out of the list."""
+
+    def tell_again(self) -> None:
+        """Make it news again for inhibition when it is next said to fire: the rules have forgotten it."""

@@ -1,0 +1,1 @@
+"""JSON, times, protobuf and hashes."""

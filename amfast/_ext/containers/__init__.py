@@ -1,0 +1,1 @@
+"""Hash tables, arrays and queues that other modules build on."""

@@ -1,0 +1,73 @@
+# cython: freethreading_compatible=True
+"""Containers of a million things that do not hold up the event loop."""
+
+from itertools import chain
+from types import GenericAlias
+
+cimport cython
+from cpython.dict cimport PyDict_GetItemWithError
+from cpython.object cimport PyObject, PyObject_Hash
+from libc.stdint cimport uint64_t
+
+from amfast._ext.containers.untracked cimport untracked
+
+cdef enum:
+    WHOLE_MAX = 1024  # things that are kept in one dict, which is taken apart within a millisecond
+    PART_BITS = 8
+cdef uint64_t SPREAD = 0x9E3779B97F4A7C15  # within a part, Python goes by the low bits of a hash
+
+
+@cython.final
+cdef class LargeDict:
+    """See the stub."""
+
+    def __cinit__(self):
+        self._parts = [{}]
+
+    __class_getitem__ = classmethod(GenericAlias)
+
+    cdef inline dict _part(self, key):
+        if len(self._parts) == 1:
+            return <dict>self._parts[0]
+        return <dict>self._parts[(<uint64_t>PyObject_Hash(key) * SPREAD) >> (64 - PART_BITS)]
+
+    cpdef get(self, key):
+        cdef PyObject* found = PyDict_GetItemWithError(self._part(key), key)
+        return None if found == NULL else <object>found
+
+    def __getitem__(self, key):
+        return self._part(key)[key]
+
+    def __setitem__(self, key, value):
+        cdef dict part = self._part(key)
+        cdef Py_ssize_t before = len(part)
+        part[key] = value
+        self._count += len(part) - before
+        if self._count > WHOLE_MAX and len(self._parts) == 1:
+            self._parts = [{} for _ in range(1 << PART_BITS)]
+            for key, value in part.items():
+                self._part(key)[key] = value
+
+    def pop(self, key):
+        cdef dict part = self._part(key)
+        cdef Py_ssize_t before = len(part)
+        found = part.pop(key, None)
+        self._count += len(part) - before
+        return found
+
+    def __contains__(self, key):
+        return key in self._part(key)
+
+    def __iter__(self):
+        return chain.from_iterable(map(list, self._parts))
+
+    def __len__(self):
+        return self._count
+
+    @property
+    def parts(self):
+        return tuple(self._parts)
+
+
+def large_list(things):
+    return untracked(list(things))

@@ -1,0 +1,1 @@
+"""Lists, summaries, counts and searches over the table of alerts."""

@@ -1,0 +1,190 @@
+# cython: freethreading_compatible=True
+"""Alerts counted by what people ask about: labels, and the silences that match."""
+
+cimport cython
+from libc.stdint cimport uint8_t, uint32_t
+from libc.stdlib cimport free, realloc
+from libc.string cimport memset
+
+from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.listing.listing cimport PORTION_EFFORT, Listing
+from amfast._ext.alerts.pool cimport Pair, Pool
+from amfast._ext.containers.slots cimport NOTHING
+from amfast._ext.alerts.table cimport Row, Table
+from amfast._ext.listing.text_search cimport TextSearch
+
+cdef enum:
+    ROW_EFFORT = 2
+    MOST = 100  # values that are handed out
+
+cdef struct Label:
+    uint32_t alerts
+    uint32_t name
+
+cdef struct Name:
+    uint32_t alerts
+    uint32_t values
+
+
+@cython.final
+@cython.no_gc_clear  # the pairs are let go with it
+cdef class LabelCounts:
+    """See the stub."""
+
+    cdef Listing listing
+    cdef Table table
+    cdef Members group  # whose alerts are counted; None for all
+    cdef uint32_t at  # the next row, or the next member of the group
+    cdef uint32_t looked_to  # the next pair that a word is looked for in
+    cdef Label* labels  # by pair; one that is counted is held, so that its number stays its own
+    cdef uint32_t labels_size
+    cdef Name* names
+    cdef uint32_t names_size
+    cdef uint32_t[MOST] best  # pairs, the best first
+    cdef uint32_t best_size
+    cdef dict by_silence
+
+    def __cinit__(self, Listing listing not None, Members group=None):
+        self.listing = listing
+        self.group = group
+        self.table = listing.table
+        self.by_silence = {}
+
+    def __dealloc__(self):
+        cdef uint32_t i
+        for i in range(self.labels_size):
+            if self.labels[i].alerts:
+                self.table.pool.drop(i)
+        free(self.labels)
+        free(self.names)
+
+    cdef int _begin(self) except -1:
+        """Be ready for whatever came since the event loop went on."""
+        cdef Pool pool = self.table.pool
+        cdef void* grown
+        self.listing._refresh()
+        if pool.pairs_size > self.labels_size:
+            grown = realloc(self.labels, pool.pairs_size * sizeof(Label))
+            if grown == NULL:
+                raise MemoryError
+            self.labels = <Label*>grown
+            memset(self.labels + self.labels_size, 0, (pool.pairs_size - self.labels_size) * sizeof(Label))
+            self.labels_size = pool.pairs_size
+        if pool.names_size > self.names_size:
+            grown = realloc(self.names, pool.names_size * sizeof(Name))
+            if grown == NULL:
+                raise MemoryError
+            self.names = <Name*>grown
+            memset(self.names + self.names_size, 0, (pool.names_size - self.names_size) * sizeof(Name))
+            self.names_size = pool.names_size
+        return 0
+
+    cdef bint _is_done(self) noexcept:
+        return self.at >= (self.table.rows_size if self.group is None else self.group.size)
+
+    cdef uint32_t _next(self) except? 0xFFFFFFFF:
+        """The next alert to count; NOTHING when all are, or when the event loop should go on."""
+        cdef Listing listing = self.listing
+        cdef uint32_t id
+        cdef bint is_all = listing.active and listing.silenced and listing.inhibited
+        while not self._is_done() and listing.effort < PORTION_EFFORT:
+            id = self.at if self.group is None else self.group.rows[self.at]
+            self.at += 1
+            listing.effort += ROW_EFFORT
+            if self.table.rows[id].labels != NULL and self.table.rows[id].groups and listing._passes(id):
+                if is_all:
+                    return id
+                status = listing._status(id)
+                if status is None:
+                    self.at -= 1
+                    return NOTHING
+                if status[1]:
+                    return id
+        return NOTHING
+
+    def count_labels(self):
+        """See the stub."""
+        cdef Row* row
+        cdef Label* label
+        cdef Pair* pair
+        cdef uint32_t id, i
+        self._begin()
+        while (id := self._next()) != NOTHING:
+            row = &self.table.rows[id]
+            for i in range(row.labels_size):
+                label = &self.labels[row.labels[i]]
+                if label.alerts == 0:
+                    pair = self.table.pool.pairs[row.labels[i]]
+                    pair.refs += 1
+                    label.name = pair.name
+                    self.names[label.name].values += 1
+                label.alerts += 1
+                self.names[label.name].alerts += 1
+        return self._is_done()
+
+    def names_found(self):
+        """See the stub."""
+        cdef uint32_t i
+        return [
+            (self.table.pool.name_texts[i], self.names[i].alerts, self.names[i].values)
+            for i in range(self.names_size)
+            if self.names[i].alerts
+        ]
+
+    def labels_with(self, TextSearch part not None, str name, uint32_t most):
+        """See the stub."""
+        cdef Pool pool = self.table.pool
+        cdef bytes wanted = name.encode("utf-8", "surrogatepass")
+        cdef uint32_t number = pool.find_name(<const uint8_t*><const char*>wanted, len(wanted)) if name else NOTHING
+        cdef uint32_t id, effort
+        self._begin()
+        while self.looked_to < self.labels_size and not (name and number == NOTHING):
+            if self.listing.effort >= PORTION_EFFORT:
+                return None
+            id = self.looked_to
+            self.looked_to += 1
+            self.listing.effort += 1
+            if self.labels[id].alerts and (number == NOTHING or self.labels[id].name == number):
+                effort = part.effort
+                if part.is_in(pool.pairs[id]):
+                    self._compare(id, part, min(most, <uint32_t>MOST))
+                self.listing.effort += part.effort - effort
+        found = [self.best[i] for i in range(self.best_size)]
+        return [(pool.name_texts[self.labels[id].name], pool.value_text(id), self.labels[id].alerts) for id in found]
+
+    cdef int _compare(self, uint32_t id, TextSearch part, uint32_t most) except -1:
+        """Put a label where it belongs among the best so far."""
+        cdef uint32_t at = self.best_size
+        while at > 0 and self._is_better(id, self.best[at - 1], part):
+            if at < most:
+                self.best[at] = self.best[at - 1]
+            at -= 1
+        if at < most:
+            self.best[at] = id
+            self.best_size = min(self.best_size + 1, most)
+        return 0
+
+    cdef bint _is_better(self, uint32_t one, uint32_t other, TextSearch part) noexcept:
+        cdef Pair** pairs = self.table.pool.pairs
+        cdef bint begins = part.begins(pairs[one])
+        if begins != part.begins(pairs[other]):
+            return begins
+        return self.labels[one].alerts > self.labels[other].alerts
+
+    def count_by_silence(self):
+        """See the stub."""
+        cdef uint32_t id
+        cdef Row* row
+        self._begin()
+        while (id := self._next()) != NOTHING:
+            row = &self.table.rows[id]
+            if row.silences_seen != self.listing.silences_version or row.rules_seen != self.listing.rules_version:
+                if not self.listing._see_mutes(id):
+                    self.at -= 1
+                    return None
+                row = &self.table.rows[id]
+            if row.silenced != NULL:
+                for silence in <tuple>row.silenced:
+                    self.by_silence[silence] = self.by_silence.get(silence, 0) + 1
+                    self.listing.effort += ROW_EFFORT
+        return self.by_silence if self._is_done() else None

@@ -1,0 +1,750 @@
+# cython: freethreading_compatible=True
+"""Listings of alerts and groups as JSON, written from stored pieces, a portion at a time.
+
+Between two portions anything may change. A list of alerts goes on behind the last fingerprint it has shown; a group is
+shown as its members were when it began.
+
+See docs/alertmanager/api.md, Listing alerts.
+"""
+
+cimport cython
+from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
+from cpython.ref cimport PyObject, Py_INCREF, Py_XDECREF
+from cpython.tuple cimport PyTuple_GET_SIZE
+from libc.stdint cimport uint8_t, uint32_t, uint64_t
+from libc.stdlib cimport free, malloc, realloc
+from libc.string cimport memcpy
+
+from amfast._ext.alerts.grouping cimport Members, Place, Places
+from amfast._ext.codec.instant cimport Instant, Second, instant_of, is_before, is_unset, write_ms
+from amfast._ext.matching.pair_tests cimport NO, UNKNOWN, YES, Condition, Wanted
+from amfast._ext.alerts.pieces cimport put, put_hex, put_pairs
+from amfast._ext.alerts.pool cimport NO_TARGET, SILENCE_ANCHOR, TARGET, TARGET_ANCHOR, Pair
+from amfast._ext.containers.slots cimport NOTHING
+from amfast._ext.alerts.table cimport STORED, Form, Ordered, Row, Table, notes_of
+from amfast._ext.runtime.turns cimport Turns, begin_turn, end_turn, has_lasted, is_late, make_it_worth, should_give_way
+from amfast._ext.alerts.verdicts cimport verdicts_follow, verdicts_refresh
+from amfast._ext.listing.text_search cimport TextSearch
+from amfast._ext.codec.xxh64 cimport xxh64_with
+
+
+cdef extern from "Python.h":
+    PyObject* PyBytes_FromStringAndSize(const char*, Py_ssize_t) except NULL
+    int _PyBytes_Resize(PyObject**, Py_ssize_t) except -1
+
+
+cdef extern from *:
+    void prefetch "__builtin_prefetch"(const void*) nogil
+
+
+cdef enum:
+    LINE_BYTES = 64  # of the processor's cache
+    BLOCK_ROWS = 32  # whose memory is waited for side by side
+    LOOKED_AT = 512  # rows that conditions are asked about before the next look at who waits
+    PORTION_BYTES = 256 * 1024
+    MATCH_EFFORT = 10  # of asking a matcher about a value
+    MUTE_EFFORT = 120  # of asking what mutes an alert, for which an expression may have to be read
+    STATUS_EFFORT = 20  # of writing how an alert is muted, which many others are by the same
+    COMPARISONS = 30000  # while a group is sorted
+    WHOLE_GROUP = 1024  # members that are shown in one portion, unless they have large labels
+
+
+cdef inline uint32_t bring_text_near(Pair* pair) noexcept nogil:
+    """Touch a pair, and ask for the rest of it, or for so much that the processor goes on by itself."""
+    cdef uint32_t at = 0, size = min(pair.json_size, <uint32_t>(16 * LINE_BYTES))
+    while at < size:
+        at += LINE_BYTES
+        prefetch(pair.bytes + min(at, size))
+    return size
+
+
+def ask_rules_again(Table table not None, rows):
+    """See the stub."""
+    cdef uint32_t id
+    for id in rows:
+        if id < table.rows_size:
+            table.rows[id].rules_seen = 0
+
+
+@cython.final
+@cython.no_gc_clear  # the rows of a group are let go with it
+cdef class Listing:
+    """One listing under way."""
+
+    def __cinit__(
+        self, Places places, mutes, list tests, *, bint active, bint silenced, bint inhibited, takes_receivers, now_ns,
+        int loop_fd=-1, list words=None
+    ):
+        self.turns.loop_fd = loop_fd
+        self.places = places
+        self.table = places.table
+        self.mutes = mutes
+        self.tests = tests
+        self.words = words or []
+        self.tests_size = len(tests) + len(self.words)
+        self.active, self.silenced, self.inhibited = active, silenced, inhibited
+        self.takes_receivers = takes_receivers
+        self.now = instant_of(now_ns, 0)
+        self.tag = self.table.seed
+        self.statuses = {}
+        self.receivers = {}
+        self.muted_by = ()
+
+    def __dealloc__(self):
+        self._unpin()
+        Py_XDECREF(self.portion)
+        free(self.passing)
+
+    # Writing
+
+    cdef int _reserve(self, size_t more) except -1:
+        """Have room for so many bytes more; the portion is written right into the object that is handed out."""
+        cdef size_t room
+        if self.size + more > self.room:
+            room = (self.size + more) * 5 // 4
+            if self.portion == NULL:
+                self.portion = PyBytes_FromStringAndSize(NULL, room)
+            else:
+                _PyBytes_Resize(&self.portion, room)
+            self.out = <uint8_t*>PyBytes_AS_STRING(<object>self.portion)
+            self.room = room
+        return 0
+
+    cdef bytes _portion(self):
+        cdef PyObject* portion = self.portion
+        end_turn(&self.turns)
+        self.portion = NULL
+        _PyBytes_Resize(&portion, self.size)
+        taken = <bytes>portion
+        Py_XDECREF(portion)
+        self.out = NULL
+        self.size = self.room = 0
+        return taken
+
+    cdef int _write(self, bytes text) except -1:
+        if self.is_tagging:
+            self.tag = (self.tag ^ <uint64_t>hash(text)) * self.table.factor
+            return 0
+        self._reserve(PyBytes_GET_SIZE(text))
+        memcpy(self.out + self.size, PyBytes_AS_STRING(text), PyBytes_GET_SIZE(text))
+        self.size += PyBytes_GET_SIZE(text)
+        return 0
+
+    cdef void _tag_alert(self, uint32_t id, bytes receivers, bytes status) noexcept:
+        """Know an alert by its row, which counts what is said of it. Its times tell it from who had the row before."""
+        cdef Row* row = &self.table.rows[id]
+        cdef uint64_t known[3]
+        known[0] = <uint64_t>id << 32 | row.changes
+        known[1] = <uint64_t>hash(receivers)
+        known[2] = <uint64_t>hash(status)
+        self.tag = xxh64_with(<const uint8_t*>known, sizeof(known), self.tag, self.table.factor)
+        self.tag = xxh64_with(
+            <const uint8_t*>row, <uint8_t*>&row.labels - <uint8_t*>row, self.tag, self.table.factor
+        )
+
+    cdef int _write_alert(self, uint32_t id, bytes receivers, bytes status) except -1:
+        cdef Row* row = &self.table.rows[id]
+        cdef Form* form = &self.table.forms[row.said]
+        cdef Pair** pairs = self.table.pool.pairs
+        cdef size_t room = 512 + PyBytes_GET_SIZE(receivers) + PyBytes_GET_SIZE(status)
+        cdef uint32_t i
+        cdef uint8_t* at
+        if self.is_tagging:
+            self._tag_alert(id, receivers, status)
+            return 0
+        for i in range(form.notes_size):
+            room += pairs[notes_of(form)[i]].json_size + 1
+        for i in range(row.labels_size):
+            room += pairs[row.labels[i]].json_size + 1
+        if form.url != NOTHING:
+            room += pairs[form.url].json_size
+        self._reserve(room)
+        at = self.out + self.size
+        at = put(at, b'{"annotations":{', 16)
+        at = put_pairs(at, pairs, notes_of(form), form.notes_size)
+        at = put(at, b'},"endsAt":"', 12)
+        at = write_ms(at, &row.ends, &self.ended)
+        at = put(at, b'","fingerprint":"', 17)
+        at = put_hex(at, row.fingerprint)
+        at = put(at, b'","receivers":', 14)
+        at = put(at, PyBytes_AS_STRING(receivers), PyBytes_GET_SIZE(receivers))
+        at = put(at, b',"startsAt":"', 13)
+        at = write_ms(at, &row.starts, &self.started)
+        at = put(at, b'","status":', 11)
+        at = put(at, PyBytes_AS_STRING(status), PyBytes_GET_SIZE(status))
+        at = put(at, b',"updatedAt":"', 14)
+        at = write_ms(at, &row.updated, &self.updated)
+        at = put(at, b'",', 2)
+        if form.url != NOTHING:
+            at = put(at, <const char*>pairs[form.url].bytes, pairs[form.url].json_size)
+            at = put(at, b",", 1)
+        at = put(at, b'"labels":{', 10)
+        at = put_pairs(at, pairs, row.labels, row.labels_size)
+        at = put(at, b"}}", 2)
+        self.size = at - self.out
+        return 0
+
+    cdef void _bring_near(self, const uint32_t* ids, uint32_t count) noexcept nogil:
+        """Touch all that is soon read of some alerts, which lies scattered over the memory.
+
+        Each alert leads from one place to the next, and each place has to be waited for. For many alerts side by side,
+        the waiting is done at the same time. Prefetch instructions alone do not do: some processors drop them where the
+        address is not in the translation buffer, and these seldom are.
+        """
+        cdef Pair** pairs = self.table.pool.pairs
+        cdef uint64_t sum = 0
+        cdef uint32_t i, j
+        cdef Row* row
+        cdef Form* form
+        for i in range(count):
+            row = &self.table.rows[ids[i]]
+            sum += row.fingerprint + row.labels_size + row.rules_seen
+        if self.is_tagging:
+            self.touched = sum
+            return
+        for i in range(count):
+            row = &self.table.rows[ids[i]]
+            form = &self.table.forms[row.said]
+            sum += row.labels[0] + form.notes_size + form.is_known
+            prefetch(row.labels + row.labels_size)
+            if row.place != NOTHING:
+                sum += self.places.places[row.place].refs
+        for i in range(count):
+            row = &self.table.rows[ids[i]]
+            form = &self.table.forms[row.said]
+            for j in range(form.notes_size):
+                prefetch(&pairs[notes_of(form)[j]])
+            for j in range(row.labels_size):
+                prefetch(&pairs[row.labels[j]])
+        for i in range(count):
+            row = &self.table.rows[ids[i]]
+            form = &self.table.forms[row.said]
+            for j in range(form.notes_size):
+                prefetch(pairs[notes_of(form)[j]])
+            for j in range(row.labels_size):
+                prefetch(pairs[row.labels[j]])
+                prefetch(<uint8_t*>pairs[row.labels[j]] + LINE_BYTES)
+            if form.url != NOTHING:
+                prefetch(pairs[form.url])
+        for i in range(count):
+            row = &self.table.rows[ids[i]]
+            form = &self.table.forms[row.said]
+            for j in range(form.notes_size):
+                sum += bring_text_near(pairs[notes_of(form)[j]])
+            for j in range(row.labels_size):
+                sum += pairs[row.labels[j]].json_size
+            if form.url != NOTHING:
+                sum += bring_text_near(pairs[form.url])
+        self.touched = sum
+
+    # What is true of an alert now
+
+    cdef int _begin_portion(self) except -1:
+        # The first one also has to find its way, as into memory that nobody has looked at for a minute.
+        self.portion_bytes = PORTION_BYTES if self.has_begun else PORTION_BYTES // 2
+        self._refresh()
+        self._reserve(1 if self.is_tagging else PORTION_BYTES + PORTION_BYTES // 8)
+        return 0
+
+    cdef int _refresh(self) except -1:
+        """Begin a turn, and know what may have changed since the event loop went on."""
+        cdef Condition test
+        cdef TextSearch word
+        begin_turn(&self.turns)
+        for test in self.tests:
+            verdicts_refresh(&test.verdicts, self.table.pool)
+            verdicts_follow(&test.of_rows, self.table.rows_size, self.table.rows_reused, self.table.last_reused)
+        for word in self.words:
+            word.refresh(self.table.pool)
+        self.effort = 0
+        self.silences_version = self.mutes.silences_version
+        self.silences_everywhere = self.mutes.silences_everywhere
+        self.rules_version = self.mutes.rules_version
+        self.rules_everywhere = self.mutes.rules_everywhere
+        return 0
+
+    cdef bint _look_through(self) except -1:
+        """Ask the conditions about the rows, in the order in which they lie in memory; false when there are more."""
+        cdef uint32_t end = self.table.rows_size, last
+        cdef void* grown
+        if self.tests_size == 0 or (self.has_begun and not self.is_looking):
+            return True
+        if not self.is_looking:
+            self.is_looking = True
+            self.rows_reused = self.table.rows_reused
+        if self.rows_reused != self.table.rows_reused:  # what was found may be of others; each is asked when it comes
+            self.passing_size = 0
+            self.is_looking = False
+            return True
+        last = min(end, self.passing_size + PORTION_EFFORT)
+        grown = realloc(self.passing, last + 1)
+        if grown == NULL:
+            raise MemoryError
+        self.passing = <uint8_t*>grown
+        while self.passing_size < last and self.effort < PORTION_EFFORT:
+            if self.passing_size % BLOCK_ROWS == 0:
+                self._bring_labels_near(self.passing_size, min(last, self.passing_size + BLOCK_ROWS))
+            self.passing[self.passing_size] = self._fulfils(self.passing_size)
+            self.passing_size += 1
+            self.effort += 1
+            if self.passing_size % LOOKED_AT == 0 and should_give_way(&self.turns):
+                break
+        self.is_looking = self.passing_size < end
+        if self.is_looking:
+            end_turn(&self.turns)
+        return not self.is_looking
+
+    cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept:
+        """As :meth:`_bring_near`, with what the first condition has yet to read."""
+        cdef const uint8_t* known = (<Condition>self.tests[0]).of_rows.by_id if self.tests else NULL
+        cdef uint64_t sum = 0
+        cdef uint32_t id
+        cdef Row* row
+        for id in range(first, min(last, self.table.rows_size)):
+            row = &self.table.rows[id]
+            if (known == NULL or known[id] == UNKNOWN) and row.labels != NULL and row.labels_size:
+                sum += row.labels[0] + row.labels[row.labels_size - 1]
+        self.touched = sum
+
+    cdef bint _fulfils(self, uint32_t id) except -1:
+        """Ask the conditions about an alert, which may have gone with its row since somebody looked."""
+        cdef Row* row = &self.table.rows[id]
+        cdef Condition test
+        cdef TextSearch word
+        cdef uint32_t asked
+        cdef bint takes
+        if id >= self.table.rows_size:
+            return False
+        for test in self.tests:
+            if test.of_rows.by_id[id] == UNKNOWN and row.labels != NULL:
+                asked = test.asked
+                test.of_rows.by_id[id] = YES if test.takes(self.table.pool, row) else NO
+                self.effort += (test.asked - asked) * MATCH_EFFORT
+            if test.of_rows.by_id[id] != YES:
+                return False
+        if row.labels == NULL:
+            return False
+        for word in self.words:
+            asked = word.effort
+            takes = word.is_said_by(self.table, row)
+            self.effort += word.effort - asked
+            if not takes:
+                return False
+        return True
+
+    cdef inline bint _is_known(self, uint32_t id) noexcept:
+        """Whether the conditions were asked about the alert that has this row now."""
+        return id < self.passing_size and self.rows_reused == self.table.rows_reused
+
+    cdef bint _is_out(self, uint32_t id) noexcept:
+        """Whether the conditions are known to leave a row out."""
+        return self._is_known(id) and not self.passing[id]
+
+    cdef bint _passes(self, uint32_t id) except -1:
+        """Whether the conditions take an alert, and it is not over."""
+        cdef Row* row
+        if self.tests_size:
+            if self._is_known(id):
+                if not self.passing[id]:
+                    return False
+            elif not self._fulfils(id):
+                return False
+        row = &self.table.rows[id]
+        return is_unset(&row.ends) or not is_before(&row.ends, &self.now)
+
+    cdef tuple _status(self, uint32_t id):
+        """How a listing writes the status of an alert, whether such are wanted, whether it is muted, and how.
+
+        None where it is yet to be found out: then ask again in the next portion.
+        """
+        cdef Row* row = &self.table.rows[id]
+        if row.silences_seen != self.silences_version or row.rules_seen != self.rules_version:
+            if not self._see_mutes(id):
+                return None
+            row = &self.table.rows[id]
+        if self.last_status is not None and row.silenced == self.last_silenced and row.inhibited == self.last_inhibited:
+            return self.last_status
+        key = (<size_t>row.silenced, <size_t>row.inhibited)
+        status = self.statuses.get(key)
+        if status is None:
+            silenced = () if row.silenced == NULL else self.mutes.active(<tuple>row.silenced)
+            inhibited = () if row.inhibited == NULL else <tuple>row.inhibited
+            # The tuples are kept, or another could come to have the address of one.
+            kept = (None if row.silenced == NULL else <tuple>row.silenced, inhibited)
+            text = self.mutes.status_json(silenced, inhibited, self.muted_by)
+            is_wanted = (self.active or silenced or inhibited) and (
+                (self.silenced or not silenced) and (self.inhibited or not inhibited)
+            )
+            state = SILENCED if silenced else INHIBITED if inhibited else ACTIVE
+            status = self.statuses[key] = (text, bool(is_wanted), bool(silenced or inhibited), state, kept)
+            self.effort += STATUS_EFFORT
+        self.last_status, self.last_silenced, self.last_inhibited = status, row.silenced, row.inhibited
+        return status
+
+    cdef bint _is_wanted(self, everywhere, uint32_t id) except -1:
+        """Whether an alert has to be asked about though none of its pairs is marked."""
+        cdef Row* row = &self.table.rows[id]
+        cdef Wanted wanted
+        cdef uint32_t asked
+        cdef bint found
+        if not isinstance(everywhere, Wanted):
+            return everywhere
+        wanted = <Wanted>everywhere
+        asked = wanted.asked
+        found = wanted.has_any(self.table.pool, row.labels, row.labels_size)
+        self.effort += (wanted.asked - asked) * MATCH_EFFORT
+        return found
+
+    cdef bint _see_mutes(self, uint32_t id) except -1:
+        """Know what mutes an alert; false where that takes longer than a portion: go on in the next one."""
+        cdef uint32_t marks = self.table.marks_of(id)
+        cdef dict labels = None
+        cdef Row* row = &self.table.rows[id]
+        if row.silences_seen != self.silences_version:
+            found = None
+            if marks & SILENCE_ANCHOR or self._is_wanted(self.silences_everywhere, id):
+                labels = self.table._texts(row.labels, row.labels_size)
+                found = self.mutes.matching(labels, self.table.key_of(id))
+                if found is None:
+                    return False
+                self.effort += PORTION_EFFORT if has_lasted(&self.turns) else MUTE_EFFORT + MATCH_EFFORT * len(found)
+            row = &self.table.rows[id]
+            replace(&row.silenced, found)
+            row.silences_seen = self.silences_version
+        if row.rules_seen != self.rules_version:
+            found = None
+            if not marks & NO_TARGET and (marks & TARGET_ANCHOR or self._is_wanted(self.rules_everywhere, id)):
+                if labels is None:
+                    labels = self.table._texts(row.labels, row.labels_size)
+                if not marks & TARGET:
+                    marks = TARGET if self.mutes.is_target(labels) else NO_TARGET
+                    self.table.rows[id].marks |= marks
+                if marks & TARGET:
+                    found = self.mutes.inhibiting(labels, self.table.key_of(id), id)
+                    if found is None:
+                        return False
+                self.effort += PORTION_EFFORT if has_lasted(&self.turns) else MUTE_EFFORT
+            row = &self.table.rows[id]
+            replace(&row.inhibited, found)
+            row.rules_seen = self.rules_version
+        return True
+
+    # The list of alerts
+
+    def alerts(self):
+        cdef Ordered* at
+        cdef size_t place
+        cdef uint32_t count, i
+        cdef uint32_t block[BLOCK_ROWS]
+        cdef uint32_t last_row
+        cdef uint64_t last_fingerprint
+        cdef bint is_first = not self.has_begun
+        self._begin_portion()
+        if not self._look_through():
+            return b""
+        self.table.sort_order()
+        make_it_worth(&self.turns)
+        if is_first:
+            self.has_begun = True
+            self._write(b"[")
+            place = 0
+        else:
+            place = self.table.first_behind(self.last_fingerprint, self.last_row)
+        while place < self.table.sorted_size:
+            if self.size >= self.portion_bytes or self.effort >= PORTION_EFFORT:
+                return self._portion()
+            count = 0
+            last_row, last_fingerprint = self.last_row, self.last_fingerprint
+            while place < self.table.sorted_size and count < BLOCK_ROWS and self.effort < PORTION_EFFORT:
+                at = &self.table.order[place]
+                self.last_row = at.row
+                self.effort += 1
+                place += 1
+                if self._is_out(at.row) or not self.table.states[at.row] & STORED:
+                    continue
+                # What is known to pass is not looked at before its memory was brought near.
+                if self.tests_size == 0 or self._is_known(at.row) or self._passes(at.row):
+                    block[count] = at.row
+                    count += 1
+            self.last_fingerprint = self.table.rows[self.last_row].fingerprint
+            self._bring_near(block, count)
+            for i in range(count):
+                if i and (self.size >= self.portion_bytes or self.effort >= 2 * PORTION_EFFORT):  # the next goes on here
+                    self.last_row, self.last_fingerprint = block[i - 1], self.table.rows[block[i - 1]].fingerprint
+                    return self._portion()
+                if not self._show_alert(block[i]):
+                    if i:
+                        last_row, last_fingerprint = block[i - 1], self.table.rows[block[i - 1]].fingerprint
+                    self.last_row, self.last_fingerprint = last_row, last_fingerprint
+                    return self._portion()
+            if should_give_way(&self.turns):
+                return self._portion()
+        self.is_done = True
+        self._write(b"]\n")
+        return self._portion()
+
+    cdef bint _show_alert(self, uint32_t id) except -1:
+        """Write an alert if it is wanted; false where that is yet to be found out."""
+        cdef bytes receivers
+        if not self._passes(id):
+            return True
+        receivers = self._receivers(self.table.rows[id].place)
+        if receivers is None:
+            return True
+        status = self._status(id)
+        if status is None:
+            return False
+        if status[1]:
+            if self.has_item:
+                self._write(b",")
+            self.has_item = True
+            self._write_alert(id, receivers, <bytes>status[0])
+        return True
+
+    cdef bytes _receivers(self, uint32_t place):
+        """The receivers of a place as JSON, None when the filter takes none of them."""
+        cdef Place* at
+        if place == NOTHING:
+            return b"[]" if self.takes_receivers is None or self.takes_receivers(()) else None
+        at = &self.places.places[place]
+        if self.takes_receivers is None:
+            return <bytes>at.receivers
+        found = self.receivers.get(place)
+        if found is None or found[0] is not <object>at.names:
+            names = <object>at.names
+            found = self.receivers[place] = (names, <bytes>at.receivers if self.takes_receivers(names) else None)
+        return found[1]
+
+    def count(self):
+        cdef uint32_t id
+        self._refresh()
+        while self.counted_to < self.table.rows_size:
+            if self.effort >= PORTION_EFFORT:
+                return None
+            id = self.counted_to
+            if self.table.rows[id].labels != NULL and self.table.rows[id].groups and not self._count(id):
+                return None
+            self.counted_to += 1
+            self.effort += 1
+        return self.heard, self.muted
+
+    def count_in(self, Members group not None):
+        self._refresh()
+        if self.counted_to == 0:
+            self.heard = self.muted = 0
+        while self.counted_to < group.size:
+            if self.effort >= PORTION_EFFORT:
+                return None
+            if not self._count(group.rows[self.counted_to]):
+                return None
+            self.counted_to += 1
+            self.effort += 1
+        self.counted_to = 0
+        return self.heard, self.muted
+
+    cdef bint _count(self, uint32_t id) except -1:
+        """Count an alert; false where it is yet to be found out what mutes it."""
+        if self._is_active(id):
+            status = self._status(id)
+            if status is None:
+                return False
+            if status[2]:
+                self.muted += 1
+            else:
+                self.heard += 1
+        return True
+
+    cdef bint _is_active(self, uint32_t id) noexcept:
+        cdef Row* row = &self.table.rows[id]
+        return is_unset(&row.ends) or is_before(&self.now, &row.ends)
+
+    # The list of groups
+
+    def set_groups(self, list groups):
+        self.groups = groups
+
+    def in_groups(self):
+        cdef uint32_t last
+        cdef Members group
+        self._begin_portion()
+        if not self._look_through():
+            return b""
+        if not self.has_begun:
+            self.has_begun = True
+            self._write(b"[")
+            self.group_at = 0
+        while self.group_at < <uint32_t>len(self.groups):
+            group = <Members>self.groups[self.group_at]
+            self._bring_groups_near()
+            if self.shown == NULL and not self._open_group(group):
+                return self._portion()
+            while self.shown_at < self.shown_size:
+                if self.size >= 4 * self.portion_bytes or self.effort >= 4 * PORTION_EFFORT or is_late(&self.turns):
+                    self._pin()
+                if self.group_pinned and (self.size >= self.portion_bytes or self.effort >= PORTION_EFFORT):
+                    return self._portion()
+                last = min(self.shown_size, self.shown_at + BLOCK_ROWS)
+                if self.group_at >= self.near_to:
+                    self._bring_near(self.shown + self.shown_at, last - self.shown_at)
+                self.effort += last - self.shown_at
+                while self.shown_at < last and self.size < 4 * self.portion_bytes and self.effort < 4 * PORTION_EFFORT:
+                    if not self._show_member(self.shown[self.shown_at]):
+                        self._pin()
+                        return self._portion()
+                    self.shown_at += 1
+                if self.group_pinned and should_give_way(&self.turns):
+                    return self._portion()
+            if self.group_open and not self._has_tail(group):
+                return self._portion()
+            self._close_group(group)
+            if self.size >= self.portion_bytes or self.effort >= PORTION_EFFORT:
+                break
+            if self.group_at >= self.near_to and should_give_way(&self.turns):
+                break
+        if self.group_at < <uint32_t>len(self.groups):
+            return self._portion()
+        self.is_done = True
+        self._write(b"]\n")
+        return self._portion()
+
+    cdef int _bring_groups_near(self) except -1:
+        """Touch the members of the next groups together, as most have few."""
+        cdef uint32_t block[BLOCK_ROWS]
+        cdef uint32_t count = 0, i
+        cdef Members group
+        if self.group_at < self.near_to:
+            return 0
+        self.near_to = self.group_at
+        while self.near_to < <uint32_t>len(self.groups):
+            group = <Members>self.groups[self.near_to]
+            if count + group.size > BLOCK_ROWS:
+                break
+            for i in range(group.size):
+                block[count] = group.rows[i]
+                count += 1
+            self.near_to += 1
+        self._bring_near(block, count)
+        return 0
+
+    cdef bint _open_group(self, Members group) except -1:
+        """Take the members as they are now; false while they are still being sorted."""
+        self.shown_size = self.shown_at = 0
+        self.group_open = False
+        if group.is_closed or (self.takes_receivers is not None and not self.takes_receivers((group.receiver,))):
+            self.shown = <uint32_t*>malloc(1)
+            if self.shown == NULL:
+                raise MemoryError
+            return True
+        if not group.sort_some(COMPARISONS):
+            return False
+        muted_by = group.muted_by
+        if muted_by is not self.muted_by and muted_by != self.muted_by:
+            self.statuses.clear()
+            self.last_status = None
+            self.muted_by = muted_by
+        self.shown = <uint32_t*>malloc((group.size + 1) * sizeof(uint32_t))
+        if self.shown == NULL:
+            raise MemoryError
+        if group.size:
+            memcpy(self.shown, group.rows, group.size * sizeof(uint32_t))
+        self.shown_size = group.size
+        if group.size > WHOLE_GROUP:
+            self._pin()
+        return True
+
+    cdef bint _show_member(self, uint32_t id) except -1:
+        """As :meth:`_show_alert`, for one of a group."""
+        cdef bytes receivers
+        if not self._passes(id):
+            return True
+        status = self._status(id)
+        if status is None:
+            return False
+        if not status[1]:
+            return True
+        receivers = self._group_receivers(self.table.rows[id].place)
+        if self.group_open:
+            self._write(b",")
+        else:
+            if self.has_item:
+                self._write(b",")
+            self._write(b'{"alerts":[')
+            self.group_open = True
+            self.has_item = True
+        self._write_alert(id, receivers, <bytes>status[0])
+        return True
+
+    cdef bint _has_tail(self, Members group) except -1:
+        """See that what is written behind the alerts is there; false while there is more to do for it."""
+        if self.tail is None:
+            if group.tail is not None and group.keeps_tail:
+                return True
+            made = group.make_tail(group)
+            if isinstance(made, bytes):
+                group.tail = made
+                return True
+            self.tail = made
+        try:
+            next(self.tail)
+        except StopIteration as end:
+            self.tail = None
+            group.tail = end.value
+            return True
+        return False
+
+    cdef int _close_group(self, Members group) except -1:
+        if self.group_open:
+            self._write(b"],")
+            self._write(group.tail)
+        self._unpin()
+        self.group_at += 1
+        return 0
+
+    cdef void _pin(self) noexcept:
+        """Keep the rows of the group that is shown until it has been."""
+        cdef uint32_t i
+        if not self.group_pinned:
+            self.group_pinned = True
+            for i in range(self.shown_size):
+                self.table.rows[self.shown[i]].refs += 1
+
+    cdef void _unpin(self) noexcept:
+        cdef uint32_t i
+        if self.shown != NULL and self.group_pinned:
+            for i in range(self.shown_size):
+                self.table.rows[self.shown[i]].refs -= 1
+                self.table.let_go(self.shown[i])
+        free(self.shown)
+        self.shown = NULL
+        self.group_pinned = False
+
+    cdef bytes _group_receivers(self, uint32_t place):
+        """The names of the receivers that the filter takes, sorted and each once, as JSON."""
+        if place == NOTHING:
+            return b"[]"
+        names = <tuple>self.places.places[place].names
+        if self.takes_receivers is None and PyTuple_GET_SIZE(names) == 1:  # nothing to sort, as of most
+            return <bytes>self.places.places[place].receivers
+        if names is self.last_names:
+            return self.last_receivers
+        found = self.receivers.get(names)
+        if found is None:
+            if self.takes_receivers is None:
+                taken = names
+            else:
+                taken = [name for name in names if self.takes_receivers((name,))]
+            found = self.receivers[names] = self.mutes.receivers_json(tuple(sorted(set(taken))))
+        self.last_names, self.last_receivers = names, found
+        return found
+
+
+cdef inline int replace(PyObject** place, object found) except -1:
+    """Put a tuple where another was; an empty one is none."""
+    cdef PyObject* old = place[0]
+    if not found:
+        place[0] = NULL
+    else:
+        Py_INCREF(found)
+        place[0] = <PyObject*>found
+    Py_XDECREF(old)
+    return 0

@@ -1,0 +1,415 @@
+# cython: freethreading_compatible=True
+"""Groups summed up: what a listing would show of each, counted and compared instead of written.
+
+Alerts are counted in the order of their rows, by who is in the same groups, and these counts are added up for each
+group. Going from group to group would have to wait for the memory of each alert.
+"""
+
+cimport cython
+from libc.stdint cimport int32_t, uint8_t, uint32_t, uint64_t
+from libc.stdlib cimport calloc, free, malloc, realloc
+from libc.string cimport memset
+
+from amfast._ext.listing.alert_states cimport (
+    IS_INHIBITED,
+    IS_SILENCED,
+    NOT_KNOWN,
+    SEVERITIES_MAX,
+    AlertState,
+    AlertStates,
+    Passing,
+)
+from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.codec.instant cimport Instant, is_before, total_ns
+from amfast._ext.listing.listing cimport ACTIVE, INHIBITED, MUTED, PORTION_EFFORT, SILENCED, STATES, Listing
+from amfast._ext.alerts.pieces cimport put, put_pairs
+from amfast._ext.alerts.pool cimport WORD_BYTES, Pool
+from amfast._ext.containers.sections cimport Sections, section_of, sections_free, sections_init
+from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next
+from amfast._ext.alerts.table cimport Form, Row, StoredAlert, Table, notes_of
+
+cdef enum:
+    HEARD = 1 << 16  # more than any rank: an active alert tells more than a muted one, however bad that is
+    GROUP_EFFORT = 25  # of all that is done for one, in rows
+    ROW_EFFORT = 2
+    ROWS_AN_EFFORT = 8  # that are counted
+    NOT_TAKEN = 1  # by the matchers
+    TAKEN = 2
+
+cdef struct Found:
+    # What is worst, and what is oldest, among some alerts of a group.
+    int32_t severity  # 0 for none yet, else its number and one
+    Instant starts
+
+cdef struct Tally:
+    uint32_t[STATES] counts
+    Found heard
+    Found quiet
+
+cdef struct GroupTally:
+    void* members  # only compared; the states of the alerts hold them
+    bint is_wanted  # by the filter
+    Tally tally
+
+cdef struct Spot:
+    # Alerts that are in the same groups.
+    bint is_known
+    bint is_wanted  # by the filter, in any of them
+    bint is_muted  # in all that are wanted
+    Tally tally
+
+
+cdef inline uint32_t tag_of(Members group) noexcept:
+    return <uint32_t>((<uint64_t><size_t><void*>group * 0x9E3779B97F4A7C15ULL) >> 32)
+
+
+cdef inline void note(Found* found, int32_t severity, Instant* starts, const int32_t* ranks) noexcept:
+    if found.severity == 0 or is_before(starts, &found.starts):
+        found.starts = starts[0]
+    if found.severity == 0 or ranks[severity - 1] > ranks[found.severity - 1]:
+        found.severity = severity
+
+
+cdef inline void note_all(Found* found, Found* others, const int32_t* ranks) noexcept:
+    if others.severity:
+        note(found, others.severity, &others.starts, ranks)
+
+
+@cython.final
+@cython.no_gc_clear  # the pairs are let go with it
+cdef class _Shared:
+    """The pairs that all of some alerts have. They are held, as the event loop goes on between two alerts."""
+
+    cdef Pool pool
+    cdef uint32_t* pairs
+    cdef uint32_t size
+    cdef bint has_begun
+
+    def __cinit__(self, Pool pool not None):
+        self.pool = pool
+
+    def __dealloc__(self):
+        cdef uint32_t i
+        for i in range(self.size):
+            self.pool.drop(self.pairs[i])
+        free(self.pairs)
+
+    cdef int narrow(self, const uint32_t* pairs, uint32_t size) except -1:
+        """Keep what is also among these; both are in the order of names."""
+        cdef uint32_t i, j, kept = 0
+        if not self.has_begun:
+            self.has_begun = True
+            self.pairs = <uint32_t*>malloc((size + 1) * sizeof(uint32_t))
+            if self.pairs == NULL:
+                raise MemoryError
+            for i in range(size):
+                self.pairs[i] = pairs[i]
+                self.pool.pairs[pairs[i]].refs += 1
+            self.size = size
+            return 0
+        for i in range(self.size):
+            j = 0
+            while j < size and pairs[j] != self.pairs[i]:
+                j += 1
+            if j < size:
+                self.pairs[kept] = self.pairs[i]
+                kept += 1
+            else:
+                self.pool.drop(self.pairs[i])
+        self.size = kept
+        return 0
+
+    cdef bytes json(self):
+        return json_of(self.pool, self.pairs, self.size)
+
+    cdef bytes json_besides(self, const uint32_t* pairs, uint32_t size):
+        """Those of an alert that the others do not share."""
+        cdef uint32_t* others = <uint32_t*>malloc((size + 1) * sizeof(uint32_t))
+        cdef uint32_t i, j, count = 0
+        if others == NULL:
+            raise MemoryError
+        for i in range(size):
+            j = 0
+            while j < self.size and self.pairs[j] != pairs[i]:
+                j += 1
+            if j == self.size:
+                others[count] = pairs[i]
+                count += 1
+        try:
+            return json_of(self.pool, others, count)
+        finally:
+            free(others)
+
+
+cdef bytes json_of(Pool pool, const uint32_t* pairs, uint32_t size):
+    """Some pairs as a JSON object."""
+    cdef size_t room = 2 + WORD_BYTES
+    cdef uint32_t i
+    cdef uint8_t* out
+    cdef uint8_t* at
+    for i in range(size):
+        room += pool.pairs[pairs[i]].json_size + 1
+    out = <uint8_t*>malloc(room)
+    if out == NULL:
+        raise MemoryError
+    at = put(out, b"{", 1)
+    at = put_pairs(at, pool.pairs, pairs, size)
+    at = put(at, b"}", 1)
+    try:
+        return (<char*>out)[:at - out]
+    finally:
+        free(out)
+
+
+@cython.final
+cdef class Summary:
+    """See the stub."""
+
+    cdef Listing listing
+    cdef Table table
+    cdef AlertStates states
+    cdef Passing passing
+    cdef object takes
+    cdef uint32_t[SEVERITIES_MAX * STATES] totals
+    cdef uint32_t counted_to  # row
+    cdef Spot* spots
+    cdef uint32_t spots_size
+    cdef uint32_t added_to  # spot
+    cdef Sections by_group  # the number of the tally of each
+    cdef GroupTally* tallies
+    cdef uint32_t tallies_size, tallies_room
+    cdef uint32_t at  # the next member of the group under way
+    cdef _Shared labels, notes
+    cdef StoredAlert oldest  # of the worst so far
+    cdef int32_t weight  # how bad that one is
+
+    def __cinit__(self, Listing listing not None, AlertStates states not None, takes, Passing passing=None):
+        self.listing = listing
+        self.table = listing.table
+        self.states = states
+        self.takes = takes
+        self.passing = Passing() if passing is None else passing
+        sections_init(&self.by_group)
+        self.spots_size = <uint32_t>len(states.spots)
+        self.spots = <Spot*>calloc(self.spots_size + 1, sizeof(Spot))
+        if self.spots == NULL:
+            raise MemoryError
+
+    def __dealloc__(self):
+        free(self.spots)
+        free(self.tallies)
+        sections_free(&self.by_group)
+
+    def begin(self):
+        """See the stub."""
+        cdef Listing listing = self.listing
+        listing._refresh()
+        self.states.begin_turn(listing)
+        return self._count_rows() and self._add_up()
+
+    cdef bint _count_rows(self) except -1:
+        """Count each alert once; false when there are more."""
+        cdef Listing listing = self.listing
+        cdef AlertStates states = self.states
+        cdef AlertState* alert
+        cdef int state
+        cdef Spot* spot
+        self.passing.fit(states.size)
+        while self.counted_to < states.size:
+            if self.counted_to % ROWS_AN_EFFORT == 0:
+                if listing.effort >= PORTION_EFFORT:
+                    return False
+                listing.effort += 1
+            alert = &states.rows[self.counted_to]
+            self.counted_to += 1
+            if alert.spot == NOTHING:
+                continue
+            if not self._takes(self.counted_to - 1, alert.since):  # asked of all, or it would not be known up to here
+                continue
+            state = self._state(alert.mutes)
+            if state < 0:
+                continue
+            spot = &self.spots[alert.spot]
+            if not spot.is_known:
+                self._look_at_groups(spot, <tuple>states.spots[alert.spot])
+            if not spot.is_wanted:
+                continue
+            spot.tally.counts[state] += 1
+            note(
+                &spot.tally.heard if state == ACTIVE else &spot.tally.quiet,
+                alert.severity + 1,
+                &alert.starts,
+                states.ranks,
+            )
+            self.totals[alert.severity * STATES + (MUTED if state == ACTIVE and spot.is_muted else state)] += 1
+        self.passing.round = states.round
+        return True
+
+    cdef inline bint _takes(self, uint32_t id, uint32_t since) except -1:
+        """Whether the filter takes an alert. Matchers are asked once, but words may be in annotations, which change."""
+        cdef uint8_t* known = &self.passing.by_row[id]
+        if self.listing.tests_size == 0:
+            return True
+        if known[0] == 0 or since > self.passing.round or self.listing.words:
+            self.listing.effort += 1
+            known[0] = TAKEN if self.listing._fulfils(id) else NOT_TAKEN
+        return known[0] == TAKEN
+
+    cdef int _look_at_groups(self, Spot* spot, tuple groups) except -1:
+        cdef Members group
+        spot.is_known = spot.is_muted = True
+        for group in groups:
+            if self._is_wanted(group):
+                spot.is_wanted = True
+                spot.is_muted = spot.is_muted and bool(group.muted_by)
+        self.listing.effort += GROUP_EFFORT
+        return 0
+
+    cdef GroupTally* _find(self, Members group) noexcept:
+        cdef uint32_t tag = tag_of(group)
+        cdef Slots* slots = section_of(&self.by_group, tag)
+        cdef uint32_t at = slots_home(slots, tag)
+        while slots.at[at].id != NOTHING:
+            if slots.at[at].tag == tag and self.tallies[slots.at[at].id].members == <void*>group:
+                return &self.tallies[slots.at[at].id]
+            at = slots_next(slots, at)
+        return NULL
+
+    cdef Tally* _tally_of(self, Members group) noexcept:
+        """NULL if the filter leaves the group out, or all its alerts."""
+        cdef GroupTally* found = self._find(group)
+        return &found.tally if found != NULL and found.is_wanted else NULL
+
+    cdef bint _is_wanted(self, Members group) except -1:
+        """Whether the filter takes a group. It has a tally after this."""
+        cdef uint32_t room = self.tallies_room * 2 + 64, tag = tag_of(group)
+        cdef GroupTally* found = self._find(group)
+        cdef void* grown
+        if found != NULL:
+            return found.is_wanted
+        if self.tallies_size == self.tallies_room:
+            grown = realloc(self.tallies, room * sizeof(GroupTally))
+            if grown == NULL:
+                raise MemoryError
+            self.tallies = <GroupTally*>grown
+            self.tallies_room = room
+        found = &self.tallies[self.tallies_size]
+        memset(found, 0, sizeof(GroupTally))
+        found.members, found.is_wanted = <void*>group, self.takes(group)
+        slots_add(section_of(&self.by_group, tag), tag, self.tallies_size)
+        self.tallies_size += 1
+        return found.is_wanted
+
+    cdef bint _add_up(self) except -1:
+        """Add what was counted to the groups; false when there is more."""
+        cdef Spot* spot
+        cdef Tally* tally
+        cdef Members group
+        cdef int state
+        while self.added_to < self.spots_size:
+            if self.listing.effort >= PORTION_EFFORT:
+                return False
+            spot = &self.spots[self.added_to]
+            self.added_to += 1
+            if not spot.is_wanted:
+                continue
+            self.listing.effort += GROUP_EFFORT
+            for group in <tuple>self.states.spots[self.added_to - 1]:
+                tally = self._tally_of(group)
+                if tally == NULL:
+                    continue
+                is_muted = bool(group.muted_by)
+                for state in range(STATES):
+                    tally.counts[MUTED if is_muted and state == ACTIVE else state] += spot.tally.counts[state]
+                note_all(&tally.quiet if is_muted else &tally.heard, &spot.tally.heard, self.states.ranks)
+                note_all(&tally.quiet, &spot.tally.quiet, self.states.ranks)
+        return True
+
+    def of_group(self, Members group not None):
+        """See the stub."""
+        cdef Tally* tally = self._tally_of(group)
+        cdef Found* found
+        if tally == NULL:
+            return ()
+        found = &tally.heard if tally.heard.severity else &tally.quiet
+        if found.severity == 0:
+            return ()
+        return (
+            (tally.counts[0], tally.counts[1], tally.counts[2], tally.counts[3]),
+            found.severity - 1,
+            total_ns(&found.starts),
+            found.starts.offset_s,
+        )
+
+    def compare(self, Members group not None):
+        """See the stub."""
+        cdef uint32_t id
+        cdef int32_t weight
+        cdef int mutes, state
+        cdef Row* row
+        cdef Form* form
+        cdef bint is_muted = bool(group.muted_by)
+        if self.labels is None:
+            self.labels, self.notes = _Shared(self.table.pool), _Shared(self.table.pool)
+            self.oldest = None
+            self.at = 0
+        while self.at < group.size:
+            if self.listing.effort >= PORTION_EFFORT:
+                return None
+            id = group.rows[self.at]
+            self.at += 1
+            self.listing.effort += 2 * ROW_EFFORT
+            if not self.listing._passes(id):
+                continue
+            mutes = self.states.mutes_of(self.listing, id)
+            if mutes == NOT_KNOWN:
+                self.at -= 1
+                return None
+            state = self._state(mutes)
+            if state < 0:
+                continue
+            weight = self.states.ranks[self.states.severity_of(id)]
+            if state == ACTIVE and not is_muted:
+                weight += HEARD
+            row = &self.table.rows[id]
+            form = &self.table.forms[row.said]
+            self.labels.narrow(row.labels, row.labels_size)
+            self.notes.narrow(notes_of(form), form.notes_size)
+            if (
+                self.oldest is None
+                or weight > self.weight
+                or weight == self.weight and self._is_older(row, &self.table.rows[self.oldest.row])
+            ):
+                self.oldest, self.weight = self.table.look_at(id), weight
+                self.listing.effort += GROUP_EFFORT
+        result = ()
+        if self.oldest is not None:
+            row = &self.table.rows[self.oldest.row]
+            form = &self.table.forms[row.said]
+            result = (
+                self.labels.json(),
+                self.notes.json(),
+                self.labels.json_besides(row.labels, row.labels_size),
+                self.notes.json_besides(notes_of(form), form.notes_size),
+            )
+        self.labels = self.notes = self.oldest = None
+        return result
+
+    cdef bint _is_older(self, Row* one, Row* other) noexcept:
+        """Whether it began before; of those that began together one is chosen, the same on all nodes."""
+        if is_before(&one.starts, &other.starts):
+            return True
+        return not is_before(&other.starts, &one.starts) and one.fingerprint < other.fingerprint
+
+    def total(self, int severity):
+        """See the stub."""
+        return tuple([self.totals[severity * STATES + state] for state in range(STATES)])
+
+    cdef inline int _state(self, int mutes) noexcept:
+        """How an alert counts that is muted so, -1 for one that the filter leaves out."""
+        cdef Listing listing = self.listing
+        if mutes & IS_SILENCED:
+            return SILENCED if listing.silenced and (listing.inhibited or not mutes & IS_INHIBITED) else -1
+        if mutes & IS_INHIBITED:
+            return INHIBITED if listing.inhibited else -1
+        return ACTIVE if listing.active else -1

@@ -1,0 +1,172 @@
+# cython: freethreading_compatible=True
+"""The worst alerts of a group, in their order, for whoever does not want all of them."""
+
+cimport cython
+from libc.stdint cimport int32_t, uint32_t, uint64_t
+from libc.stdlib cimport free, malloc, qsort
+
+from amfast._ext.listing.alert_states cimport AlertStates
+from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.codec.instant cimport Instant, is_before
+from amfast._ext.listing.listing cimport ACTIVE, PORTION_EFFORT, Listing
+from amfast._ext.alerts.table cimport Row, Table
+
+cdef enum:
+    HEARD = 1 << 16  # more than any rank: an active alert comes before all muted ones, however bad those are
+    ROW_EFFORT = 3
+    PORTION_BYTES = 256 * 1024
+
+cdef struct Kept:
+    int32_t weight
+    uint32_t row
+    uint64_t fingerprint
+    Instant starts
+
+
+cdef int by_order(const void* one, const void* other) noexcept nogil:
+    """The worst first, and of these the oldest. Those that began together have an order that is the same everywhere."""
+    cdef Kept* a = <Kept*>one
+    cdef Kept* b = <Kept*>other
+    if a.weight != b.weight:
+        return -1 if a.weight > b.weight else 1
+    if is_before(&a.starts, &b.starts):
+        return -1
+    if is_before(&b.starts, &a.starts):
+        return 1
+    return (a.fingerprint > b.fingerprint) - (a.fingerprint < b.fingerprint)
+
+
+@cython.final
+@cython.no_gc_clear  # the rows are let go with it
+cdef class WorstAlerts:
+    """See the stub."""
+
+    cdef Listing listing
+    cdef AlertStates states
+    cdef Table table
+    cdef Members group
+    cdef uint32_t most
+    cdef uint32_t looked_to  # member
+    cdef Kept* kept  # up to twice as many as are wanted: then they are sorted, and the second half goes
+    cdef uint32_t size
+    cdef bint was_cut  # what comes behind the last one that is wanted is of no interest since
+    cdef uint32_t written_to
+    cdef bint has_item
+    cdef dict matching  # the number of alerts by silence
+    cdef readonly dict inhibitors
+
+    def __cinit__(self, Listing listing not None, AlertStates states not None, Members group not None, uint32_t most):
+        self.listing = listing
+        self.states = states
+        self.table = listing.table
+        self.group = group
+        self.most = most
+        self.matching, self.inhibitors = {}, {}
+        self.kept = <Kept*>malloc((2 * <size_t>most + 1) * sizeof(Kept))
+        if self.kept == NULL:
+            raise MemoryError
+
+    def __dealloc__(self):
+        if self.kept != NULL:
+            self._cut(0)
+        free(self.kept)
+
+    cdef int _begin(self) except -1:
+        """Know what may have changed since the event loop went on."""
+        cdef Listing listing = self.listing
+        listing._refresh()
+        self.states.begin_turn(listing)
+        if listing.muted_by != self.group.muted_by:
+            listing.statuses.clear()
+            listing.last_status = None
+            listing.muted_by = self.group.muted_by
+        return 0
+
+    def look(self):
+        """See the stub."""
+        cdef Listing listing = self.listing
+        cdef uint32_t id
+        self._begin()
+        while self.looked_to < self.group.size:
+            if listing.effort >= PORTION_EFFORT:
+                return False
+            id = self.group.rows[self.looked_to]
+            self.looked_to += 1
+            listing.effort += ROW_EFFORT
+            if not listing._passes(id):
+                continue
+            status = listing._status(id)
+            if status is None:
+                self.looked_to -= 1
+                return False
+            if status[1]:
+                self._count_mutes(&self.table.rows[id])
+                self._keep(id, status[3] == ACTIVE and not self.group.muted_by)
+        self._sort()
+        return True
+
+    @property
+    def silences(self):
+        """See the stub."""
+        in_force = self.listing.mutes.active(tuple(self.matching))
+        return {silence: self.matching[silence] for silence in in_force}
+
+    cdef int _count_mutes(self, Row* row) except -1:
+        if row.silenced != NULL:
+            for silence in <tuple>row.silenced:
+                self.matching[silence] = self.matching.get(silence, 0) + 1
+                self.listing.effort += ROW_EFFORT
+        if row.inhibited != NULL:
+            for source in <tuple>row.inhibited:
+                self.inhibitors[source] = self.inhibitors.get(source, 0) + 1
+                self.listing.effort += ROW_EFFORT
+        return 0
+
+    cdef int _keep(self, uint32_t id, bint is_heard) except -1:
+        cdef Row* row = &self.table.rows[id]
+        cdef Kept* kept = &self.kept[self.size]
+        kept.weight = self.states.ranks[self.states.severity_of(id)] + (HEARD if is_heard else 0)
+        kept.row, kept.fingerprint, kept.starts = id, row.fingerprint, row.starts
+        if self.was_cut and by_order(kept, &self.kept[self.most - 1]) > 0:
+            return 0
+        row.refs += 1
+        self.size += 1
+        if self.size > 2 * self.most:
+            self._sort()
+            self.was_cut = True
+        return 0
+
+    cdef void _sort(self) noexcept:
+        qsort(self.kept, self.size, sizeof(Kept), by_order)
+        self._cut(self.most)
+
+    cdef void _cut(self, uint32_t size) noexcept:
+        cdef uint32_t id
+        while self.size > size:
+            self.size -= 1
+            id = self.kept[self.size].row
+            self.table.rows[id].refs -= 1
+            self.table.let_go(id)
+
+    def portion(self):
+        """See the stub."""
+        cdef Listing listing = self.listing
+        cdef uint32_t id
+        if self.written_to == self.size:
+            return None
+        self._begin()
+        listing._reserve(1)
+        while self.written_to < self.size and listing.size < PORTION_BYTES:
+            id = self.kept[self.written_to].row
+            self.written_to += 1
+            status = listing._status(id)
+            if status is None:
+                self.written_to -= 1
+                break
+            if not listing._passes(id) or not status[1]:  # it has changed since
+                continue
+            if self.has_item:
+                listing._write(b",")
+            self.has_item = True
+            listing._write_alert(id, listing._group_receivers(self.table.rows[id].place), <bytes>status[0])
+        return listing._portion()

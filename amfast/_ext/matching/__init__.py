@@ -1,0 +1,1 @@
+"""The engine for regular expressions, and the index of matchers."""

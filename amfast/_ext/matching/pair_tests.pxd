@@ -1,0 +1,60 @@
+# Tests of label pairs, for listings and whoever else asks much about many alerts.
+
+cimport cython
+from libc.stdint cimport uint8_t, uint32_t
+
+from amfast._ext.alerts.pool cimport Pool
+from amfast._ext.alerts.table cimport PairTest, Row
+from amfast._ext.alerts.verdicts cimport Verdicts
+
+cdef enum Verdict:
+    UNKNOWN
+    YES
+    NO
+    OTHER_NAME
+
+@cython.final
+cdef class Condition:
+    cdef object matches
+    cdef bytes name
+    cdef bytes value
+    cdef bint is_equality
+    cdef bint wants_equal
+    cdef bint without  # the verdict on an alert that lacks the label
+    cdef Verdicts verdicts
+    cdef Verdicts of_rows  # so that who asks again, as dashboards do, reads no labels
+    cdef uint32_t asked  # how often, so far
+    cdef uint32_t label_at  # where the last alert had the label
+
+    cdef Verdict _work_out(self, Pool pool, uint32_t id) except *
+
+    cdef inline bint takes(self, Pool pool, Row* row) except -1:
+        cdef uint32_t i
+        cdef uint8_t verdict
+        if self.label_at < row.labels_size:  # the next alert mostly has it there, too
+            verdict = self.verdicts.by_id[row.labels[self.label_at]]
+            if verdict == YES or verdict == NO:
+                return verdict == YES
+        for i in range(row.labels_size):
+            verdict = self.verdicts.by_id[row.labels[i]]
+            if verdict == UNKNOWN:
+                verdict = self.verdicts.by_id[row.labels[i]] = self._work_out(pool, row.labels[i])
+            if verdict != OTHER_NAME:
+                self.label_at = i
+                return verdict == YES
+        return self.without
+
+@cython.final
+cdef class Sieve:
+    cdef dict finders, named  # by the name of a label
+
+    cdef bint rules_out(self, Pool pool, uint32_t id) except -1
+
+cdef class Wanted(PairTest):
+    cdef object wants
+    cdef Sieve sieve
+    cdef list added  # names in UTF-8, and patterns that are wanted besides since it was made
+    cdef Verdicts verdicts
+    cdef uint32_t asked  # how often, so far
+
+    cdef uint8_t _ask_added(self, Pool pool, uint32_t id, uint8_t verdict) except *

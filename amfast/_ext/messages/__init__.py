@@ -1,0 +1,1 @@
+"""The JSON of alerts in notifications and in the history."""

@@ -1,0 +1,207 @@
+# cython: freethreading_compatible=True
+"""What alerts came to fire and which ended, for whoever keeps a history: found by looking, so that nobody has to tell."""
+
+cimport cython
+from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
+from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
+from libc.stdlib cimport free
+
+from amfast._ext.alerts.grouping cimport Members, Places
+from amfast._ext.codec.instant cimport ZERO_S, Instant, instant_of, is_before, is_unset
+from amfast._ext.messages.message cimport Text, hash_of, put_text, reserve
+from amfast._ext.alerts.pieces cimport put, put_hex, put_pairs
+from amfast._ext.alerts.pool cimport WORD_BYTES, Pair, Pool
+from amfast._ext.containers.slots cimport NOTHING
+from amfast._ext.alerts.table cimport NOTED, Form, Row, Table, notes_of
+
+cdef enum:
+    ROWS_A_STEP = 50000  # some hundred microseconds
+    BYTES_A_STEP = 65536  # likewise, and up to a millisecond where each alert has a group of its own
+    BEGUN_A_STEP = 200  # alerts that began; for each, Python may have to name a new group
+    ENDED_A_STEP = 2000
+    FRAME_BYTES = 160  # of an alert's JSON, without its pairs
+    GROUP_BYTES = 18  # of what is written of a group, without its receiver
+
+cdef int64_t NEAR_S = 9000000000  # centuries, of which nanoseconds fit 64 bits
+
+
+cdef inline int64_t near_ns(Instant* time) noexcept nogil:
+    return max(-NEAR_S, min(NEAR_S, time.s)) * 1000000000 + time.ns
+
+
+@cython.final
+cdef class Changes:
+    """See the stub."""
+
+    cdef Table table
+    cdef Places places
+    cdef uint32_t at
+    cdef Text said, began, since, ended, ended_at
+    cdef Instant looked  # when the last look at all rows began
+    cdef Instant next_end  # the first of those that fired then; unset if none ends
+    cdef uint64_t turns, seen_turns  # of the table: when this look began, and the last whole one
+    cdef bint has_seen
+
+    def __init__(self, Places places not None):
+        self.places = places
+        self.table = places.table
+
+    def __dealloc__(self):
+        self._free_texts()
+
+    cdef void _free_texts(self) noexcept:
+        free_text(&self.said)
+        free_text(&self.began)
+        free_text(&self.since)
+        free_text(&self.ended)
+        free_text(&self.ended_at)
+
+    def has_news(self, now_ns):
+        """See the stub."""
+        cdef Instant now = instant_of(now_ns, 0)
+        return (
+            not self.has_seen
+            or self.at != 0
+            or self.seen_turns != self.table.turns
+            or is_before(&now, &self.looked)
+            or not (is_unset(&self.next_end) or is_before(&now, &self.next_end))
+        )
+
+    def take(self, now_ns, identify):
+        """See the stub."""
+        cdef Instant now = instant_of(now_ns, 0)
+        cdef Table table = self.table
+        cdef uint32_t end = min(table.rows_size, self.at + ROWS_A_STEP), id
+        cdef Row* row
+        cdef Instant first = now
+        cdef Instant* heard
+        cdef bint fires
+        cdef int begun = 0, ended = 0
+        self.said.size = self.began.size = self.since.size = self.ended.size = self.ended_at.size = 0
+        if self.at == 0:
+            self.turns = table.turns
+            self.looked = now
+            self.next_end = Instant(ZERO_S, 0, 0)
+        while self.at < end and self.said.size < BYTES_A_STEP and begun < BEGUN_A_STEP and ended < ENDED_A_STEP:
+            id = self.at
+            self.at += 1
+            row = &table.rows[id]
+            if row.labels == NULL:
+                continue
+            fires = is_unset(&row.ends) or is_before(&now, &row.ends)
+            if fires and not is_unset(&row.ends):
+                if is_unset(&self.next_end) or is_before(&row.ends, &self.next_end):
+                    self.next_end = row.ends
+            if fires == ((table.states[id] & NOTED) != 0):
+                continue
+            table.states[id] ^= NOTED
+            begun += fires
+            ended += not fires
+            heard = &row.updated if fires or is_before(&row.ends, &row.updated) else &row.ends
+            if is_before(heard, &first):
+                first = heard[0]
+            self._write(id, fires, identify)
+        is_done = self.at >= table.rows_size
+        if is_done:
+            self.at = 0
+            self.seen_turns = self.turns
+            self.has_seen = True
+        found = (
+            is_done,
+            near_ns(&first),
+            bytes_of(&self.said),
+            bytes_of(&self.began),
+            bytes_of(&self.since),
+            bytes_of(&self.ended),
+            bytes_of(&self.ended_at),
+        )
+        if is_done:
+            self._free_texts()
+        return found
+
+    def begin_anew(self):
+        """See the stub."""
+        cdef uint32_t id
+        for id in range(self.table.rows_size):
+            self.table.states[id] &= ~<int>NOTED
+        self.at = 0
+        self.has_seen = False
+
+    cdef int _write(self, uint32_t id, bint fires, identify) except -1:
+        cdef Row* row = &self.table.rows[id]
+        cdef int64_t hash = <int64_t>hash_of(self.table.pool, row.labels, row.labels_size)
+        if fires:
+            self._write_alert(id)
+            if row.place != NOTHING:
+                self._write_groups(row.place, identify)
+            write_text(&self.said, "\n", 1)
+            write_number(&self.began, hash)
+            write_number(&self.since, near_ns(&row.starts))
+        else:
+            write_number(&self.ended, hash)
+            write_number(&self.ended_at, near_ns(&row.ends))
+        return 0
+
+    cdef int _write_groups(self, uint32_t place, identify) except -1:
+        cdef Members group
+        cdef uint8_t[GROUP_BYTES] start
+        for group in <tuple>self.places.places[place].groups:
+            if group.id == 0:
+                group.id = identify(group)
+            start[0] = c"\t"
+            put_hex(start + 1, group.id)
+            start[GROUP_BYTES - 1] = c" "
+            write_text(&self.said, <const char*>start, GROUP_BYTES)
+            put_text(&self.said, group.receiver)
+        return 0
+
+    cdef int _write_alert(self, uint32_t id) except -1:
+        cdef Pool pool = self.table.pool
+        cdef Row* row = &self.table.rows[id]
+        cdef Form* form = &self.table.forms[row.said]
+        cdef Text* text = &self.said
+        cdef size_t room = FRAME_BYTES + 2 * WORD_BYTES + row.labels_size + form.notes_size
+        cdef uint32_t i
+        cdef Pair* url
+        for i in range(row.labels_size):
+            room += pool.pairs[row.labels[i]].json_size
+        for i in range(form.notes_size):
+            room += pool.pairs[notes_of(form)[i]].json_size
+        if form.url != NOTHING:
+            room += pool.pairs[form.url].json_size
+        reserve(text, room)
+        at = text.bytes + text.size
+        at = put(at, b'{"labels":{', 11)
+        at = put_pairs(at, pool.pairs, row.labels, row.labels_size)
+        at = put(at, b'},"annotations":{', 17)
+        at = put_pairs(at, pool.pairs, notes_of(form), form.notes_size)
+        at = put(at, b'},', 2)
+        if form.url != NOTHING:
+            url = pool.pairs[form.url]
+            at = put(at, <const char*>url.bytes, url.json_size)
+            at = put(at, b",", 1)
+        at = put(at, b'"fingerprint":"', 15)
+        at = put_hex(at, row.fingerprint)
+        at = put(at, b'"}', 2)
+        text.size = at - text.bytes
+        return 0
+
+
+cdef inline int write_number(Text* text, int64_t number) except -1:
+    return write_text(text, <const char*>&number, sizeof(number))
+
+
+cdef inline int write_text(Text* text, const char* more, size_t size) except -1:
+    reserve(text, size)
+    put(text.bytes + text.size, more, size)
+    text.size += size
+    return 0
+
+
+cdef inline void free_text(Text* text) noexcept:
+    free(text.bytes)
+    text[0] = Text(NULL, 0, 0)
+
+
+cdef bytes bytes_of(Text* text):
+    return PyBytes_FromStringAndSize(<const char*>text.bytes, text.size)

@@ -1,0 +1,106 @@
+# cython: freethreading_compatible=True
+"""The message of a webhook (docs/alertmanager/notify.md, Webhook), and its way where only the answer is waited for."""
+
+from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
+from libc.stdio cimport snprintf
+from libc.stdlib cimport free
+
+from amfast._ext.messages.message cimport Text, put_text, reserve
+from amfast._ext.notification cimport Notification
+from amfast._ext.alerts.pieces cimport put
+
+cdef enum:
+    FRAME_BYTES = 1024  # of a message, without what differs from one to the next
+    NUMBER_BYTES = 32
+    BYTES_A_STEP = 131072  # of a message, before others may go on: a fraction of a millisecond
+
+
+cdef int put_bytes(Text* text, const char* said, size_t size) except -1:
+    reserve(text, size)
+    text.size = put(text.bytes + text.size, said, size) - text.bytes
+    return 0
+
+
+cdef int put_labels(Text* text, labels) except -1:
+    cdef bint follows = False
+    put_bytes(text, b"{", 1)
+    for name, value in labels.items():
+        if follows:
+            put_bytes(text, b",", 1)
+        put_text(text, name)
+        put_bytes(text, b":", 1)
+        put_text(text, value)
+        follows = True
+    return put_bytes(text, b"}", 1)
+
+
+cpdef bytes webhook_message(
+    written, Notification notification, str receiver, Py_ssize_t told, bint is_firing, str version
+):
+    cdef Text text = Text(NULL, 0, 0)
+    cdef bytes alerts = written.alerts
+    cdef bytes common_labels = written.common_labels
+    cdef bytes common_notes = written.common_annotations
+    cdef char[NUMBER_BYTES] left_out
+    try:
+        reserve(&text, FRAME_BYTES + len(alerts) + len(common_labels) + len(common_notes))
+        put_bytes(&text, b'{"receiver":', 12)
+        put_text(&text, receiver)
+        if is_firing:
+            put_bytes(&text, b',"status":"firing","alerts":[', 29)
+        else:
+            put_bytes(&text, b',"status":"resolved","alerts":[', 31)
+        put_bytes(&text, PyBytes_AS_STRING(alerts), len(alerts))
+        put_bytes(&text, b'],"notification_reason":', 24)
+        put_text(&text, notification.reason)
+        put_bytes(&text, b',"groupLabels":', 15)
+        put_labels(&text, notification.group_labels)
+        put_bytes(&text, b',"commonLabels":', 16)
+        put_bytes(&text, PyBytes_AS_STRING(common_labels), len(common_labels))
+        put_bytes(&text, b',"commonAnnotations":', 21)
+        put_bytes(&text, PyBytes_AS_STRING(common_notes), len(common_notes))
+        put_bytes(&text, b',"routeLabels":', 15)
+        put_labels(&text, notification.route_labels)
+        put_bytes(&text, b',"externalURL":', 15)
+        put_text(&text, notification.external_url)
+        put_bytes(&text, b',"version":', 11)
+        put_text(&text, version)
+        put_bytes(&text, b',"groupKey":', 12)
+        put_text(&text, notification.group_key)
+        if told == len(notification.alerts):
+            put_bytes(&text, b',"truncatedAlerts":0}\n', 22)
+        else:
+            put_bytes(&text, left_out, snprintf(
+                left_out, NUMBER_BYTES, b',"truncatedAlerts":%zd}\n', <Py_ssize_t>len(notification.alerts) - told
+            ))
+        return PyBytes_FromStringAndSize(<const char*>text.bytes, text.size)
+    finally:
+        free(text.bytes)
+
+
+cpdef bytes short_message(Notification notification, str receiver, str version):
+    cdef object told = notification.alerts
+    cdef object written = told.json()
+    if not written.go_on(BYTES_A_STEP):
+        return None
+    return webhook_message(written, notification, receiver, len(told), bool(told.firing), version)
+
+
+cdef class PlainWebhook:
+    cdef object _send, _seen
+    cdef str _version, _receiver, _receiver_seen
+    cdef double _timeout_s
+
+    def __init__(self, seen, str version not None, double timeout_s):
+        self._seen, self._version, self._timeout_s = seen, version, timeout_s
+
+    def begin(self, Notification notification not None, double answer_s, on_end):
+        cdef bytes body
+        if self._send is None:
+            self._send = self._sender()
+            if self._send is None:
+                return None
+        if notification.receiver is not self._receiver:
+            self._receiver, self._receiver_seen = notification.receiver, self._seen(notification.receiver)
+        body = short_message(notification, self._receiver_seen, self._version)
+        return None if body is None else self._send(body, self._timeout_s or answer_s, on_end)

@@ -1,0 +1,1 @@
+"""Text functions that templates spend their time in."""

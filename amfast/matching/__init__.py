@@ -1,0 +1,1 @@
+"""Matchers, their grammar, and regular expressions."""

@@ -1,0 +1,44 @@
+"""Forgetting for good, which waits until it is sure that the wall clock is right."""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Hashable
+from typing import Final, Generic, TypeVar
+
+from amfast._ext.containers.large import LargeDict, large_list
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import batches, emptying
+
+SURE_AFTER_US: Final = 3600 * 1_000_000
+"""A clock that begins with a wrong time is put right within this."""
+A_SLICE: Final = 500
+
+K = TypeVar("K", bound=Hashable)
+
+
+class Expiry(Generic[K]):
+    """What has been over at each look for an hour of monotonic time."""
+
+    def __init__(self, clock: Clock) -> None:
+        self._clock = clock
+        self._since_us: LargeDict[K, int] = LargeDict()
+
+    def look(self, over: list[K]) -> Generator[None, None, list[K]]:
+        """Those of what is over by the wall clock that may go; they are not known here any more.
+
+        Each step is a slice of the work. The list that is given is emptied.
+        """
+        now_us = self._clock.monotonic_us()
+        before, self._since_us = self._since_us, LargeDict()
+        gone: list[K] = large_list(())
+        for some in batches(over, A_SLICE):
+            for key in some:
+                since_us = before.pop(key)
+                if since_us is not None and now_us - since_us >= SURE_AFTER_US:
+                    gone.append(key)
+                else:
+                    self._since_us[key] = now_us if since_us is None else since_us
+            yield
+        yield from emptying(before)
+        yield from emptying(over)
+        return gone

@@ -1,0 +1,211 @@
+"""The file of the history: what older ones say, what goes and what stays when the oldest goes."""
+
+from __future__ import annotations
+
+import json
+import signal
+import sqlite3
+import subprocess
+import sys
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, Final
+
+import pytest
+
+from amfast.events import GroupInfo
+from amfast.history.batch import Changes, Row
+from amfast.history.database import Database
+from amfast.history.packing import hash_bytes, number_bytes
+from amfast.history.query import HistoryQuery
+from amfast.history.store import Store
+from amfast.matching.matcher import MatcherMode
+from amfast.web.api_history import read_question
+from amfast.web.params import Params
+
+VECTORS: Final = Path(__file__).parents[2] / "vectors" / "history"
+ANSWERS: Final[dict[str, Any]] = json.loads((VECTORS / "version1.json").read_text())
+ROOM: Final = 100_000_000
+GROUP: Final = GroupInfo('{}:{alertname="A"}', {"alertname": "A"}, "team", name=("{}", ("A",)))
+
+
+@pytest.fixture
+def old_file(tmp_path: Path) -> Path:
+    """A history as version 1 has left it."""
+    file = tmp_path / "history.db"
+    connection = sqlite3.connect(file)
+    connection.executescript((VECTORS / "version1.sql").read_text())
+    connection.executescript("PRAGMA application_id = 0x616D6673; PRAGMA user_version = 1;")
+    connection.close()
+    return file
+
+
+def ask(store: Store, query: str = "") -> Any:
+    question = read_question(Params(query), MatcherMode.FALLBACK, ANSWERS["now_ns"])
+    return json.loads(store.answer(question))
+
+
+# Files of older versions
+
+
+def test_a_file_of_version_1_answers_as_it_did(old_file: Path) -> None:
+    for _ in range(2):  # the second time it has been moved already
+        store = Store(old_file, ROOM)
+        for query, answered in ANSWERS.items():
+            if query != "now_ns":
+                assert ask(store, query) == answered, query
+        store.close()
+
+
+KILLED: Final = """
+import os, signal, sys
+from pathlib import Path
+from amfast.history import version1
+from amfast.history.database import Database
+
+version1._move_entries = lambda _: os.kill(os.getpid(), signal.SIGKILL)
+Database(Path(sys.argv[1]), 100_000_000)
+"""
+
+
+def test_a_process_that_is_killed_while_it_moves_a_file_loses_nothing(old_file: Path) -> None:
+    killed = subprocess.run([sys.executable, "-c", KILLED, str(old_file)], check=False)
+    assert killed.returncode == -signal.SIGKILL
+    store = Store(old_file, ROOM)
+    assert ask(store) == ANSWERS[""]
+    store.close()
+
+
+def test_a_damaged_row_that_a_question_comes_upon_has_the_file_set_aside(tmp_path: Path) -> None:
+    store = Store(tmp_path / "history.db", ROOM)
+    store.write([fired(1, 10)], 0)
+    store._opened().connection.execute("UPDATE entries SET said = x'28b52ffd00'")
+    with pytest.raises(OSError, match="damaged"):
+        ask(store)
+    assert "damaged" in store.write([fired(2, 10, 11)], 0).trouble
+    assert [entry["total"] for entry in ask(store)["entries"]] == [2]
+    assert store.write([], 0).trouble == ""
+    store.close()
+
+
+# What goes
+
+
+def fired(at_ns: int, *alerts: int, text: str = "", may_be_known: bool = False) -> Changes:
+    lines = [
+        json.dumps({"labels": {"instance": f"{alert}"}, "annotations": {"text": text}}, separators=(",", ":"))
+        for alert in alerts
+    ]
+    since = number_bytes([at_ns] * len(alerts))
+    return Changes(
+        at_ns,
+        "".join(f"{line}\n" for line in lines).encode(),
+        hash_bytes(alerts),
+        since,
+        b"",
+        b"",
+        may_be_known,
+    )
+
+
+def ended(at_ns: int, *alerts: int) -> Changes:
+    return Changes(at_ns, b"", b"", b"", hash_bytes(alerts), number_bytes([at_ns] * len(alerts)))
+
+
+def told(at_ns: int, firing: Iterable[int] = (), resolved: Iterable[int] = (), size: int = 40_000) -> Row:
+    """It is so long that the next entry begins another row."""
+    return Row(at_ns, "notified", GROUP, f',"reason":"{"x" * size}"', tuple(firing), tuple(resolved))
+
+
+def entries(database: Database, keep_from_ns: int = 0) -> list[tuple[str, list[str]]]:
+    from amfast.history.answers import answer
+
+    found = json.loads(answer(database.connection, HistoryQuery(limit=1000), keep_from_ns))
+    return [
+        (entry["event"], [alert["labels"]["instance"] for alert in entry["alerts"]])
+        for entry in found["entries"]
+    ]
+
+
+def known(database: Database) -> int:
+    """Of how many alerts the file knows what they say."""
+    rows = database.connection.execute("SELECT length(hashes) / 8 FROM alerts")
+    return sum(count for (count,) in rows)
+
+
+@pytest.fixture
+def database(tmp_path: Path) -> Iterable[Database]:
+    database = Database(tmp_path / "history.db", ROOM)
+    yield database
+    database.close()
+
+
+def test_what_an_alert_says_stays_as_long_as_it_fires_or_an_entry_is_about_it(database: Database) -> None:
+    database.write([fired(1, 10, 11, 12), told(2, [10, 11, 12])], 0)
+    database.write([ended(3, 11), told(4, [10, 12], [11])], 0)
+    database.write([ended(5, 10)], 0)
+    database.write([told(6, [12], [10])], 0)
+    database.write([told(7, [12])], 5)
+    assert entries(database, 5) == [("notified", ["12"]), ("notified", ["10", "12"]), ("ended", ["10"])]
+    assert known(database) == 2
+    database.write([told(8, [12])], 7)
+    assert entries(database, 7) == [("notified", ["12"])] * 2
+    assert known(database) == 1
+
+
+def test_an_alert_that_comes_and_goes_for_ever_is_kept_once_of_the_past(database: Database) -> None:
+    for at_ns in range(10, 1000, 10):
+        database.write([ended(at_ns, 5), fired(at_ns + 1, 5), told(at_ns + 2, [5])], at_ns - 50)
+    assert known(database) < 15
+
+
+@pytest.mark.parametrize("ends", [True, False])
+def test_what_alerts_say_is_kept_of_so_many_that_searches_stay_quick(
+    ends: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("amfast.history.database.ALERTS_MAX", 50)
+    database = Database(tmp_path / "history.db", ROOM)
+    for at_ns in range(10, 3000, 10):
+        database.write([fired(at_ns, at_ns, text="x" * 40_000), told(at_ns, [at_ns])], 0)
+        if ends:
+            database.write([ended(at_ns + 1, at_ns)], 0)
+        assert known(database) < 100
+    assert ("fired", ["2990"]) in entries(database)
+    assert len(entries(database)) > 50
+    database.close()
+
+
+def test_forgetting_costs_what_goes_and_not_what_stays(tmp_path: Path) -> None:
+    steps = {}
+    for count in (20, 400):
+        database = Database(tmp_path / f"{count}.db", ROOM)
+        for at_ns in range(1, count):
+            database.write([fired(at_ns, at_ns), told(at_ns, [at_ns], size=33_000)], 0)
+        steps[count] = 0
+
+        def step(count: int = count) -> int:
+            steps[count] += 1
+            return 0
+
+        database.connection.set_progress_handler(step, 1)
+        database.write([told(count, [1])], 3)
+        database.close()
+    assert steps[400] < 1.2 * steps[20]
+
+
+def test_after_a_restart_only_those_are_news_that_did_not_fire_before(tmp_path: Path) -> None:
+    file = tmp_path / "history.db"
+    first = Database(file, ROOM)
+    first.write([fired(1, 10, 11, 12)], 0)
+    first.write([ended(2, 11)], 0)
+    first.close()
+    second = Database(file, ROOM)
+    second.write([fired(1, 10, may_be_known=True)], 0)
+    second.write([fired(1, 11, 12, may_be_known=True), fired(3, 13, may_be_known=True)], 0)
+    assert entries(second) == [
+        ("fired", ["13"]),
+        ("fired", ["11"]),
+        ("ended", ["11"]),
+        ("fired", ["10", "11", "12"]),
+    ]
+    second.close()

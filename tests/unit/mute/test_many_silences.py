@@ -1,0 +1,257 @@
+"""Many silences that come or go at once: the event loop goes on meanwhile, and nobody is told of what they mute."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import logging
+from dataclasses import replace
+from random import Random
+from types import SimpleNamespace
+from typing import Final
+
+import pytest
+
+from amfast._ext.codec.pb import (
+    EntryFields,
+    decode_entries,
+    decode_silences,
+    encode_entry,
+    encode_full_state,
+    encode_silence,
+)
+from amfast.events import Recording, Silenced
+from amfast.model.labels import Labels
+from amfast.model.silence import MatcherSpec, Silence
+from amfast.mute import silences as module
+from amfast.mute.recorded import RecordingSilences
+from amfast.mute.silences import A_SLICE, Silences
+from amfast.runtime.slices import Slices, exhaust
+from tests.support.nodes import Nodes
+from tests.support.virtual import VirtualClock, run_virtual
+
+HOUR_NS: Final = 3600 * 10**9
+PODS: Final = [f"pod{number}xy" for number in (*range(12), 99)]
+CONFIG: Final = """
+route: {receiver: page, group_by: [pod], group_wait: 2s, group_interval: 60s}
+receivers: [{name: page, webhook_configs: [{url: "http://page/"}]}]
+"""
+
+
+def record(silence_id: str, pod: str, now_ns: int, ends_s: float = 3600, kept_ns: int = HOUR_NS) -> bytes:
+    ends_ns = now_ns + int(ends_s * 1e9)
+    matchers = ((MatcherSpec(1, "pod", f"{pod}.*"),),)
+    return encode_silence(
+        Silence(silence_id, matchers, now_ns, ends_ns, now_ns, "me", "", {}), ends_ns + kept_ns
+    )
+
+
+def many(count: int, now_ns: int, **more: float) -> bytes:
+    return b"".join(record(f"id-{number}", f"pod{number}x", now_ns, **more) for number in range(count))  # type: ignore[arg-type]
+
+
+def build(clock: VirtualClock, slices: Slices | None = None) -> Silences:
+    ids = (f"new-{number}" for number in itertools.count())
+    return Silences(
+        clock=clock, retention_ns=HOUR_NS, new_id=lambda: next(ids), log=logging.getLogger(), slices=slices
+    )
+
+
+def filed(silences: Silences) -> int:
+    """How many are found by their matchers."""
+    (family,) = [one for one in silences.metrics() if one.name == "alertmanager_silences_matcher_index_size"]
+    ((_, count),) = family.samples
+    return int(count)  # type: ignore[call-overload]
+
+
+async def sizes_of_slices(silences: Silences) -> list[int]:
+    """By how many the silences that are found change each time the event loop goes around."""
+    before, changes = filed(silences), []
+    while silences.settled_matchers() is not None:
+        await asyncio.sleep(0)
+        now = filed(silences)
+        changes.append(abs(now - before))
+        before = now
+    return changes
+
+
+def test_many_silences_are_known_at_once_and_found_a_slice_at_a_time() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slices = Slices(clock)
+        slices.on_work = lambda: asyncio.ensure_future(slices.run())
+        silences = build(clock, slices)
+        data = many(10 * A_SLICE, clock.now_ns())
+        assert silences.merge(data) == 10 * A_SLICE
+        assert silences.marshal() == data
+        changes = await sizes_of_slices(silences)
+        assert (sum(changes), max(changes)) == (10 * A_SLICE, A_SLICE)
+        assert silences.silencing({"pod": "pod999xy"}) == ("id-999",)
+
+    run_virtual(main)
+
+
+def test_many_silences_are_forgotten_a_slice_at_a_time_but_not_what_a_peer_has_changed_meanwhile() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slices = Slices(clock)
+        silences = build(clock, slices)
+        silences.merge(many(10 * A_SLICE, clock.now_ns()))
+        await clock.sleep(7201)
+        assert silences.collect_garbage() == 0, "the clock may be wrong"
+        await clock.sleep(3601)
+        slices.on_work = lambda: asyncio.ensure_future(slices.run())
+        assert silences.collect_garbage() == 10 * A_SLICE
+        silences.merge(record("id-999", "pod999x", clock.now_ns()))
+        changes = await sizes_of_slices(silences)
+        assert (sum(changes), max(changes)) == (10 * A_SLICE - 1, A_SLICE)
+        assert [one.id for one in silences.list()] == ["id-999"]
+
+    run_virtual(main)
+
+
+ALIKE: Final = 300
+"""Silences that say something else of the same label, but do not say what it is."""
+
+
+def alike(number: int, now_ns: int) -> Silence:
+    matchers = (MatcherSpec(0, "pod", "a"), MatcherSpec(3, "zone", f"z{number}.*"))
+    return Silence("", (matchers,), now_ns, now_ns + HOUR_NS, 0, "me", "", {})
+
+
+def test_silences_that_only_an_alert_can_tell_apart_are_read_before_there_is_one(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    read: list[object] = []
+    make = module.conditions_of
+    monkeypatch.setattr(module, "conditions_of", lambda specs: read.append(specs) or make(specs))
+
+    async def main(clock: VirtualClock) -> None:
+        slices = Slices(clock)
+        slices.on_work = lambda: asyncio.ensure_future(slices.run())
+        silences, other = build(clock, slices), build(clock, slices)
+        for number in range(ALIKE):
+            silences.set(alike(number, clock.now_ns()))
+        other.load(silences.marshal())
+        for some in (silences, other):
+            while (wait := some.settled_matchers()) is not None:
+                await wait()
+        assert len(read) == 2 * ALIKE
+        for some in (silences, other):
+            assert len(some.silencing({"pod": "a", "zone": "z7"})) == ALIKE - 1
+        assert len(read) == 2 * ALIKE
+
+    run_virtual(main)
+
+
+def test_the_history_hears_of_an_alert_once_however_many_silences_mute_it() -> None:
+    async def main(clock: VirtualClock) -> None:
+        silences, recording = build(clock), Recording()
+        heard: list[Silenced] = []
+        recording.keep = heard.append  # type: ignore[assignment]
+        for number in range(ALIKE):
+            silences.set(alike(number, clock.now_ns()))
+        labels: list[Labels] = [{"pod": "a", "number": str(number)} for number in range(3)]
+        asked = [(number, number) for number in range(3)]
+        alerts = SimpleNamespace(labels_at=labels.__getitem__)
+        assert RecordingSilences(silences, recording).muting(alerts, asked) == [0, 1, 2]  # type: ignore[arg-type]
+        assert [event.labels for event in heard] == labels
+        assert len(list(heard[0].silences)) == ALIKE
+        assert heard[0].silences is heard[1].silences is heard[2].silences, "or each would take kilobytes"
+        found = [silences.silencing(some) for some in labels]
+        assert found[0] is found[1] is found[2]
+
+    run_virtual(main)
+
+
+def test_a_flush_waits_until_all_silences_that_came_are_found() -> None:
+    with Nodes(CONFIG) as nodes:
+        (node,) = nodes.nodes
+        app, busy_s = node.app, 30
+        go_on, app._slices.on_work = app._slices.on_work, lambda: None  # the event loop has much else to do
+        nodes.post({"pod": "pod500x"}, {"pod": "other"})
+        nodes.loop.at(nodes.loop.now_us, app.silences.merge, many(2 * A_SLICE + 400, node.now_ns()))
+        nodes.pass_s(busy_s)
+        assert nodes.told == []
+        nodes.loop.at(nodes.loop.now_us, go_on)
+        nodes.pass_s(60)
+        assert [told.group for told in nodes.told] == ['{}:{pod="other"}']
+
+
+def test_a_node_that_is_stopped_keeps_all_that_has_come() -> None:
+    with Nodes(CONFIG) as nodes:
+        (node,) = nodes.nodes
+        assert node.app.peer is not None
+        far_ns = node.now_ns() + HOUR_NS
+        entries = [
+            EntryFields(b"{}:{%d}" % number, "page", "webhook", 0, 1, (1,), (), b"", b"", far_ns)
+            for number in range(5000)
+        ]
+        state = b"".join([encode_entry(entry, far_ns) for entry in entries])
+        channels = node.app.peer._node.channels
+        nodes.loop.at(nodes.loop.now_us, channels.receive_full_state, encode_full_state([("nfl", state)]))
+        nodes.restart(0)
+        assert len(decode_entries(node.app.nflog.marshal())) == 5000
+
+
+def drawn(rng: Random, now_ns: int) -> bytes:
+    """A silence from a peer. Some are old, some have other matchers than before, and some need not be kept any more."""
+    number = rng.randrange(14)
+    return record(
+        f"id-{number}",
+        f"pod{number if rng.random() < 0.9 else 99}x",
+        now_ns - rng.choice([0, 0, 10**9, HOUR_NS // 4]),
+        ends_s=rng.choice([-100, 1, 100, 5000]) if number < 12 else -4000,
+        kept_ns=rng.choice([1, 2]) * HOUR_NS,
+    )
+
+
+async def merge(silences: Silences, data: bytes, clock: VirtualClock, *, in_slices: bool) -> None:
+    if not in_slices:
+        silences.merge(data)
+        return
+    with pytest.raises(ValueError, match="past the end"):
+        exhaust(silences.merging(data + b"\x09"))
+    for _ in silences.merging(memoryview(data)):
+        await clock.sleep(0)
+
+
+@pytest.mark.parametrize("seed", range(30))
+def test_many_at_once_come_to_the_same_as_one_after_the_other(
+    seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(module, "CHECKED_AT_ONCE", 2)
+    monkeypatch.setattr(module, "A_SLICE", 2)
+    monkeypatch.setattr(module, "SCANNED_A_SLICE", 3)
+    monkeypatch.setattr(module, "SLICE_BYTES", 300)
+    rng = Random(seed)
+
+    async def main(clock: VirtualClock) -> None:
+        slices = Slices(clock)
+        slices.on_work = lambda: clock.call_later(2, lambda: asyncio.ensure_future(slices.run()))
+        plain, tested, versions = build(clock), build(clock, slices), itertools.count()
+        for _ in range(40):
+            way, old = rng.random(), f"id-{rng.randrange(12)}"
+            if way < 0.1:
+                assert plain.expire(old) == tested.expire(old)
+            elif way < 0.2:
+                assert plain.collect_garbage() == tested.collect_garbage()
+                if (wait := tested.settled_matchers()) is not None:
+                    await wait()
+            elif way < 0.3 and (known := plain.get(old)) is not None:
+                later = replace(known, ends_at_ns=clock.now_ns() + HOUR_NS, comment=str(rng.random()))
+                assert plain.set(later) == tested.set(later)
+            else:
+                some = [drawn(rng, clock.now_ns() - next(versions)) for _ in range(rng.choice([1, 3, 8]))]
+                for one in some:
+                    plain.merge(one)
+                await merge(tested, b"".join(some), clock, in_slices=rng.random() < 0.5)
+            assert decode_silences(tested.marshal()) == decode_silences(plain.marshal())
+            assert list(tested.list()) == list(plain.list())
+            await clock.sleep(rng.choice([0, 0, 1, 3, 100, 4000]))
+            while (wait := tested.settled_matchers()) is not None and rng.random() < 0.5:
+                await wait()
+            found, known_ids = ({pod: one.silencing({"pod": pod}) for pod in PODS} for one in (tested, plain))
+            if tested.settled_matchers() is None:
+                assert found == known_ids
+            assert all(set(found[pod]) <= set(known_ids[pod]) for pod in PODS)
+
+    run_virtual(main)

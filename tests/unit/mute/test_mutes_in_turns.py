@@ -1,0 +1,176 @@
+"""More silences and rules that may mute an alert than the event loop has time for in a turn: it goes on in the next."""
+
+from __future__ import annotations
+
+import json
+import random
+from collections.abc import Awaitable, Callable
+from functools import partial
+from threading import get_ident
+from types import SimpleNamespace
+
+import pytest
+
+from amfast.events import Recording, SilenceMuted
+from amfast.matching import unfinished
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.regex_threads import LongSearchError, searches
+from amfast.model.silence import MatcherSpec, Silence
+from amfast.mute import inhibition
+from amfast.mute.recorded import RecordingSilences
+from amfast.web.ports import AlertFilter, LabelsAsked, Page
+from tests.models.matching import fulfils
+from tests.support.alert_side import AlertSide, post
+from tests.support.alerts import alert
+from tests.support.random_matchers import any_labels, any_matchers
+from tests.support.virtual import VirtualClock, run_virtual
+
+AT_ONCE = 4
+"""Silences that are tried before somebody looks whether there is time for more: there never is."""
+HOUR_NS = 3600 * 10**9
+
+
+@pytest.fixture
+def begin(monkeypatch: pytest.MonkeyPatch) -> Callable[[], None]:
+    """From when it is called on, this thread is that of the event loop."""
+    monkeypatch.setattr(unfinished, "AT_ONCE", AT_ONCE)
+    monkeypatch.setattr(inhibition, "AT_ONCE", AT_ONCE)
+    monkeypatch.setattr(unfinished, "_STEP_CHARS", 1 << 40)
+    return lambda: monkeypatch.setattr(searches, "event_loop", get_ident())
+
+
+def some_silences(rng: random.Random, now_ns: int, matchers_max: int) -> list[Silence]:
+    """Each has a matcher that only an alert can tell from the others."""
+    found = []
+    for _ in range(60):
+        matchers = [(one.type, one.name, one.value) for one in any_matchers(rng, matchers_max)]
+        specs = (*(MatcherSpec(*one) for one in matchers), MatcherSpec(2, "own", str(rng.random())))
+        found.append(Silence("", (specs,), now_ns, now_ns + rng.choice((0, HOUR_NS)), 0, "me", "", {}))
+    return found
+
+
+async def two_sides(
+    clock: VirtualClock, rng: random.Random, matchers_max: int = 1
+) -> tuple[AlertSide, AlertSide]:
+    """With the same alerts and silences."""
+    rules = [
+        {"source_matchers": ["a=1"], "target_matchers": [f"own!=x{n}"], "equal": ["b"]} for n in range(9)
+    ]
+    config = json.dumps({
+        "route": {"receiver": "d", "group_by": ["a"]},
+        "receivers": [{"name": "d"}],
+        "inhibit_rules": rules,
+    })  # fmt: skip
+    sides = AlertSide(clock, config), AlertSide(clock, config)
+    alerts = [alert(ends=1000, i=str(number), **any_labels(rng)) for number in range(40)]
+    for side in sides:
+        post(side.store, *alerts)
+        await side.dispatcher.run()
+    for silence in some_silences(rng, clock.now_ns(), matchers_max):
+        sides[0].silences.set(silence)
+    sides[1].silences.merge(sides[0].silences.marshal())
+    return sides
+
+
+async def listed(what: str, side: AlertSide, wanted: AlertFilter) -> bytes:
+    return b"".join(getattr(side.queries, what)(wanted))
+
+
+async def counted(side: AlertSide, _wanted: AlertFilter) -> bytes:
+    await side.queries.count()
+    (family,) = side.queries.metrics()
+    return repr([*family.samples]).encode()
+
+
+ASKING: dict[str, Callable[[AlertSide, AlertFilter], Awaitable[bytes]]] = {
+    "alerts": partial(listed, "alerts"),
+    "groups": partial(listed, "groups"),
+    "a summary": lambda side, wanted: side.queries.summary(wanted, Page(20, None, 5)),
+    "labels": lambda side, wanted: side.queries.labels(wanted, LabelsAsked("", "", 20)),
+    "counts by silence": lambda side, wanted: side.queries.silenced(wanted),
+    "metrics": counted,
+}
+
+
+@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("what", ASKING)
+def test_whatever_is_asked_of_alerts_has_the_same_answer(
+    what: str, seed: int, begin: Callable[[], None]
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        rng = random.Random(seed)
+        whole, cut = await two_sides(clock, rng)
+        matchers = [Matcher(MatchType.NOT_EQUAL, "b", "1")] if seed % 2 else []
+        wanted = [AlertFilter(matchers), AlertFilter(matchers, silenced=False), AlertFilter(active=False)]
+        answers = [await ASKING[what](whole, one) for one in wanted]
+        begin()
+        assert [await ASKING[what](cut, one) for one in wanted] == answers
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("what", ["alerts", "groups"])
+def test_a_portion_of_a_list_tries_few_silences(what: str, begin: Callable[[], None]) -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, _ = await two_sides(clock, random.Random(1), 0)
+        begin()
+        tried, portions = side.silences.index.tried, []
+        for portion in getattr(side.queries, what)(AlertFilter()):
+            portions.append(portion)
+            tried, before = side.silences.index.tried, tried
+            assert tried - before <= 2 * AT_ONCE  # the last ones for one alert, and the first for the next
+            await clock.sleep(0)
+        assert len(json.loads(b"".join(portions)))
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_a_flush_hears_of_each_alert_once_what_mutes_it(seed: int, begin: Callable[[], None]) -> None:
+    async def main(clock: VirtualClock) -> None:
+        rng, told, recording = random.Random(seed), [], Recording()
+        recording.record = told.append
+        side, _ = await two_sides(clock, rng)
+        alerts = [any_labels(rng) for _ in range(10)]
+        muting = RecordingSilences(side.silences, recording).muting
+        asking = partial(muting, SimpleNamespace(labels_at=alerts.__getitem__), [(i, i) for i in range(10)])
+        begin()
+        muted = await searches.patiently(asking, clock)
+        muting_each = [
+            (place, silence)
+            for place, labels in enumerate(alerts)
+            for silence in side.silences.list()
+            if silence.state(clock.now_ns()) == "active" and mutes(silence, labels)
+        ]
+        assert muted == sorted({place for place, _ in muting_each})
+        assert [(one.labels, one.silence) for one in told if isinstance(one, SilenceMuted)] == [
+            (alerts[place], silence) for place, silence in muting_each
+        ]
+
+    run_virtual(main)
+
+
+def mutes(silence: Silence, labels: dict[str, str]) -> bool:
+    sets = [
+        [Matcher(MatchType(kind), name, value) for kind, name, value in it] for it in silence.matcher_sets
+    ]
+    return any(fulfils(labels, matchers) for matchers in sets)
+
+
+def test_silences_that_come_and_go_between_two_turns_count(begin: Callable[[], None]) -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, _ = await two_sides(clock, random.Random(2))
+        silences, labels = side.silences, {"a": "9", "i": "x"}
+        begin()
+        with pytest.raises(LongSearchError):
+            silences.matching(labels, 7)
+        now_ns = clock.now_ns()
+        specs = (MatcherSpec(2, "own", "other"),)
+        new = [
+            silences.set(Silence("", (specs,), now_ns, now_ns + HOUR_NS, 0, "me", "", {})) for _ in range(20)
+        ]
+        found = await searches.patiently(lambda: silences.matching(labels, 7), clock)
+        assert found[-20:] == tuple(new)
+        assert silences.known(7) == found
+
+    run_virtual(main)

@@ -1,0 +1,259 @@
+"""What the API shows of sending: by whole groups on virtual time, over retries, flushes and reloads."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from typing import Any
+
+import pytest
+
+from amfast.client.answers import Answer
+from amfast.daemon.status import StatusQueries
+from amfast.model.notification import NotifyError
+from amfast.model.timestamp import Time
+from amfast.notify.attempts import FAILING_MAX, Attempts, Sending
+from amfast.notify.circuit_breaker import FREE, UNDER_WAY_MAX
+from amfast.web.ports import IntegrationStatus
+from tests.support.alert_side import post
+from tests.support.alerts import alert
+from tests.support.virtual import START_NS, VirtualClock, run_virtual
+from tests.unit.daemon.test_coordinator import Node, Sink
+from tests.unit.notify.test_pipeline import FakeIntegration
+from tests.unit.notify.test_pipeline import Node as Pipeline
+
+CONFIG = """
+route: {receiver: r, group_by: [a], group_wait: 5s, group_interval: 60s, repeat_interval: 1h}
+receivers:
+- name: r
+  webhook_configs: [{url: 'http://h/1'}]
+- name: unused
+  webhook_configs: [{url: 'http://h/1'}, {url: 'http://h/2', send_resolved: false}]
+"""
+
+
+class Server(Sink):
+    """Answers 200, or for a group what it is told to, one after the other; 0 is no answer at all."""
+
+    def __init__(self, clock: VirtualClock) -> None:
+        super().__init__()
+        self.clock = clock
+        self.answers: dict[str, deque[int]] = {}
+        self.asked_at_s: list[float] = []
+
+    async def request(self, _method: str, _url: str, *, body: bytes, **_: object) -> Answer:
+        self.asked_at_s.append(self.clock.elapsed_s)
+        await self.clock.sleep(0.25)
+        left = next((left for group, left in self.answers.items() if f'"a":"{group}"'.encode() in body), None)
+        status = left.popleft() if left else 200
+        if not status:
+            await self.clock.sleep(1000)
+        return Answer(status, b"", {})
+
+
+class Shown:
+    """A node, what its server answers, and what its API shows."""
+
+    def __init__(self, clock: VirtualClock) -> None:
+        self.clock = clock
+        self.server = Server(clock)
+        self.node = Node(clock, http=self.server)
+        self.queries = StatusQueries(self.node.running, None, Time(0), clock)
+
+    def fire(self, group: str, *answers: int, **labels: str) -> None:
+        self.server.answers[group] = deque(answers)
+        post(self.node.store, alert(ends=6000, a=group, **labels))
+
+    def one(self) -> IntegrationStatus:
+        (one,) = self.queries.integrations("r")
+        return one
+
+    def times(self) -> tuple[float | None, float | None, str, float | None]:
+        """Last attempt, its duration, error and next attempt, in seconds since the start."""
+        one = self.one()
+
+        def seconds(ns: int | None) -> float | None:
+            return None if ns is None else (ns - START_NS) / 1e9
+
+        took_s = None if one.took_ns is None else one.took_ns / 1e9
+        return seconds(one.attempted_at_ns), took_s, one.error, seconds(one.next_at_ns)
+
+
+def run(main: Any, config: str = CONFIG) -> None:
+    async def context(clock: VirtualClock) -> None:
+        shown = Shown(clock)
+        await shown.node.reload(config)
+        await main(shown)
+        await shown.node.running.stop()
+
+    run_virtual(context)
+
+
+def test_who_has_never_sent_says_so_and_all_that_are_configured_are_there() -> None:
+    async def main(shown: Shown) -> None:
+        assert shown.one() == IntegrationStatus("webhook", 0, send_resolved=True)
+        assert list(shown.queries.integrations("unused")) == [
+            IntegrationStatus("webhook", 0, send_resolved=True),
+            IntegrationStatus("webhook", 1, send_resolved=False),
+        ]
+
+    run(main)
+
+
+def test_an_attempt_that_fails_says_why_and_when_the_next_one_comes_until_one_works() -> None:
+    async def main(shown: Shown) -> None:
+        shown.fire("x", 503)
+        await shown.clock.sleep(5.1)
+        assert shown.times() == (5, None, "", None), "it has begun"
+        await shown.clock.sleep(0.2)
+        began_s, took_s, error, next_s = shown.times()
+        assert (began_s, took_s, error) == (5, 0.25, "unexpected status code 503")
+        await shown.clock.sleep(1)
+        assert next_s == pytest.approx(shown.server.asked_at_s[1])
+        assert shown.times() == (next_s, 0.25, "", None)
+
+    run(main)
+
+
+def test_who_has_given_up_tries_again_with_the_next_flush() -> None:
+    async def main(shown: Shown) -> None:
+        shown.fire("x", 400)
+        await shown.clock.sleep(6)
+        assert shown.times() == (5, 0.25, "unexpected status code 400", 65)
+        await shown.clock.sleep(59.1)
+        assert shown.times() == (65, None, "unexpected status code 400", None), "it is tried just now"
+        await shown.clock.sleep(1)
+        assert shown.times() == (65, 0.25, "", None)
+
+    run(main)
+
+
+def test_a_node_that_waits_for_its_turn_tries_again_after_that_wait() -> None:
+    async def main(clock: VirtualClock) -> None:
+        webhook = FakeIntegration(clock)
+        webhook.failures = [NotifyError("no", retry=False)]
+        node = Pipeline(clock, webhook, wait_s=15)
+        with pytest.raises(NotifyError):
+            await node.flush(alert(i="1"), timeout_s=60, later=(alert(i="1"),))
+        shown = node.pipeline.deliveries[0].attempts.shown(clock.monotonic_us())
+        assert shown is not None
+        assert shown.next_us == clock.us_at(75)
+
+    run_virtual(main)
+
+
+def test_who_is_to_be_left_alone_beyond_the_end_of_a_flush_is_asked_with_the_next_one() -> None:
+    async def main(clock: VirtualClock) -> None:
+        webhook = FakeIntegration(clock)
+        webhook.failures = [NotifyError("too many", retry=True, after_s=600)]
+        node = Pipeline(clock, webhook)
+        flushing = asyncio.ensure_future(node.flush(alert(i="1"), timeout_s=60))
+        await clock.sleep(1)
+        shown = node.pipeline.deliveries[0].attempts.shown(clock.monotonic_us())
+        assert shown is not None
+        assert (shown.error, shown.next_us) == ("too many", clock.us_at(60))
+        flushing.cancel()
+
+    run_virtual(main)
+
+
+def test_who_waits_in_line_at_a_dead_receiver_has_not_tried() -> None:
+    async def main(clock: VirtualClock) -> None:
+        node = Pipeline(clock, FakeIntegration(clock))
+        for _ in range(FREE):
+            node.pipeline.deliveries[0].breaker.begin()
+        node.context.breakers.under_way = UNDER_WAY_MAX
+        with pytest.raises(TimeoutError):
+            await node.flush(alert(i="1"))
+        assert node.pipeline.deliveries[0].attempts.shown(clock.monotonic_us()) is None
+
+    run_virtual(main)
+
+
+def test_what_works_for_another_group_hides_no_failure_that_goes_on() -> None:
+    async def main(shown: Shown) -> None:
+        shown.fire("x", 400, 400)
+        await shown.clock.sleep(10)
+        shown.fire("y")
+        await shown.clock.sleep(6)
+        assert len(shown.server.asked_at_s) == 2
+        assert shown.times() == (5, 0.25, "unexpected status code 400", 65)
+        await shown.clock.sleep(60)
+        assert shown.times() == (65, 0.25, "unexpected status code 400", 125)
+        await shown.clock.sleep(60)
+        assert shown.times() == (125, 0.25, "", None)
+
+    run(main)
+
+
+@pytest.mark.parametrize("is_muted", [False, True])
+def test_a_failure_is_over_when_there_is_nothing_left_to_say_of_its_group(*, is_muted: bool) -> None:
+    async def main(shown: Shown) -> None:
+        shown.fire("x", *[400] * 9, s="warning")
+        await shown.clock.sleep(10)
+        shown.fire("y")
+        await shown.clock.sleep(6)
+        assert shown.one().error
+        if is_muted:
+            post(shown.node.store, alert(ends=6000, a="z", s="critical"))
+        else:
+            post(shown.node.store, alert(ends=0, a="x", s="warning"))
+        await shown.clock.sleep(300 if is_muted else 60)
+        assert shown.times()[1:] == (0.25, "", None)
+
+    run(main, CONFIG + "inhibit_rules: [{source_match: {s: critical}, target_match: {s: warning}}]")
+
+
+def test_no_answer_until_the_flush_is_over_is_a_failure_in_the_words_of_the_log(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    async def main(shown: Shown) -> None:
+        shown.fire("x", 0)
+        await shown.clock.sleep(60)
+        assert shown.times() == (5, None, "", None)
+        await shown.clock.sleep(5.1)
+        assert shown.times()[:3] == (65, None, "no answer"), "the next flush has begun"
+        assert [vars(one)["attrs"]["err"] for one in caplog.records if "cut off" in one.message] == [
+            "no answer"
+        ]
+
+    run(main)
+
+
+def test_a_reload_forgets_only_what_was_known_of_integrations_that_it_changes() -> None:
+    def config(*urls: str) -> str:
+        webhooks = ", ".join(f"{{url: 'http://h/{url}'}}" for url in urls)
+        return CONFIG.replace("{url: 'http://h/1'}]\n- name: unused", f"{webhooks}]\n- name: unused")
+
+    async def main(shown: Shown) -> None:
+        shown.fire("x", *[400] * 9)
+        await shown.clock.sleep(6)
+        await shown.node.reload(config("new", "2", "1", "1"))
+        errors = [bool(one.error) for one in shown.queries.integrations("r")]
+        assert errors == [False, True, True, False]
+
+    run(main, config("1", "2"))
+
+
+def test_however_many_groups_fail_few_are_remembered() -> None:
+    attempts = Attempts()
+    for number in range(1000):
+        sending = Sending()
+        attempts.begin(str(number), sending, number)
+        attempts.fail(str(number), sending, f"no {number}", None)
+    assert len(attempts._failing) == FAILING_MAX
+    shown = attempts.shown(1000)
+    assert shown is not None
+    assert shown.error == "no 999"
+
+
+def test_a_defect_of_an_integration_counts_as_a_failure_and_shows_no_detail() -> None:
+    async def main(shown: Shown) -> None:
+        shown.fire("x")
+        shown.server.answers["x"] = deque(["secret"])  # type: ignore[list-item]
+        await shown.clock.sleep(6)
+        assert shown.one().error == "a defect of amfast (TypeError), see the log"
+        assert shown.node.value("notifications_failed_total", "webhook", "other") == 1
+        assert shown.node.value("notification_requests_failed_total", "webhook") == 1
+
+    run(main)

@@ -1,0 +1,89 @@
+"""Two nodes that do not hear each other send contradicting notifications at the same moment.
+
+The log believes the one that was confirmed last; the receiver may have taken the other one last.
+"""
+
+from __future__ import annotations
+
+import pytest
+
+from amfast.model.alert import Alert
+from tests.support.alerts import alert
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.test_pipeline import FakeIntegration, Node
+
+FIRES, IS_OVER, OTHER = alert(i="1"), alert(i="1", ends=0), alert(i="2")
+
+
+async def crossed(clock: VirtualClock, *words: tuple[Alert, ...]) -> tuple[list[Node], FakeIntegration]:
+    """Nodes that were told the first, say one of the others each, and then hear each other again."""
+    webhook = FakeIntegration(clock)
+    nodes = [Node(clock, webhook) for _ in words[1:]]
+    await nodes[0].flush(*words[0])
+    for node in nodes[1:]:
+        node.nflog.merge(nodes[0].nflog.marshal())
+    await clock.sleep(300)
+    for node, word in zip(nodes, words[1:], strict=True):
+        await node.flush(*word)
+        await clock.sleep(0.2)
+    logs = [node.nflog.marshal() for node in nodes]
+    for node in nodes:
+        for log in logs:
+            node.nflog.merge(log)
+    assert len({node.nflog.marshal() for node in nodes}) == 1, (
+        "what goes from peer to peer is as it was written"
+    )
+    for one in nodes:
+        one.nflog.on_change = lambda record: [node.nflog.merge(record) for node in nodes] and None
+    webhook.sent.clear()
+    await clock.sleep(300)
+    return nodes, webhook
+
+
+@pytest.mark.parametrize("now", [FIRES, IS_OVER])
+@pytest.mark.parametrize("said", [(FIRES, IS_OVER), (IS_OVER, FIRES)])
+def test_what_they_contradicted_each_other_about_is_told_again_once(
+    said: tuple[Alert, Alert], now: Alert
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        nodes, webhook = await crossed(clock, (FIRES,), *((one, OTHER) for one in said))
+        for _ in range(2):
+            for node in nodes:
+                await node.flush(now, OTHER)
+                await clock.sleep(10)
+        assert [names for _, _, names in webhook.sent] == [["1", "2"]]
+
+    run_virtual(main)
+
+
+def test_what_they_agreed_about_is_not_told_again() -> None:
+    async def main(clock: VirtualClock) -> None:
+        nodes, webhook = await crossed(clock, (FIRES,), (FIRES, OTHER), (FIRES, OTHER))
+        for node in nodes:
+            await node.flush(FIRES, OTHER)
+        assert webhook.sent == []
+
+    run_virtual(main)
+
+
+def test_what_was_told_since_is_not_doubted() -> None:
+    async def main(clock: VirtualClock) -> None:
+        webhook = FakeIntegration(clock)
+        here, there, third = (Node(clock, webhook) for _ in range(3))
+        for node in (here, there):
+            await node.flush(FIRES, OTHER)
+        await clock.sleep(300)
+        await here.flush(FIRES, OTHER, alert(i="3"))
+        await clock.sleep(0.2)
+        await there.flush(IS_OVER, OTHER)
+        await clock.sleep(300)
+        third.nflog.merge(here.nflog.marshal())
+        await third.flush(FIRES, OTHER)
+        await third.flush(FIRES, OTHER, alert(i="4"))
+        for node in (third, there):
+            here.nflog.merge(node.nflog.marshal())
+        webhook.sent.clear()
+        await here.flush(FIRES, OTHER, alert(i="4"))
+        assert webhook.sent == []
+
+    run_virtual(main)

@@ -1,0 +1,340 @@
+"""The notification log on a virtual clock."""
+
+from __future__ import annotations
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from amfast._ext.codec.pb import EntryFields, encode_entry
+from amfast._ext.notification_log import without_known
+from amfast.notify import nflog
+from amfast.notify.nflog import LogKey, NotificationLog
+from amfast.runtime.slices import exhaust
+from tests.support.virtual import VirtualClock, run_virtual
+
+HOUR_NS = 3600 * 10**9
+KEY = LogKey(b"{}:{}", "team", "webhook", 0)
+
+
+def build(clock: VirtualClock, changes: list[bytes] | None = None) -> NotificationLog:
+    log = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
+    if changes is not None:
+        log.on_change = changes.append
+    return log
+
+
+def test_an_entry_travels_to_a_peer_as_one_record() -> None:
+    async def main(clock: VirtualClock) -> None:
+        changes: list[bytes] = []
+        here, there = build(clock, changes), build(clock)
+        here.record(KEY, {7, 3}, {9}, HOUR_NS)
+        assert there.merge(changes[0]) == 1
+        entry = there.query(KEY)
+        assert entry is not None
+        assert (entry.firing, entry.resolved) == ((3, 7), (9,))
+        assert entry.expires_at_ns == clock.now_ns() + 2 * HOUR_NS
+        assert there.merge(changes[0]) == 0, "the same entry again changes nothing"
+
+    run_virtual(main)
+
+
+def test_what_fires_is_remembered_until_it_is_to_be_repeated_however_long_that_is() -> None:
+    """Else it would repeat with every retention. What is over is nothing to repeat."""
+
+    async def main(clock: VirtualClock) -> None:
+        log = build(clock)
+        log.record(KEY, {1}, set(), 1000 * HOUR_NS)
+        log.record(KEY._replace(idx=1), set(), {1}, 1000 * HOUR_NS)
+        log.record(KEY._replace(idx=2), {1}, set(), 292 * 8766 * HOUR_NS)
+        for _ in range(2):
+            await clock.sleep(990 * 3600)
+            log.collect_garbage()
+        again = build(clock)
+        again.load(log.marshal())
+        assert [again.query(KEY._replace(idx=index)) is None for index in range(3)] == [False, True, False]
+
+    run_virtual(main)
+
+
+def test_the_later_entry_wins_in_whatever_order_they_come() -> None:
+    async def main(clock: VirtualClock) -> None:
+        changes: list[bytes] = []
+        here = build(clock, changes)
+        here.record(KEY, {1}, set(), HOUR_NS)
+        await clock.sleep(1)
+        here.record(KEY, {2}, set(), HOUR_NS)
+        for order in (changes, changes[::-1]):
+            there = build(clock)
+            for record in order:
+                there.merge(record)
+            assert there.query(KEY) == here.query(KEY)
+
+    run_virtual(main)
+
+
+def test_what_is_over_or_known_hides_nothing_that_a_peer_says_after_it() -> None:
+    async def main(clock: VirtualClock) -> None:
+        changes: list[bytes] = []
+        here, peer = build(clock), build(clock, changes)
+        for index, repeat_ns in enumerate((1, HOUR_NS, HOUR_NS)):
+            peer.record(KEY._replace(idx=index), {1}, set(), repeat_ns)
+        here.merge(changes[1])
+        await clock.sleep(1)
+        assert here.merge(b"".join(changes)) == 1
+        assert [here.query(KEY._replace(idx=index)) is not None for index in range(3)] == [False, True, True]
+
+    run_virtual(main)
+
+
+def test_what_was_sent_last_wins_everywhere_even_against_an_entry_from_the_future() -> None:
+    async def main(clock: VirtualClock) -> None:
+        ahead_changes: list[bytes] = []
+        ahead = build(clock, ahead_changes)
+        clock.skew_ns = 60 * 10**9
+        ahead.record(KEY, {1}, set(), HOUR_NS)
+        clock.skew_ns = 0
+        changes: list[bytes] = []
+        here = build(clock, changes)
+        here.merge(ahead_changes[0])
+        here.record(KEY, {2}, set(), HOUR_NS)
+        assert ahead.merge(changes[0]) == 1
+        for log in (here, ahead):
+            entry = log.query(KEY)
+            assert entry is not None
+            assert entry.firing == (2,)
+            assert entry.timestamp_ns == clock.now_ns() + 60 * 10**9 + 1
+
+    run_virtual(main)
+
+
+def test_two_nodes_that_told_at_one_moment_notice_once_and_nobody_else_does() -> None:
+    async def main(clock: VirtualClock) -> None:
+        changes: list[bytes] = []
+        first, second, third = build(clock, changes), build(clock, changes), build(clock)
+        told_us = clock.monotonic_us()
+        first.record(KEY, {1}, set(), HOUR_NS, at_turn=True)
+        await clock.sleep(0.1)
+        second.record(KEY, {1}, set(), HOUR_NS, at_turn=True)
+        await clock.sleep(0.2)
+        for log in (first, second, third):
+            for record in changes:
+                log.merge(record)
+        assert [log.met_us() for log in (first, second, third)] == [told_us, told_us + 100_000, 0]
+        assert [log.has_met("{}:{}") for log in (first, second, third)] == [True, True, False]
+        assert not first.has_met("{}:{}")
+
+    run_virtual(main)
+
+
+def test_that_two_nodes_met_is_forgotten_with_what_they_told() -> None:
+    async def main(clock: VirtualClock) -> None:
+        here, there = build(clock), build(clock)
+        there.on_change = here.merge
+        for log in (here, there):
+            log.record(KEY, {1}, set(), HOUR_NS, at_turn=True)
+            await clock.sleep(0.1)
+        for _ in range(2):
+            await clock.sleep(7200)
+            here.collect_garbage()
+        assert not here.has_met("{}:{}")
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("at_turn", "later_s"), [(False, 0.1), (True, 3)])
+def test_who_tells_after_another_or_only_in_the_end_has_met_nobody(*, at_turn: bool, later_s: float) -> None:
+    async def main(clock: VirtualClock) -> None:
+        changes: list[bytes] = []
+        here, there = build(clock), build(clock, changes)
+        here.record(KEY, {1}, set(), HOUR_NS, at_turn=at_turn)
+        await clock.sleep(later_s)
+        there.record(KEY, {1}, set(), HOUR_NS, at_turn=True)
+        assert here.merge(changes[0]) == 1
+        assert not here.has_met("{}:{}")
+
+    run_virtual(main)
+
+
+def test_what_an_entry_leaves_out_of_what_fired_is_known_until_it_is_named_again_or_was_looked_at() -> None:
+    async def main(clock: VirtualClock) -> None:
+        here, there = build(clock), build(clock)
+        there.on_change = here.merge
+        there.record(KEY, {1, 2, 3}, set(), HOUR_NS)
+        there.record(KEY, {3}, {1}, HOUR_NS)
+        assert here.left_out(KEY) == there.left_out(KEY) == {2}
+        there.record(KEY, {3}, {1, 2}, HOUR_NS)
+        assert here.left_out(KEY) == there.left_out(KEY) == set()
+        there.record(KEY, set(), set(), HOUR_NS)
+        here.looked(KEY)
+        assert (here.left_out(KEY), there.left_out(KEY)) == (set(), {3})
+
+    run_virtual(main)
+
+
+def test_what_entries_of_peers_leave_out_takes_no_more_room_than_one_entry_and_goes_with_it() -> None:
+    async def main(clock: VirtualClock) -> None:
+        here, there = build(clock), build(clock)
+        there.on_change = here.merge
+        for at in range(0, 1000, 10):
+            there.record(KEY, range(at, at + 10), set(), HOUR_NS)
+        assert here.left_out(KEY) == set(range(980, 990))
+        await clock.sleep(2 * 3600 + 1)
+        assert here.collect_garbage() == 0
+        await clock.sleep(3600)
+        assert here.collect_garbage() == 1
+        assert here.left_out(KEY) == set()
+
+    run_virtual(main)
+
+
+def test_entries_are_forgotten_when_their_time_is_over_and_refused_from_then_on() -> None:
+    async def main(clock: VirtualClock) -> None:
+        changes: list[bytes] = []
+        log = build(clock, changes)
+        log.record(KEY, {1}, set(), HOUR_NS)
+        assert log.collect_garbage() == 0
+        await clock.sleep(2 * 3600 + 1)
+        assert log.collect_garbage() == 0, "if the clock is right"
+        await clock.sleep(3600)
+        assert log.collect_garbage() == 1
+        assert log.query(KEY) is None
+        assert log.merge(changes[0]) == 0
+
+    run_virtual(main)
+
+
+def test_a_group_of_half_a_million_alerts_is_known_to_peers_and_after_a_restart_with_all_others() -> None:
+    async def main(clock: VirtualClock) -> None:
+        changes: list[bytes] = []
+        here, peer, late_peer, again = build(clock, changes), build(clock), build(clock), build(clock)
+        many = [2**64 - number for number in range(1, 500_001)]
+        here.record(KEY, many, set(), HOUR_NS)
+        here.record(KEY._replace(idx=1), {1}, set(), HOUR_NS)
+        assert sum(map(peer.merge, changes)) == 2
+        assert late_peer.merge(here.marshal()) == 2
+        again.load(here.marshal())
+        for log in (peer, late_peer, again):
+            entry = log.query(KEY)
+            assert entry is not None
+            assert entry.firing == tuple(sorted(many))
+            assert log.query(KEY._replace(idx=1)) is not None
+
+    run_virtual(main)
+
+
+def test_what_is_found_in_a_damaged_file_is_an_entry_if_it_says_whom_about_what_and_when() -> None:
+    whole = EntryFields(*KEY, 10**18, (1,), (), b"", b"", 2 * 10**18)
+
+    async def main(clock: VirtualClock) -> None:
+        log = build(clock)
+
+        def is_certain(**lacking: object) -> bool:
+            entry = whole._replace(**lacking)
+            return log.is_certain(encode_entry(entry, entry.expires_at_ns))
+
+        assert is_certain()
+        assert not is_certain(group_key=b"")
+        assert not is_certain(receiver="")
+        assert not is_certain(integration="")
+        assert not is_certain(timestamp_ns=0)
+        assert not is_certain(expires_at_ns=0)
+        record = encode_entry(whole, whole.expires_at_ns)
+        assert not log.is_certain(record + record)
+        assert not log.is_certain(record[:-1])
+
+    run_virtual(main)
+
+
+def test_questions_are_counted_and_those_without_an_answer() -> None:
+    async def main(clock: VirtualClock) -> None:
+        log = build(clock)
+        log.query(KEY)
+        log.record(KEY, {1}, set(), HOUR_NS)
+        log.query(KEY)
+        found = {family.name: dict(family.samples).get(()) for family in log.metrics()}
+        assert found["alertmanager_nflog_queries_total"] == 2
+        assert found["alertmanager_nflog_query_errors_total"] == 1
+
+    run_virtual(main)
+
+
+def test_what_is_marshalled_is_what_is_loaded() -> None:
+    async def main(clock: VirtualClock) -> None:
+        log, again = build(clock), build(clock)
+        for index in range(5):
+            log.record(KEY._replace(idx=index), {index}, set(), HOUR_NS, receiver_data=b"")
+        again.load(log.marshal())
+        assert again.marshal() == log.marshal()
+        with pytest.raises(ValueError):
+            again.load(log.marshal()[:-1])
+
+    run_virtual(main)
+
+
+names = st.sampled_from(["", "team", "équipe"])
+entries = st.builds(
+    EntryFields,
+    group_key=st.sampled_from([b"{}:{}", b"{}/{}:{}"]),
+    receiver=names,
+    integration=names,
+    idx=st.sampled_from([0, 1, 300]),
+    timestamp_ns=st.integers(1, 3),
+    firing=st.sampled_from([(), (1, 2)]),
+    resolved=st.sampled_from([(), (3,)]),
+    receiver_data=st.just(b""),
+    unknown=st.sampled_from([b"", b"\xfa\x06\x01x"]),
+    expires_at_ns=st.just(2 * 10**18),
+)
+
+
+@given(st.lists(entries, max_size=8), st.lists(entries, max_size=8))
+def test_of_what_a_peer_sends_only_that_is_read_which_is_not_stored_as_it_is(
+    known: list[EntryFields], sent: list[EntryFields]
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        log = build(clock)
+        for entry in known:
+            log.merge(encode_entry(entry, entry.expires_at_ns))
+        records = [encode_entry(entry, entry.expires_at_ns) for entry in sent]
+        stored = {log._logged[key].record for key in log._logged}
+        news = [record for record in records if record not in stored]
+        assert without_known(b"".join(records), log._logged) == b"".join(news)
+        with pytest.raises(ValueError, match="past the end"):
+            without_known(b"".join(records) + b"\x09", log._logged)
+
+    run_virtual(main)
+
+
+@given(st.lists(entries, max_size=8), st.lists(entries, max_size=20), st.integers(1, 300))
+def test_much_is_merged_in_slices_as_it_is_at_once_or_not_at_all(
+    known: list[EntryFields], sent: list[EntryFields], size: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        plain, sliced = build(clock), build(clock)
+        for log in (plain, sliced):
+            log.merge(b"".join([encode_entry(entry, entry.expires_at_ns) for entry in known]))
+        before = sliced.marshal()
+        data = b"".join([encode_entry(entry, entry.expires_at_ns) for entry in sent])
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(nflog, "PORTION_BYTES", size)
+            patch.setattr(nflog, "ENTRIES_A_SLICE", 1 + size % 5)
+            with pytest.raises(ValueError, match="no entry"):
+                exhaust(sliced.merging(data + b"\x00"))
+            assert sliced.marshal() == before
+            exhaust(sliced.merging(data))
+        plain.merge(data)
+        assert sliced.marshal() == plain.marshal()
+
+    run_virtual(main)
+
+
+def test_an_entry_that_takes_several_records_is_merged_in_slices_as_a_whole() -> None:
+    async def main(clock: VirtualClock) -> None:
+        here, there = build(clock), build(clock)
+        here.record(KEY, {(1 << 63) + number for number in range(500_000)}, set(), HOUR_NS)
+        here.record(KEY._replace(idx=1), {1}, set(), HOUR_NS)
+        exhaust(there.merging(here.marshal()))
+        assert there.marshal() == here.marshal()
+
+    run_virtual(main)

@@ -1,0 +1,273 @@
+"""The end of an alert that was told to fire, and is muted when it ends: nothing meanwhile, and the end afterwards."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from amfast.events import AlertResolved, Event, Recording
+from amfast.notify.nflog import LogKey, NotificationLog
+from amfast.notify.pending_resolved import KEPT_US, PendingResolved
+from tests.support.alert_restarts import CONFIG as CONFIG_OF_LIVES
+from tests.support.alert_restarts import Life, People
+from tests.support.alert_side import AlertSide, post, route_to
+from tests.support.alerts import alert
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.test_pipeline import FakeIntegration, Node
+
+CONFIG = """
+route: {receiver: d, group_by: [team], group_wait: 30s, group_interval: 5m, repeat_interval: 1h}
+receivers: [{name: d}]
+"""
+
+
+class Whole:
+    """Groups with a real pipeline behind them, whose mutes a test sets."""
+
+    def __init__(self, clock: VirtualClock) -> None:
+        self.clock = clock
+        self.webhook = FakeIntegration(clock)
+        self.node = Node(clock, self.webhook)
+        self.side = AlertSide(clock, CONFIG, {"d": self.node.pipeline})
+
+    async def start(self) -> None:
+        await self.side.dispatcher.run()
+
+    def say(self, name: str, *, starts: float = 0, ends: float | None = None, team: str = "a") -> None:
+        post(self.side.store, alert(i=name, team=team, starts=starts, ends=ends))
+
+    @property
+    def told(self) -> list[tuple[float, list[str]]]:
+        """When, and of which alerts."""
+        return [(at, names) for at, _, names in self.webhook.sent]
+
+
+def test_the_end_is_told_after_the_silence_also_when_the_log_has_forgotten_the_beginning() -> None:
+    async def main(clock: VirtualClock) -> None:
+        whole = Whole(clock)
+        await whole.start()
+        whole.say("1")
+        await clock.sleep(40)
+        whole.node.muted = {"1"}
+        await clock.sleep(600)
+        whole.say("1", ends=640)
+        for _ in range(30):
+            await clock.sleep(3600)
+            whole.node.nflog.collect_garbage()
+            await whole.side.store.collect_garbage()
+        assert whole.told == [(30, ["1"])]
+        assert whole.node.nflog.marshal() == b""
+        whole.node.muted = set()
+        await clock.sleep(3600)
+        assert [names for _, names in whole.told] == [["1"], ["1"]]
+        assert whole.webhook.sent[1][1] == "all alerts resolved"
+        assert not whole.side.dispatcher._groups, "and then the group goes"
+        assert len(whole.node.nflog.pending_resolved) == 0
+
+    run_virtual(main)
+
+
+def test_what_nobody_was_told_of_before_it_was_muted_ends_in_silence() -> None:
+    async def main(clock: VirtualClock) -> None:
+        whole = Whole(clock)
+        await whole.start()
+        whole.node.muted = {"2"}
+        whole.say("1")
+        whole.say("2")
+        await clock.sleep(40)
+        whole.say("2", ends=40)
+        await clock.sleep(600)
+        whole.node.muted = set()
+        await clock.sleep(600)
+        assert whole.told == [(30, ["1"])]
+
+    run_virtual(main)
+
+
+def test_an_alert_that_fires_again_before_the_silence_is_over_has_no_end_to_tell() -> None:
+    async def main(clock: VirtualClock) -> None:
+        whole = Whole(clock)
+        await whole.start()
+        whole.say("1")
+        await clock.sleep(40)
+        whole.node.muted = {"1"}
+        whole.say("1", ends=40)
+        await clock.sleep(600)
+        whole.say("1", starts=640)
+        whole.node.muted = set()
+        await clock.sleep(600)
+        assert whole.told == [(30, ["1"])]
+
+    run_virtual(main)
+
+
+def test_alerts_that_come_while_an_end_is_owed_wait_once_however_many_follow() -> None:
+    async def main(clock: VirtualClock) -> None:
+        whole = Whole(clock)
+        await whole.start()
+        whole.say("1")
+        await clock.sleep(40)
+        whole.node.muted = {"1"}
+        whole.say("1", ends=40)
+        await clock.sleep(600)
+        for name in "234":
+            whole.say(name, starts=clock.elapsed_s)
+            await clock.sleep(14)
+        assert whole.told == [(30, ["1"]), (670, ["2", "3", "4"])]
+
+    run_virtual(main)
+
+
+def test_an_end_that_was_told_while_the_node_was_away_is_owed_no_more() -> None:
+    async def main(clock: VirtualClock) -> None:
+        log, key = NotificationLog(clock=clock, retention_ns=10**15), LogKey(b"{}:{}", "team", "webhook", 0)
+        log.record(key, {1}, {2}, 10**15)
+        log.take_owed([["{}:{}", "team", "webhook", 0, [1, 2, 3]]])
+        assert log.pending_resolved.of(key) == {3}
+
+    run_virtual(main)
+
+
+def test_a_node_that_hears_that_another_has_told_the_end_does_not_tell_it_again() -> None:
+    async def main(clock: VirtualClock) -> None:
+        here, there = Whole(clock), Whole(clock)
+        for one, other in ((here, there), (there, here)):
+            one.node.nflog.on_change = other.node.nflog.merge
+            await one.start()
+            one.say("1")
+            one.say("2")
+            await clock.sleep(1)
+        await clock.sleep(40)
+        here.node.muted = there.node.muted = {"1"}
+        for one in (here, there):
+            one.say("1", ends=40)
+            one.say("2", ends=40)
+        await clock.sleep(600)
+        here.node.muted = there.node.muted = set()
+        await clock.sleep(600)
+        assert [names for _, names in sorted(here.told + there.told)] == [["1", "2"], ["2"], ["1"]]
+
+    run_virtual(main)
+
+
+def test_an_alert_that_joins_what_only_waits_for_the_end_of_a_mute_waits_as_the_first_of_its_group() -> None:
+    async def main(clock: VirtualClock) -> None:
+        whole = Whole(clock)
+        await whole.start()
+        whole.say("1")
+        await clock.sleep(40)
+        whole.node.muted = {"1"}
+        whole.say("1", ends=40)
+        await clock.sleep(400)
+        whole.say("2", starts=440)
+        await clock.sleep(600)
+        assert whole.told == [(30, ["1"]), (470, ["2"])]
+
+    run_virtual(main)
+
+
+def test_a_reload_forgets_no_end_that_is_owed() -> None:
+    async def main(clock: VirtualClock) -> None:
+        whole = Whole(clock)
+        await whole.start()
+        whole.say("1")
+        await clock.sleep(40)
+        whole.node.muted = {"1"}
+        whole.say("1", ends=40)
+        await clock.sleep(400)
+        old, store = whole.side.dispatcher, whole.side.store
+        await old.halt()
+        new = route_to(store, old.root, {"d": whole.node.pipeline}, clock)
+        await store.place_all()
+        await new.succeed(old)
+        await old.let_go()
+        await new.run()
+        whole.say("2", starts=440)
+        await clock.sleep(60)
+        assert whole.told == [(30, ["1"]), (470, ["2"])]
+        whole.node.muted = set()
+        await clock.sleep(600)
+        assert whole.told[2:] == [(770, ["1", "2"])]
+
+    run_virtual(main)
+
+
+def test_that_an_alert_is_over_is_recorded_once_and_when_it_was() -> None:
+    events: list[Event] = []
+
+    async def main(clock: VirtualClock) -> None:
+        whole = Whole(clock)
+        recording = Recording()
+        recording.record = events.append
+        store = whole.side.store
+        dispatcher = route_to(
+            store, whole.side.dispatcher.root, {"d": whole.node.pipeline}, clock, recording=recording
+        )
+        await dispatcher.run()
+        whole.say("1")
+        await clock.sleep(40)
+        whole.node.muted = {"1"}
+        whole.say("1", ends=40)
+        await clock.sleep(1000)
+        assert [type(one) for one in events].count(AlertResolved) == 1
+        whole.node.muted = set()
+        await clock.sleep(1000)
+        assert [type(one) for one in events].count(AlertResolved) == 1
+
+    run_virtual(main)
+
+
+def test_a_restart_forgets_no_end_that_is_owed(tmp_path: Path) -> None:
+    """Though the log names only the alert that was told since."""
+
+    async def main(clock: VirtualClock) -> None:
+        people = People(clock)
+        config = CONFIG_OF_LIVES.replace("equal: [group]", "equal: [team]")
+        life = await Life(tmp_path, people, clock, config).start()
+        life.post(alert(i="1", s="warning", group="a", team="x"))
+        await clock.sleep(40)
+        life.post(
+            alert(i="2", s="critical", group="b", team="x"), alert(i="3", s="info", group="a", team="x")
+        )
+        await clock.sleep(400)
+        life.post(alert(i="1", s="warning", group="a", team="x", ends=440))
+        await clock.sleep(400)
+        assert people.news() == [(30, "1", ""), (40, "2", ""), (330, "3", "")]
+        life = await Life(tmp_path, people, clock, config).start(before=await life.stop())
+        await clock.sleep(400)
+        assert people.news() == []
+        life.post(alert(i="2", s="critical", group="b", team="x", ends=1240))
+        await clock.sleep(400)
+        assert {told[1:] for told in people.news()} == {("", "2"), ("3", "1")}
+        await life.stop()
+
+    run_virtual(main)
+
+
+def test_what_is_owed_to_a_group_that_is_flushed_no_more_is_forgotten_after_a_day() -> None:
+    async def main(clock: VirtualClock) -> None:
+        pending_resolved = PendingResolved(clock)
+        key = LogKey(b"{}:{}", "d", "webhook", 0)
+        pending_resolved.keep(key, frozenset({1, 2}), clock.monotonic_us() + 5_000_000)
+        await clock.sleep(KEPT_US / 1e6 + 4)
+        list(pending_resolved.collecting())
+        assert pending_resolved.of(key) == {1, 2}
+        await clock.sleep(2)
+        list(pending_resolved.collecting())
+        assert len(pending_resolved) == len(pending_resolved._until_us) == 0
+
+    run_virtual(main)
+
+
+def test_what_is_owed_is_read_again_as_it_was_written_and_one_bad_row_costs_that_row() -> None:
+    async def main(clock: VirtualClock) -> None:
+        before, after = PendingResolved(clock), PendingResolved(clock)
+        keys = [LogKey('{}:{team="ü"}'.encode(), "d", "webhook", index) for index in range(2)]
+        for key in keys:
+            before.keep(key, frozenset({1, 2**64 - 1}), None)
+        with pytest.raises(ValueError, match="no list of ends"):
+            after.restore([["x"], *before.rows()])
+        assert [after.of(key) for key in keys] == [{1, 2**64 - 1}] * 2
+
+    run_virtual(main)

@@ -1,0 +1,22 @@
+"""The kind of receiver that docs/adding-a-receiver.md makes up works as it stands there."""
+
+from __future__ import annotations
+
+import re
+import sys
+from pathlib import Path
+from types import ModuleType
+
+import pytest
+
+PAGE = Path(__file__).parents[3] / "docs" / "adding-a-receiver.md"
+
+
+def test_the_example_sends_what_its_test_says(monkeypatch: pytest.MonkeyPatch) -> None:
+    blocks = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
+    names = ("amfast.config.receivers.pigeon", "amfast.receivers.pigeon", "test_pigeon")
+    for name, block in zip(names, blocks, strict=True):
+        module = ModuleType(name)
+        monkeypatch.setitem(sys.modules, name, module)
+        exec(compile(block, f"{PAGE}: {name}", "exec"), vars(module))
+    module.test_a_message_says_who_gets_it()

@@ -1,0 +1,143 @@
+"""Hosts that are looked up while a name server does not answer."""
+
+import asyncio
+import socket
+import subprocess
+import sys
+import threading
+
+import pytest
+import uvloop
+
+from amfast.client import sockets
+from amfast.client.errors import why
+from amfast.client.sockets import addresses
+from amfast.cluster.resolve import resolve, system_lookup
+from amfast.runtime import dns
+from tests.support.name_server import ASKING_IT, NameServer
+from tests.support.seclusion import seclude
+
+
+def there(port):
+    return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", port))]
+
+
+@pytest.fixture
+def asked(monkeypatch):
+    """What the system is asked for; it has no answer for names with ``silent`` until the test is over."""
+    asked, is_over, look_up = [], threading.Event(), socket.getaddrinfo
+
+    def answer(host, port, flags=0, **more):
+        if flags & socket.AI_NUMERICHOST:
+            return look_up(host, port, flags=flags, **more)
+        asked.append(host)
+        if "silent" in host:
+            is_over.wait()
+        if "unknown" in host:
+            raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        return there(port)
+
+    monkeypatch.setattr(socket, "getaddrinfo", answer)
+    yield asked
+    is_over.set()
+
+
+@pytest.mark.usefixtures("asked")
+def test_names_that_nobody_answers_for_hold_up_no_other():
+    async def body():
+        silent = [asyncio.create_task(addresses(f"silent-{number}", 80)) for number in range(100)]
+        await asyncio.sleep(0)
+        assert await addresses("known", 80) == there(80)
+        assert not any(task.done() for task in silent)
+
+    uvloop.run(body())
+
+
+def test_whoever_asks_for_the_same_name_meanwhile_waits_for_the_same_answer(asked):
+    async def body():
+        first = asyncio.create_task(addresses("silent", 80))
+        await asyncio.sleep(0)
+        first.cancel()
+        others = [asyncio.create_task(addresses("silent", 80)) for _ in range(10)]
+        await asyncio.sleep(0)
+        assert not any(task.done() for task in others)
+
+    asyncio.run(body())
+    assert asked == ["silent"]
+
+
+def test_one_look_up_serves_all_ports_of_a_host_and_its_peers_in_the_cluster(asked):
+    async def body():
+        tasks = [asyncio.create_task(addresses("silent", port)) for port in (80, 81, "443", "smtp")]
+        tasks.append(asyncio.create_task(resolve("silent:9094", system_lookup, 10.0)))
+        await asyncio.sleep(0.05)
+        assert not any(task.done() for task in tasks)
+
+    uvloop.run(body())
+    assert asked == ["silent"]
+
+
+def test_names_that_a_real_server_does_not_answer_for_delay_no_peer_and_no_receiver(tmp_path):
+    if reason := seclude():
+        pytest.skip(f"a name server of the test's own {reason}")
+    resolver = tmp_path / "resolv.conf"
+    resolver.write_text("nameserver 127.0.0.1\n")
+    code = """if True:
+        import asyncio, uvloop
+        from amfast.client.sockets import addresses
+        from amfast.cluster.resolve import system_lookup
+
+        async def main():
+            silent = [asyncio.ensure_future(system_lookup(f"silent-{n}.invalid")) for n in range(20)]
+            await asyncio.sleep(0.1)
+            print(await system_lookup("peer.invalid"), (await addresses("hook.invalid", 80))[0][4])
+            print(sum(one.done() for one in silent), flush=True)
+            os._exit(0)  # or the loop would wait
+
+        import os
+        uvloop.run(main())
+    """
+    server = NameServer()
+    server.answers = True
+    try:
+        command = (*ASKING_IT, str(resolver), sys.executable, "-c", code)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    finally:
+        server.close()
+    assert (done.stdout, done.stderr) == ("[b'\\x7f\\x00\\x00\\x01'] ('127.0.0.1', 80)\n0\n", "")
+
+
+@pytest.mark.usefixtures("asked")
+def test_whether_there_is_no_such_name_or_no_answer_is_told_apart(monkeypatch):
+    async def problem(name):
+        with pytest.raises(socket.gaierror) as error:
+            await addresses(name, 80)
+        return why(error.value)
+
+    assert asyncio.run(problem("unknown")) == "the host name does not resolve"
+    monkeypatch.setattr(sockets, "FOUND_S", 0.0)
+    assert asyncio.run(problem("silent")) == "the name server does not answer"
+
+
+@pytest.mark.parametrize("port", ["port", "65536", "-1", "\u0663"])
+def test_a_port_that_is_none_is_not_blamed_on_the_host(port):
+    with pytest.raises(socket.gaierror) as error:
+        asyncio.run(addresses("localhost", port))
+    assert why(error.value) == "the port is neither a number nor the name of a service"
+
+
+def test_addresses_are_not_looked_up(asked):
+    assert [info[4][:2] for info in asyncio.run(addresses("::1", 80))] == [("::1", 80)]
+    assert asked == []
+
+
+@pytest.mark.usefixtures("asked")
+def test_a_flood_of_names_is_bounded(monkeypatch):
+    monkeypatch.setattr(dns, "_NAMES_MAX", len(dns._under_way) + 3)
+
+    async def body():
+        tasks = [asyncio.create_task(addresses(f"silent-{number}", 80)) for number in range(5)]
+        done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        assert [why(task.exception()) for task in done] == ["the name server does not answer"] * 2
+
+    asyncio.run(body())

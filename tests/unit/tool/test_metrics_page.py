@@ -1,0 +1,13 @@
+"""``docs/metrics.md`` against the metrics of a node."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from amfast.tool.metrics import markdown
+
+DOCS = Path(__file__).parents[3] / "docs" / "metrics.md"
+
+
+def test_the_page_names_all_metrics_of_a_node() -> None:
+    assert DOCS.read_text() == markdown(), "run python -m amfast.tool.metrics >docs/metrics.md"

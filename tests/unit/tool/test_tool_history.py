@@ -1,0 +1,48 @@
+"""What ``amfast-tool history`` makes of a node's history, for somebody who is tired."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from amfast.tool.history import said
+from tests.support.alert_side import post
+from tests.support.alerts import alert
+from tests.support.histories import Node, run_node
+from tests.unit.history.test_history import HOUR_S, silence
+
+
+def test_each_entry_is_a_sentence(tmp_path: Path) -> None:
+    async def main(node: Node) -> None:
+        silence(node, "instance", "c")
+        await node.clock.sleep(2)
+        node.people.status = 503
+        post(
+            node.app.store,
+            alert(ends=99, alertname="Down", instance="a", severity="critical"),
+            alert(ends=99, alertname="Down", instance="b", severity="warning"),
+            alert(ends=9 * HOUR_S, alertname="Down", instance="c"),
+            alert(ends=9 * HOUR_S, alertname="Disk", team="night"),
+        )
+        await node.clock.sleep(40)
+        node.people.status = 200
+        await node.clock.sleep(70)
+        node.app.silences.expire(next(iter(node.app.silences.list())).id)
+        await node.clock.sleep(300)
+        lines = [re.sub(r"\d+ attempts", "N attempts", said(entry)) for entry in await node.entries()]
+        lines = [re.sub(r"until (\d+ \w+ )?\d\d:\d\d", "until T", line) for line in lines]
+        assert lines == [
+            "notified   team by webhook[0]: 1 firing, 2 resolved (new alerts added): 3 alerts, Down",
+            'silence    of {instance="c"} is over, by ops (node drain)',
+            "ended      2 alerts, Down",
+            "notified   team by webhook[0]: 1 firing (first notification): Down instance=a severity=critical",
+            "muted      for night by time interval always: alertname=Disk",
+            "FAILED     team by webhook[0]: unexpected status code 503; tries again after 1 attempt: "
+            "Down instance=a severity=critical",
+            "silenced   until T by ops (node drain): Down instance=c",
+            'inhibited  by Down instance=a severity=critical (rule "worse"): Down instance=b severity=warning',
+            "fired      4 alerts, Down, Disk",
+            'silence    of {instance="c"} until T by ops (node drain)',
+        ]
+
+    run_node(main, tmp_path)
