@@ -6,9 +6,9 @@ import asyncio
 import math
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Final, NamedTuple, cast
+from typing import Final, NamedTuple
 
-from amfast._ext.answer import PendingRequest, request_of
+from amfast._ext.answer import request_of
 from amfast.client import heads
 from amfast.client.answers import NO_SECRETS, Answer
 from amfast.client.connection import Connection
@@ -27,13 +27,6 @@ JUST_NOW_S: Final = 1.0
 """A connection that answered so lately is still there."""
 _TIRED: Final = 408
 """What a server says that ends an idle connection: it has not seen our request."""
-
-
-Send = Callable[[bytes, float, Callable[[bool], object]], PendingRequest | None]
-"""Is given a body, how many seconds the answer may take, and what to tell whether it is an ordinary one with 2xx.
-
-If it is not, or as soon as somebody wants to, it can be waited for. None is given where no connection is open.
-"""
 
 
 class Call(NamedTuple):
@@ -103,10 +96,6 @@ class Exchange:
             raise
         return made
 
-    def sender(self, call: Call) -> Send:
-        """What makes the request with any body on a kept connection, without a task that waits for the answer."""
-        return self._idle.sender(call, KEPT_S, self._limits)
-
     async def ask_kept(
         self,
         call: Call,
@@ -114,29 +103,21 @@ class Exchange:
         end_s: float,
         *,
         once: bool = False,
-        begun: PendingRequest | None = None,
     ) -> Answer | None:
         """Ask on a kept connection. None where there is none, or where the request can be made again on a new one.
 
-        ``begun`` is the same request where it was made already.
         Raises HttpError, and TimeoutError if the loop's time comes to be ``end_s``.
         """
         line, limits = call.line, self._limits
-        kept: Connection | None
-        if begun is None:
-            kept = self._idle.take(line, JUST_NOW_S if once else KEPT_S)
-            if kept is None:
-                return None
-            kept.end_s = end_s
-            limits.begin(kept)
-            asked = kept.asked + 1
-            """Another number says that the answer has come, and that the connection is somebody else's already."""
-        else:
-            kept, asked = cast("Connection", begun.wire), begun.asked
+        kept: Connection | None = self._idle.take(line, JUST_NOW_S if once else KEPT_S)
+        if kept is None:
+            return None
+        kept.end_s = end_s
+        limits.begin(kept)
+        asked = kept.asked + 1
+        """Another number says that the answer has come, and that the connection is somebody else's already."""
         try:
-            answer: Answer = await (
-                kept.ask(request_of(call.head, body), call.secrets) if begun is None else begun.wait()
-            )
+            answer: Answer = await kept.ask(request_of(call.head, body), call.secrets)
             if answer.status != _TIRED:
                 return answer
         except HttpError:

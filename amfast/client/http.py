@@ -6,21 +6,20 @@ import asyncio
 import random
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
-from typing import Any, Final, NamedTuple, Protocol, runtime_checkable
+from typing import Final, NamedTuple, Protocol
 from urllib.parse import urljoin
 
-from amfast._ext.answer import PendingRequest
 from amfast.client.answers import Answer
 from amfast.client.assertion import check_can_sign
 from amfast.client.credentials import host_of, is_steady, left_domain, own_headers
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.errors import HttpError
-from amfast.client.exchange import Call, Exchange, Send
+from amfast.client.exchange import Call, Exchange
 from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
 from amfast.model.errors import AmfastError
-from amfast.model.notification import ANSWER_S, Begun
+from amfast.model.notification import ANSWER_S
 from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import Attribute, Tracing
 
@@ -62,35 +61,6 @@ class HttpClient(Protocol):
         ``timeout_s`` bounds all of it, or ``ANSWER_S``; ``config`` says how it is sent, and ``sign`` signs the first.
         ``once``: it must not be made again when it may have arrived. Others are, where a kept connection proves dead.
         """
-        ...
-
-
-@runtime_checkable
-class PromptClient(HttpClient, Protocol):
-    """One that makes a request without a task for as long as nothing unusual happens."""
-
-    def sender(
-        self, method: str, url: str, *, headers: Mapping[str, str], config: HttpConfig
-    ) -> Callable[[bytes, float, Callable[[bool], None]], Begun | None] | None:
-        """What makes the same request with any body; None before :meth:`request` has made it, or if it may change.
-
-        It is given the body, the seconds that the answer may take, and what is told whether the answer is an ordinary
-        one that says 2xx; if not, :meth:`finish` gives it. Where no connection is open, it does nothing.
-        """
-        ...
-
-    async def finish(
-        self,
-        begun: Any,  # noqa: ANN401 - its own
-        method: str,
-        url: str,
-        *,
-        headers: Mapping[str, str],
-        body: bytes,
-        timeout_s: float | None,
-        config: HttpConfig,
-    ) -> Answer:
-        """Give what :meth:`request` gives for the same request, which :meth:`sender` has made."""
         ...
 
 
@@ -152,45 +122,17 @@ class NetworkClient:
         """See :meth:`HttpClient.request`."""
         if sign is not None:
             headers = await sign(method, url, headers, body)
-        return await self._ask(None, method, url, headers, body, timeout_s, config, once=once)
-
-    async def finish(
-        self,
-        begun: PendingRequest,
-        method: str,
-        url: str,
-        *,
-        headers: Mapping[str, str],
-        body: bytes,
-        timeout_s: float | None,
-        config: HttpConfig,
-    ) -> Answer:
-        """See :meth:`PromptClient.finish`."""
-        return await self._ask(begun, method, url, headers, body, timeout_s, config)
-
-    async def _ask(
-        self,
-        begun: PendingRequest | None,
-        method: str,
-        url: str,
-        headers: Mapping[str, str],
-        body: bytes | None,
-        timeout_s: float | None,
-        config: HttpConfig,
-        *,
-        once: bool = False,
-    ) -> Answer:
         if timeout_s is None:
             timeout_s = ANSWER_S.get()
         time = asyncio.get_running_loop().time
-        end_s = time() + timeout_s if begun is None else begun.end_s
+        end_s = time() + timeout_s
         answer: Answer | None = None
         afresh = False
         try:
-            call = self._steady_call(method, url, headers, config) if begun is None else begun.call
+            call = self._steady_call(method, url, headers, config)
             if call is not None:
                 # Nearly all requests end here.
-                answer = await self._exchange.ask_kept(call, body, end_s, once=once, begun=begun)
+                answer = await self._exchange.ask_kept(call, body, end_s, once=once)
                 if answer is not None and answer.status not in _REDIRECTS:
                     return answer
                 afresh = answer is None
@@ -202,11 +144,6 @@ class NetworkClient:
                 )
         except TimeoutError:
             raise HttpError(f"no answer within {timeout_s:g} s", lost=True) from None
-
-    def sender(self, method: str, url: str, *, headers: Mapping[str, str], config: HttpConfig) -> Send | None:
-        """See :meth:`PromptClient.sender`."""
-        call = self._steady_call(method, url, headers, config)
-        return None if call is None else self._exchange.sender(call)
 
     def _steady_call(
         self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from amfast.config.receivers.discord import DiscordConfig
-from amfast.receivers.prompt_sender import Messenger
 from amfast.receivers.requests import Request, cut_to_chars, filled, json_body
+from amfast.receivers.sender import Messenger
 from amfast.receivers.texts import Texts
 
 _CONTENT_CHARS: Final = 2000

@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
-from amfast._ext.messages.webhook import short_message
 from amfast.config.http import Authorization, HttpConfig
 from amfast.config.kinds import Secret
 from amfast.config.receivers.incidentio import IncidentioConfig
-from amfast.model.notification import Begun, Notification, receiver_seen
+from amfast.model.notification import Notification
 from amfast.receivers.message import message
 from amfast.receivers.pager import check
-from amfast.receivers.prompt_sender import PromptSender
 from amfast.receivers.requests import Request, address
+from amfast.receivers.sender import Sender
 from amfast.receivers.texts import Texts
 from amfast.template.data import Data
 
@@ -25,7 +23,7 @@ _NOTHING: Final = Data()
 """There are no templates that could ask for more."""
 
 
-class Incidentio(PromptSender[IncidentioConfig]):
+class Incidentio(Sender[IncidentioConfig]):
     """One alert source."""
 
     _authorized: tuple[str, HttpConfig] = "", HttpConfig()
@@ -33,17 +31,6 @@ class Incidentio(PromptSender[IncidentioConfig]):
 
     async def data(self, _notification: Notification) -> Data:
         return _NOTHING
-
-    def begin(
-        self, notification: Notification, answer_s: float, on_end: Callable[[bool], None]
-    ) -> Begun | None:
-        """See :class:`PromptIntegration`."""
-        if 0 < self.config.max_alerts < len(notification.alerts):
-            return None
-        body = short_message(notification, receiver_seen(notification.receiver), _VERSION)
-        if body is None or len(body) > _BYTES or self._place is None:
-            return None
-        return self.begin_with(Request(self._place[0], body, config=self._place[1]), answer_s, on_end)
 
     async def send(self, texts: Texts) -> None:
         url, how = self._place or self._place_in_files()

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any, Final
 
 from amfast.config.receivers.mattermost import MattermostAttachment, MattermostConfig, MattermostPriority
-from amfast.receivers.prompt_sender import Messenger
 from amfast.receivers.requests import Request, cut_to_chars, filled, json_body
+from amfast.receivers.sender import Messenger
 from amfast.receivers.texts import Texts
 
 _TEXT_CHARS: Final = 16383

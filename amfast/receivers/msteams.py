@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from amfast.config.receivers.msteams import MsteamsConfig
-from amfast.receivers.prompt_sender import Messenger
 from amfast.receivers.requests import Request, json_body
+from amfast.receivers.sender import Messenger
 from amfast.receivers.texts import Texts
 
 _RED: Final = "8C1A1A"

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
-from amfast.receivers.prompt_sender import Messenger
 from amfast.receivers.requests import Request, json_body
+from amfast.receivers.sender import Messenger
 from amfast.receivers.texts import Texts
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from abc import abstractmethod
 from typing import Final, TypeVar
 
 from amfast.client.answers import Answer
@@ -14,8 +15,9 @@ from amfast.config.receivers.common import HttpIntegration
 from amfast.config.url import url_problem
 from amfast.model.notification import NotifyError
 from amfast.receivers.notifier import Notifier
-from amfast.receivers.payload import Pause
+from amfast.receivers.payload import Pause, check_status
 from amfast.receivers.requests import Request
+from amfast.receivers.texts import Texts
 from amfast.template.rendering import Renderer
 
 _NS_PER_S: Final = 1e9
@@ -57,3 +59,14 @@ class Sender(Notifier[C]):
         if own is None and (problem := url_problem(url)):
             raise NotifyError(f"{key} {path}: {problem}", retry=False)
         return url
+
+
+class Messenger(Sender[C]):
+    """An integration that makes one request for a notification, and takes any 2xx for success."""
+
+    @abstractmethod
+    def request(self, texts: Texts) -> Request:
+        """Build the request with the message. Raises NotifyError."""
+
+    async def send(self, texts: Texts) -> None:
+        check_status(await self.ask(self.request(texts)))

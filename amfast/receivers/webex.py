@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from amfast.config.receivers.webex import WebexConfig
-from amfast.receivers.prompt_sender import Messenger
 from amfast.receivers.requests import Request, address, cut_to_bytes, filled, json_body
+from amfast.receivers.sender import Messenger
 from amfast.receivers.texts import Texts
 
 _MARKDOWN_BYTES: Final = 7439

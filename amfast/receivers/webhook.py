@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from functools import partial
 from typing import Final
 
-from amfast._ext.messages.webhook import PlainWebhook
 from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
-from amfast.client.http import HttpClient, PromptClient
+from amfast.client.http import HttpClient
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
-from amfast.model.notification import Begun, Notification, NotifyError, receiver_seen
+from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.message import message
 from amfast.receivers.notifier import text_in_file
 from amfast.receivers.payload import JSON_HEADERS, Pause, check_status, in_steps
@@ -29,7 +26,7 @@ _VERSION: Final = "4"
 """Of the message."""
 
 
-class Webhook(PlainWebhook):
+class Webhook:
     """One webhook of one receiver."""
 
     kind = WebhookConfig.kind
@@ -38,7 +35,6 @@ class Webhook(PlainWebhook):
         self, config: WebhookConfig, index: int, http: HttpClient, templates: Renderer, pause: Pause
     ) -> None:
         self._timeout_s = config.timeout_ns / _NS_PER_S if config.timeout_ns > 0 else None
-        super().__init__(receiver_seen, _VERSION, self._timeout_s or 0.0)
         self.index = index
         self.send_resolved = config.send_resolved
         self._config = config
@@ -47,17 +43,9 @@ class Webhook(PlainWebhook):
         self._pause = pause
         self._url = None if config.url is None else config.url.reveal()
         self._http_config = config.http_config or HttpConfig()
-        is_plain = config.payload is None and not config.max_alerts and TEMPLATE_MARK not in (self._url or "")
-        self._prompt_http = http if is_plain and isinstance(http, PromptClient) else None
-        """For notifications without templates."""
 
-    def _sender(self) -> Callable[[bytes, float, Callable[[bool], None]], Begun | None] | None:
-        if self._prompt_http is None or self._url is None:
-            return None
-        return self._prompt_http.sender("POST", self._url, headers=JSON_HEADERS, config=self._http_config)
-
-    async def notify(self, notification: Notification, begun: Begun | None = None) -> None:
-        """Make one attempt, or wait for what :meth:`begin` has made of it. Raises NotifyError."""
+    async def notify(self, notification: Notification) -> None:
+        """Make one attempt. Raises NotifyError."""
         config = self._config
         told = notification.alerts.first(config.max_alerts) if config.max_alerts else notification.alerts
         template = self._url_in_file() if self._url is None else self._url
@@ -70,10 +58,8 @@ class Webhook(PlainWebhook):
             body = self._payload(data)
         url = self._checked(template if data is None else self._rendered(template, data), template)
         CALLER.set(self.kind)
-        http = self._prompt_http
-        ask = self._http.request if begun is None or http is None else partial(http.finish, begun)
         try:
-            answer = await ask(
+            answer = await self._http.request(
                 "POST",
                 url,
                 headers=JSON_HEADERS,

@@ -1,18 +1,16 @@
 # cython: freethreading_compatible=True
-"""The message of a webhook (docs/alertmanager/notify.md, Webhook), and its way where only the answer is waited for."""
+"""Writes the JSON message of a webhook (docs/alertmanager/notify.md, Webhook)."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from libc.stdio cimport snprintf
 from libc.stdlib cimport free
 
 from amfast._ext.messages.message cimport Text, put_text, reserve
-from amfast._ext.notification cimport Notification
 from amfast._ext.alerts.pieces cimport put
 
 cdef enum:
     FRAME_BYTES = 1024  # of a message, without what differs from one to the next
     NUMBER_BYTES = 32
-    BYTES_A_STEP = 131072  # of a message, before others may go on: a fraction of a millisecond
 
 
 cdef int put_bytes(Text* text, const char* said, size_t size) except -1:
@@ -34,9 +32,7 @@ cdef int put_labels(Text* text, labels) except -1:
     return put_bytes(text, b"}", 1)
 
 
-cpdef bytes webhook_message(
-    written, Notification notification, str receiver, Py_ssize_t told, bint is_firing, str version
-):
+def webhook_message(written, notification, str receiver, Py_ssize_t told, bint is_firing, str version):
     cdef Text text = Text(NULL, 0, 0)
     cdef bytes alerts = written.alerts
     cdef bytes common_labels = written.common_labels
@@ -76,31 +72,3 @@ cpdef bytes webhook_message(
         return PyBytes_FromStringAndSize(<const char*>text.bytes, text.size)
     finally:
         free(text.bytes)
-
-
-cpdef bytes short_message(Notification notification, str receiver, str version):
-    cdef object told = notification.alerts
-    cdef object written = told.json()
-    if not written.go_on(BYTES_A_STEP):
-        return None
-    return webhook_message(written, notification, receiver, len(told), bool(told.firing), version)
-
-
-cdef class PlainWebhook:
-    cdef object _send, _seen
-    cdef str _version, _receiver, _receiver_seen
-    cdef double _timeout_s
-
-    def __init__(self, seen, str version not None, double timeout_s):
-        self._seen, self._version, self._timeout_s = seen, version, timeout_s
-
-    def begin(self, Notification notification not None, double answer_s, on_end):
-        cdef bytes body
-        if self._send is None:
-            self._send = self._sender()
-            if self._send is None:
-                return None
-        if notification.receiver is not self._receiver:
-            self._receiver, self._receiver_seen = notification.receiver, self._seen(notification.receiver)
-        body = short_message(notification, self._receiver_seen, self._version)
-        return None if body is None else self._send(body, self._timeout_s or answer_s, on_end)

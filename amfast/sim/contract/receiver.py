@@ -101,33 +101,10 @@ class Receiver:
         )
 
 
-class _Begun:
-    """A request that no task waits for."""
-
-    def __init__(
-        self, asked: asyncio.Task[Answer], process: Process, on_end: Callable[[bool], object]
-    ) -> None:
-        self.asked = asked
-        self._process = process
-        self._on_end: Callable[[bool], object] | None = on_end
-        asked.add_done_callback(self._hear)
-
-    def _hear(self, asked: asyncio.Task[Answer]) -> None:
-        if self._on_end is not None and self._process.alive:
-            is_answered = not asked.cancelled() and asked.exception() is None
-            self._on_end(is_answered and asked.result().status == _OK)
-
-    def wait(self) -> None:
-        """See :class:`amfast.model.notification.Begun`."""
-        self._on_end = None
-
-
 class Client:
     """The HTTP client of one process of a node."""
 
     def __init__(self, node: int, receivers: Mapping[str, Receiver], process: Process) -> None:
-        self._connected: set[str] = set()
-        """URLs to which a connection is open."""
         self._node = node
         self._receivers = receivers
         self._process = process
@@ -150,41 +127,12 @@ class Client:
         """See :meth:`amfast.client.http.HttpClient.request`."""
         if not self._process.alive:
             raise HttpError("the process is gone", retry=False)
-        self._connected.discard(url)
         try:
             async with asyncio.timeout(timeout_s):
                 status = await self._receivers[str(urlsplit(url).hostname)].take(self._node, body or b"")
         except TimeoutError:
             raise HttpError(f"no answer within {timeout_s} s") from None
-        self._connected.add(url)
         return Answer(status, b"", {})
-
-    def sender(
-        self, method: str, url: str, *, headers: Mapping[str, str], config: HttpConfig
-    ) -> Callable[[bytes, float, Callable[[bool], None]], _Begun | None]:
-        """See :meth:`amfast.client.http.PromptClient.sender`."""
-
-        def send(body: bytes, seconds: float, on_end: Callable[[bool], None]) -> _Begun | None:
-            if url not in self._connected:
-                return None
-            work = self.request(method, url, headers=headers, body=body, timeout_s=seconds, config=config)
-            return _Begun(asyncio.get_running_loop().create_task(work), self._process, on_end)
-
-        return send
-
-    async def finish(
-        self,
-        begun: _Begun,
-        method: str,  # noqa: ARG002
-        url: str,  # noqa: ARG002
-        *,
-        headers: Mapping[str, str],  # noqa: ARG002
-        body: bytes,  # noqa: ARG002
-        timeout_s: float | None,  # noqa: ARG002
-        config: HttpConfig,  # noqa: ARG002
-    ) -> Answer:
-        """See :meth:`amfast.client.http.PromptClient.finish`."""
-        return await begun.asked
 
     async def close(self) -> None:
         """Do nothing: there are no connections."""

@@ -348,82 +348,48 @@ def test_who_gives_up_late_takes_the_connection_from_nobody(run: Run) -> None:
     run(body())
 
 
-async def post_without_a_task(client: NetworkClient, receiver: Receiver, timeout_s: float) -> Answer:
-    """As :func:`post`, as far as nobody has to wait for it."""
-    ended: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-    how: dict[str, Any] = {"headers": {}, "body": b"{}", "timeout_s": timeout_s, "config": receiver.how}
-    send = client.sender("POST", receiver.url, headers={}, config=receiver.how)
-    begun = None if send is None else send(b"{}", timeout_s, ended.set_result)
-    if begun is None:
-        return await client.request("POST", receiver.url, **how)
-    return Answer(200, b"", {}) if await ended else await client.finish(begun, "POST", receiver.url, **how)
-
-
-REPLIES = {
-    "plain": OK,
-    "closes": b"",
-    "in chunks": b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-    "closes then": b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
-    "is tired": b"HTTP/1.1 408 X\r\nContent-Length: 0\r\n\r\n",
-    "fails": b"HTTP/1.1 503 X\r\nContent-Length: 2\r\n\r\nno",
-    "redirects": b"HTTP/1.1 307 X\r\nLocation: /\r\nContent-Length: 0\r\n\r\n",
-    "hangs": b"HTTP/1.1 2",
-    "is no server": b"SSH-2.0\r\n\r\n",
+OUTCOMES: dict[str, tuple[bytes, object, int]] = {
+    "succeeds": (OK, (200, b""), 1),
+    "closes": (b"", (200, b""), 2),
+    "answers in chunks": (b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", (200, b""), 1),
+    "closes then": (b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n", (200, b""), 1),
+    "times out": (b"HTTP/1.1 408 X\r\nContent-Length: 0\r\n\r\n", (200, b""), 2),
+    "fails": (b"HTTP/1.1 503 X\r\nContent-Length: 2\r\n\r\nno", (503, b"no"), 1),
+    "redirects": (b"HTTP/1.1 307 X\r\nLocation: /\r\nContent-Length: 0\r\n\r\n", (200, b""), 2),
+    "hangs": (b"HTTP/1.1 2", (f"no answer within {LIMIT_S:g} s", True, True), 1),
+    "is no server": (b"SSH-2.0\r\n\r\n", ("the answer is not valid HTTP", False, False), 1),
 }
+"""For each behaviour of a server on a kept connection: its reply, the client's result, and the number of requests."""
 
 
-@pytest.mark.parametrize("seed", range(4))
-def test_it_makes_no_difference_whether_a_task_waits_for_the_answer(
+@pytest.mark.parametrize("seed", range(2))
+def test_whatever_happens_on_a_kept_connection_leaves_the_next_request_unharmed(
     authority: Authority | None, run: Run, seed: int
 ) -> None:
-    async def talk(*, waits: bool) -> list[object]:
-        receiver, seen = Receiver(), list[object]()
-        async with talking(receiver, authority) as client:
-            for name in names:
-                receiver.replies = [REPLIES[name]]
-                asking = asyncio.ensure_future(
-                    post(client, receiver, timeout_s=LIMIT_S)
-                    if waits
-                    else post_without_a_task(client, receiver, LIMIT_S)
-                )
-                if name == "hangs":
-                    while receiver.replies:  # noqa: ASYNC110 - the server hears of it
-                        await asyncio.sleep(0)
-                    let_pass(client, LIMIT_S)
-                try:
-                    answer = await asking
-                    seen.append((name, answer.status, answer.body))
-                except HttpError as error:
-                    seen.append((name, str(error), error.retry, error.lost))
-            assert client._limits.under_way == {}
-            return [*seen, *receiver.requests]
-
-    async def body() -> None:
-        assert await talk(waits=False) == await talk(waits=True)
-
-    names = random.Random(seed).choices(list(REPLIES), k=12) + ["plain"] * 3
-    run(body())
-
-
-def test_what_no_task_waits_for_can_be_waited_for_at_any_time(authority: Authority | None, run: Run) -> None:
     async def body() -> None:
         receiver = Receiver()
         async with talking(receiver, authority) as client:
-            await post(client, receiver)
-            called: list[bool] = []
-            how: dict[str, Any] = {"headers": {}, "body": b"{}", "timeout_s": 5, "config": receiver.how}
-            send = client.sender("POST", receiver.url, headers={}, config=receiver.how)
-            assert send is not None
-            begun = send(b"{}", 5, called.append)
-            assert begun is not None
-            begun.wait()
-            assert (await client.finish(begun, "POST", receiver.url, **how)).status == 200
-            assert (called, receiver.requests) == ([], [(0, b"POST")] * 2)
+            for name in random.Random(seed).sample(list(OUTCOMES), len(OUTCOMES)):
+                reply, expected, requests = OUTCOMES[name]
+                assert (await post(client, receiver)).status == 200
+                receiver.replies, receiver.requests = [reply], []
+                asking = asyncio.ensure_future(post(client, receiver, timeout_s=LIMIT_S))
+                if name == "hangs":
+                    while receiver.replies:  # noqa: ASYNC110 - until the server has the request
+                        await asyncio.sleep(0)
+                    let_pass(client, LIMIT_S)
+                try:
+                    result: object = (await asking)[:2]
+                except HttpError as error:
+                    result = (str(error), error.retry, error.lost)
+                assert (result, len(receiver.requests)) == (expected, requests), name
+            assert (await post(client, receiver)).status == 200
+            assert not client._limits.under_way
 
     run(body())
 
 
-def test_each_of_many_requests_without_a_task_has_a_time_limit_of_its_own(run: Run) -> None:
+def test_each_of_many_requests_has_a_time_limit_of_its_own(run: Run) -> None:
     """The time of each is over while the next is under way."""
 
     async def body() -> None:
@@ -431,7 +397,7 @@ def test_each_of_many_requests_without_a_task_has_a_time_limit_of_its_own(run: R
         async with talking(receiver) as client:
             await post(client, receiver)
             for _ in range(10):
-                asking = asyncio.ensure_future(post_without_a_task(client, receiver, LIMIT_S))
+                asking = asyncio.ensure_future(post(client, receiver, timeout_s=LIMIT_S))
                 await asyncio.sleep(0)
                 let_pass(client, 0.6 * LIMIT_S)
                 assert (await asking).status == 200

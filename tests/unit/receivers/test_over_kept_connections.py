@@ -1,4 +1,4 @@
-"""Messages that are sent without a task, to a server on loopback."""
+"""Integrations that send several messages over one kept connection, to a server on loopback."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from amfast.config.receivers.discord import DiscordConfig
 from amfast.config.receivers.incidentio import IncidentioConfig
 from amfast.config.url import Url
 from amfast.daemon.loop_clock import LoopClock
-from amfast.model.notification import NotifyError, PromptIntegration
+from amfast.model.notification import Integration, NotifyError
 from amfast.receivers.discord import Discord
 from amfast.receivers.incidentio import Incidentio
 from tests.support.alerts import alert
 from tests.support.http import at_once, notification
 from tests.support.templates import renderer
 
-TOLD = notification(alert(alertname="X"))
+NOTIFICATION = notification(alert(alertname="X"))
 
 
 def sent(kind: str, *statuses: int) -> tuple[list[bytes], list[str]]:
-    """What came to a server, and what became of each message, of which all but the first need no task."""
+    """Send a message for each status. Return the bodies that the server got, and the result of each attempt."""
     bodies: list[bytes] = []
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -36,14 +36,9 @@ def sent(kind: str, *statuses: int) -> tuple[list[bytes], list[str]]:
         await reader.read()
         writer.close()
 
-    async def attempt(integration: PromptIntegration, *, is_first: bool) -> str:
-        ended: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-        begun = integration.begin(TOLD, 5.0, ended.set_result)
-        assert (begun is None) is is_first
-        if begun is not None and await ended:
-            return "yes"
+    async def attempt(integration: Integration) -> str:
         try:
-            await integration.notify(TOLD, begun)
+            await integration.notify(NOTIFICATION)
         except NotifyError as error:
             return str(error)
         return "yes"
@@ -52,7 +47,7 @@ def sent(kind: str, *statuses: int) -> tuple[list[bytes], list[str]]:
         server = await asyncio.start_server(serve, "127.0.0.1", 0)
         url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/TOKEN"
         client = NetworkClient(LoopClock(), random.Random(1), {})
-        integration: PromptIntegration
+        integration: Integration
         if kind == "discord":
             config = DiscordConfig(webhook_url=Secret(url))
             integration = Discord(config, 0, client, renderer(), at_once)
@@ -60,23 +55,23 @@ def sent(kind: str, *statuses: int) -> tuple[list[bytes], list[str]]:
             source = IncidentioConfig(url=Url(url), alert_source_token=Secret("TOKEN"))
             integration = Incidentio(source, 0, client, renderer(), at_once)
         async with server:
-            said = [await attempt(integration, is_first=not number) for number in range(len(statuses))]
+            results = [await attempt(integration) for _ in statuses]
             await client.close()
-        return said
+        return results
 
     return bodies, asyncio.run(asyncio.wait_for(main(), 20))
 
 
 @pytest.mark.parametrize("kind", ["discord", "incidentio"])
-def test_a_message_is_the_same_with_and_without_a_task(kind: str) -> None:
-    bodies, said = sent(kind, 200, 202, 200)
-    assert said == ["yes"] * 3
+def test_a_message_is_the_same_on_a_new_and_on_a_kept_connection(kind: str) -> None:
+    bodies, results = sent(kind, 200, 202, 200)
+    assert results == ["yes"] * 3
     assert len(bodies) == 3
     assert len(set(bodies)) == 1
 
 
 @pytest.mark.parametrize("kind", ["discord", "incidentio"])
-def test_a_message_that_is_refused_is_not_sent_again_to_hear_why(kind: str) -> None:
-    bodies, said = sent(kind, 200, 400)
-    assert said == ["yes", "unexpected status code 400: <secret>: no"]
+def test_a_message_that_is_refused_is_sent_once_and_its_error_shows_no_secret(kind: str) -> None:
+    bodies, results = sent(kind, 200, 400)
+    assert results == ["yes", "unexpected status code 400: <secret>: no"]
     assert len(bodies) == 2
