@@ -7,9 +7,9 @@ import time
 from collections.abc import Callable
 
 from amfast._ext.http.request_timer import monotonic_us
-from amfast.daemon.fair_turns import FairTurns
 from amfast.daemon.garbage import collect_young
 from amfast.runtime.clock import Timer
+from amfast.runtime.pacer import Pacer
 
 
 class LoopClock:
@@ -17,9 +17,9 @@ class LoopClock:
 
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
-        self._turns = FairTurns(self._loop, monotonic_us, collect_young)
+        self.pause = Pacer(self._loop, monotonic_us, collect_young).pause
 
-    # These are the functions themselves, without a method around them: every request and notification calls them often.
+    # No method wraps these functions or ``pause``, because every request and notification calls them often.
     now_ns = staticmethod(time.time_ns)
     monotonic_us = staticmethod(monotonic_us)
 
@@ -27,23 +27,18 @@ class LoopClock:
         return self._loop.call_later(max(seconds, 0.0), callback)
 
     async def sleep(self, seconds: float) -> None:
-        await (asyncio.sleep(seconds) if seconds > 0 else self._turns.wait())
-
-    async def pause(self) -> None:
-        await self.sleep(0)
+        await asyncio.sleep(seconds)
+        if seconds <= 0:
+            await self.pause()
 
 
 class FlushClock(LoopClock):
-    """The clock of flushes, with a line of their own: requests and files do not wait behind thousands of groups.
-
-    Who is due at once waits in line, too. So no more flushes begin than the node can take further.
-    """
-
-    def call_later(self, seconds: float, callback: Callable[[], object]) -> Timer:
-        return self._loop.call_later(seconds, callback) if seconds > 0 else self._turns.call(callback)
+    """The clock of flushes. It has its own queue, so that requests do not wait behind thousands of groups."""
 
     async def sleep(self, seconds: float) -> None:
-        await self._turns.wait(seconds)
+        """Sleep and then pause, because the sleeps of thousands of flushes may end at the same time."""
+        await asyncio.sleep(seconds)
+        await self.pause()
 
 
 def loop_fd() -> int:

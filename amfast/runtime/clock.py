@@ -36,5 +36,9 @@ class Clock(Protocol):
         ...
 
     async def pause(self) -> None:
-        """Let other work on the event loop go on. Long work calls this between its steps."""
+        """Let other work run if long work has used up its time. Long work calls this between its steps.
+
+        On the real clock most calls return without suspending and cost next to nothing (:mod:`amfast.runtime.pacer`).
+        A virtual clock suspends at every call, so that tests see every point at which other work may intervene.
+        """
         ...

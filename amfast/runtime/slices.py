@@ -16,8 +16,11 @@ from amfast.runtime.tasks import attempt, tell
 
 T = TypeVar("T")
 
-LET_GO_AT_ONCE: Final = 200
-"""Each may be the last to refer to several objects."""
+STEP_ITEMS: Final = 100
+"""Long work handles this many alerts, groups or silences between two pauses. Steps are short, so that time decides."""
+STEP_BYTES: Final = 64 << 10
+"""Long work reads or writes this many bytes between two pauses."""
+LET_GO_AT_ONCE: Final = STEP_ITEMS
 
 
 class RunInThread(Protocol):
@@ -64,7 +67,7 @@ class Slices:
         while self._work:
             try:
                 for _ in self._work[0]:
-                    await self._clock.sleep(0)
+                    await self._clock.pause()
             except Exception as error:  # noqa: BLE001 - it is told, and the other work goes on
                 tell(error)
             self._work.popleft()
@@ -93,15 +96,15 @@ async def in_turns(work: Generator[None, None, T], clock: Clock) -> T:
             next(work)
         except StopIteration as end:
             return cast("T", end.value)
-        await clock.sleep(0)
+        await clock.pause()
 
 
-def batches(items: Sequence[T], size: int) -> Iterator[Sequence[T]]:
+def batches(items: Sequence[T], size: int = STEP_ITEMS) -> Iterator[Sequence[T]]:
     """So many of them at a time."""
     return (items[start : start + size] for start in range(0, len(items), size))
 
 
-def portions(items: Iterable[T], size: int) -> Iterator[list[T]]:
+def portions(items: Iterable[T], size: int = STEP_ITEMS) -> Iterator[list[T]]:
     """The same of what can only be gone through."""
     left = iter(items)
     while some := list(islice(left, size)):

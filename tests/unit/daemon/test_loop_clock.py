@@ -6,10 +6,11 @@ import asyncio
 import select
 import socket
 
+import pytest
 import uvloop
 
-from amfast.daemon.fair_turns import LONG_US
 from amfast.daemon.loop_clock import FlushClock, LoopClock, loop_fd
+from amfast.runtime.pacer import BUDGET_US
 
 
 def test_its_descriptor_is_readable_when_the_event_loop_has_something_to_do() -> None:
@@ -42,24 +43,29 @@ def _is_readable(descriptor: int) -> bool:
     return bool(select.select([descriptor], [], [], 0)[0])
 
 
-def test_a_flush_that_is_due_at_once_waits_behind_other_flushes_and_a_request_does_not() -> None:
+@pytest.mark.parametrize("sleep_s", [None, 0.001])
+def test_a_request_does_not_wait_behind_flushes_that_are_due_or_wake_together(sleep_s: float | None) -> None:
     async def scenario() -> None:
         clock, flush_clock, done = LoopClock(), FlushClock(), []
 
-        async def flush() -> None:
-            await flush_clock.sleep(0)
-            until_us = clock.monotonic_us() + LONG_US
+        def spend_the_budget() -> None:
+            until_us = clock.monotonic_us() + BUDGET_US
             while clock.monotonic_us() < until_us:
                 pass
+
+        async def flush() -> None:
+            await (flush_clock.pause() if sleep_s is None else flush_clock.sleep(sleep_s))
+            spend_the_budget()
             done.append("flush")
 
-        flushes = asyncio.gather(*[flush() for _ in range(500)])
+        flushes = asyncio.gather(*[flush() for _ in range(200)])
         await asyncio.sleep(0)
-        flush_clock.call_later(0, lambda: done.append("due"))
-        await clock.sleep(0)
+        await asyncio.sleep(2 * (sleep_s or 0))
+        for _ in range(3):
+            spend_the_budget()
+            await clock.pause()
         done.append("request")
         await flushes
-        await flush_clock.sleep(0)
-        assert done[-2:] == ["flush", "due"]
+        assert done[-1] == "flush"
 
     uvloop.run(scenario())
