@@ -1,74 +1,91 @@
-"""Connections that nobody uses for a while."""
+"""Keeps idle connections for the next request."""
 
 from __future__ import annotations
 
+import asyncio
 import weakref
 from typing import Final
 
-from amfast._ext.answer import PlainPool
 from amfast.client.connection import Connection
 from amfast.client.http_route import HttpRoute
 
 KEPT_S: Final = 300.0
-"""As long as Alertmanager keeps them."""
+"""An idle connection is closed after this time, as in Alertmanager."""
 IDLE_MAX: Final = 256
-"""Connections; the hosts may be as many as what alerts say, where a template makes the URL."""
+"""Idle connections need a limit, because a URL with a template can name another host for every alert."""
 
 
 class IdleConnections:
-    """The idle connections of one way, the one that was used last at the end."""
+    """The idle connections of one route, with the most recently used one at the end."""
 
-    __slots__ = ("__weakref__", "way", "wires")
+    __slots__ = ("__weakref__", "connections", "route")
 
-    def __init__(self, way: HttpRoute) -> None:
-        self.way = way
-        self.wires: list[Connection] = []
+    def __init__(self, route: HttpRoute) -> None:
+        self.route = route
+        self.connections: list[Connection] = []
 
 
-class ConnectionPool(PlainPool):
-    """Keeps connections until they are wanted or their time is over. Those that were used last are used first."""
+class ConnectionPool:
+    """Keeps connections until they are needed or expire. The most recently used one is reused first."""
 
     def __init__(self) -> None:
-        super().__init__(IDLE_MAX)
-        self._lines: weakref.WeakValueDictionary[HttpRoute, IdleConnections] = weakref.WeakValueDictionary()
-        self._kept: dict[Connection, IdleConnections]
+        self._by_route = weakref.WeakValueDictionary[HttpRoute, IdleConnections]()
+        self._kept: dict[Connection, IdleConnections] = {}
+        """All idle connections, with the oldest first."""
+        self._timer: asyncio.TimerHandle | None = None
 
-    def line(self, way: HttpRoute) -> IdleConnections:
-        """Where the connections of a way are kept."""
-        found = self._lines.get(way)
+    def of_route(self, route: HttpRoute) -> IdleConnections:
+        """Return the idle connections of a route. A caller that holds on to them need not hash the route again."""
+        found = self._by_route.get(route)
         if found is None:
-            found = self._lines[way] = IdleConnections(way)
+            found = self._by_route[route] = IdleConnections(route)
         return found
 
-    def _look(self, wire: Connection) -> None:
+    def put(self, idle: IdleConnections, connection: Connection) -> None:
+        """Keep a connection that has finished its request."""
+        connection.idle_since_s = connection.loop.time()
+        self._kept[connection] = idle
+        idle.connections.append(connection)
         if len(self._kept) > IDLE_MAX:
             self._close(next(iter(self._kept)))
         if self._timer is None:
-            self._timer = wire.loop.call_later(KEPT_S, self._sweep)
+            self._timer = connection.loop.call_later(KEPT_S, self._close_expired)
 
-    def drop(self, line: IdleConnections) -> None:
-        """Close all that lead there."""
-        for wire in list(line.wires):
-            self._close(wire)
+    def take(self, idle: IdleConnections, within_s: float) -> Connection | None:
+        """Remove and return an open connection that was used in the last ``within_s`` seconds, if there is one."""
+        while idle.connections:
+            connection = idle.connections[-1]
+            if not connection.is_closed and connection.idle_since_s < connection.loop.time() - within_s:
+                return None
+            del self._kept[idle.connections.pop()]
+            if not connection.is_closed:
+                return connection
+        return None
+
+    def drop(self, idle: IdleConnections) -> None:
+        """Close the idle connections of one route."""
+        for connection in list(idle.connections):
+            self._close(connection)
 
     def close(self) -> None:
-        """Close them all."""
-        for wire in list(self._kept):
-            self._close(wire)
+        """Close all idle connections."""
+        for connection in list(self._kept):
+            self._close(connection)
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
 
-    def _sweep(self) -> None:
-        """Close those whose time is over, and come back for the next one."""
+    def _close_expired(self) -> None:
+        """Close the connections that have expired, and set the timer for the next one."""
         self._timer = None
         while self._kept:
-            wire = next(iter(self._kept))
-            if not wire.is_closed and wire.idle_s + KEPT_S > wire.loop.time():
-                self._timer = wire.loop.call_at(wire.idle_s + KEPT_S, self._sweep)
+            oldest = next(iter(self._kept))
+            expires_s = oldest.idle_since_s + KEPT_S
+            if not oldest.is_closed and expires_s > oldest.loop.time():
+                self._timer = oldest.loop.call_at(expires_s, self._close_expired)
                 return
-            self._close(wire)
+            self._close(oldest)
 
-    def _close(self, wire: Connection) -> None:
-        self._kept.pop(wire).wires.remove(wire)
-        wire.close()
+    def _close(self, connection: Connection) -> None:
+        self._kept.pop(connection).connections.remove(connection)
+        connection.close()

@@ -23,19 +23,19 @@ _SENSITIVE: Final = frozenset(
 """Headers that are meant for the server that was asked first, and not for where it redirects to."""
 
 
-def own_headers(config: HttpConfig, *, strange: bool) -> Iterator[tuple[str, str]]:
+def own_headers(config: HttpConfig, *, is_foreign: bool) -> Iterator[tuple[str, str]]:
     """Names and values, in order. Files are read anew for each request. Raises HttpError.
 
-    ``strange``: a redirect has left the domain that was asked first, which alone is told what is secret.
+    ``is_foreign``: a redirect has left the domain that was asked first, which alone is told what is secret.
     """
-    if not strange and (authorization := _authorization(config)) is not None:
+    if not is_foreign and (authorization := _authorization(config)) is not None:
         yield "Authorization", authorization
     for name, header in config.http_headers or ():
-        if strange and canonical(name) in _SENSITIVE:
+        if is_foreign and canonical(name) in _SENSITIVE:
             continue
         for value in header.values:
             yield name, value
-        if strange:
+        if is_foreign:
             continue
         for secret in header.secrets:
             yield name, _reveal(secret)
@@ -43,7 +43,7 @@ def own_headers(config: HttpConfig, *, strange: bool) -> Iterator[tuple[str, str
             yield name, _content(file)
 
 
-def is_steady(config: HttpConfig) -> bool:
+def is_static(config: HttpConfig) -> bool:
     """Whether a request says the same each time, as nothing is read from files or fetched for it."""
     basic, given = config.basic_auth, config.authorization
     return not (

@@ -1,153 +1,127 @@
-"""One request and its answer, on connections that are kept."""
+"""Sends one request and waits for its answer, on a kept connection or on a new one."""
 
 from __future__ import annotations
 
 import asyncio
-import math
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final, NamedTuple
 
-from amfast._ext.answer import request_of
 from amfast.client import heads
-from amfast.client.answers import NO_SECRETS, Answer
+from amfast.client.answers import Answer
 from amfast.client.connection import Connection
 from amfast.client.connection_pool import KEPT_S, ConnectionPool, IdleConnections
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.errors import HttpError
 from amfast.client.http_route import connect, route_to
 from amfast.client.proxies import proxy_for
-from amfast.client.timeouts import Timeouts
 from amfast.client.tls import Contexts
 from amfast.client.urls import in_parts, proxy_of, target_of
 from amfast.config.http import HttpConfig
 from amfast.config.tls import TlsConfig
 
 JUST_NOW_S: Final = 1.0
-"""A connection that answered so lately is still there."""
-_TIRED: Final = 408
-"""What a server says that ends an idle connection: it has not seen our request."""
+"""A connection that carried an answer this recently is assumed to be alive."""
+_REQUEST_TIMEOUT: Final = 408
+"""Some servers send this status as they close an idle connection, without having seen the request."""
 
 
-class Call(NamedTuple):
-    """A request but for its body: where it goes, and what is said before the length of the body."""
+class Prepared(NamedTuple):
+    """All of a request except its body, in a form that can be sent many times."""
 
-    line: IdleConnections
+    idle: IdleConnections
     head: bytes
-    secrets: frozenset[str] = NO_SECRETS
-    """What the head says that must not be shown."""
+    secrets: frozenset[str]
+    """The credentials in the head, which must be masked if the answer repeats them."""
 
 
 class Exchange:
-    """Makes requests over HTTP/1.1, through proxies where that is wanted. No cookies, no automatic decompression.
+    """Makes requests over HTTP/1.1, directly or through proxies. It keeps no cookies and does not decompress.
 
-    There is no limit to the connections: one receiver that hangs delays no other.
+    The number of connections has no limit, so that a receiver that hangs delays no other.
     """
 
-    def __init__(self, environment: Mapping[str, str], dials: DialMetrics, limits: Timeouts) -> None:
+    def __init__(self, environment: Mapping[str, str], dials: DialMetrics) -> None:
         self._environment = environment
         self._dials = dials
-        self._limits = limits
         self._contexts = Contexts()
-        self._idle = ConnectionPool()
+        self._pool = ConnectionPool()
         self._open: set[Connection] = set()
 
     def close(self) -> None:
-        """Cut all connections; the next request would open new ones."""
-        self._idle.close()
-        for wire in list(self._open):
-            wire.close()
+        """Abort all connections. A later request opens a new one."""
+        self._pool.close()
+        for connection in list(self._open):
+            connection.close()
 
     def check(self, config: TlsConfig) -> None:
-        """Raise HttpError when TLS cannot be spoken so."""
+        """Raise HttpError if the TLS settings cannot be used."""
         if config != TlsConfig():
             self._contexts.get(config)
 
-    def call(self, method: str, url: str, headers: list[tuple[str, str]], config: HttpConfig) -> Call:
-        """What to say, and to whom. Raises HttpError."""
+    def prepare(
+        self,
+        method: str,
+        url: str,
+        headers: list[tuple[str, str]],
+        config: HttpConfig,
+        secrets: frozenset[str],
+    ) -> Prepared:
+        """Find the route of a request and write its head. Raises HttpError."""
         try:
             place, query = in_parts(url)
             target = target_of(place)
-            named = proxy_for(config, place, self._environment)
-            proxy = None if named is None else proxy_of(named)
+            proxy_url = proxy_for(config, place, self._environment)
+            proxy = None if proxy_url is None else proxy_of(proxy_url)
         except ValueError:
             raise HttpError("the URL is malformed", retry=False) from None
-        way = route_to(target, proxy, config)
-        head = heads.request(method, target, query, headers, None if way.host else proxy)
-        return Call(self._idle.line(way), head)
+        route = route_to(target, proxy, config)
+        head = heads.request(method, target, query, headers, None if route.host else proxy)
+        return Prepared(self._pool.of_route(route), head, secrets)
 
-    async def request(
-        self, call: Call, body: bytes | None, *, once: bool = False, afresh: bool = False
-    ) -> Answer:
-        """Raises HttpError. ``once``: the request must not be made again when it may have arrived.
+    async def send(self, request: Prepared, body: bytes | None, *, once: bool) -> Answer:
+        """Send a request and return its answer. Raises HttpError.
 
-        ``afresh``: no kept connection is tried.
+        If a kept connection turns out to be dead, the request is repeated on a new one. ``once`` forbids that where
+        the request may have arrived.
         """
-        answer = None if afresh else await self.ask_kept(call, body, math.inf, once=once)
-        if answer is not None:
-            return answer
-        wire = await self._dial(call.line)
-        asked = wire.asked + 1
-        try:
-            made: Answer = await wire.ask(request_of(call.head, body), call.secrets)
-        except asyncio.CancelledError:
-            if wire.asked == asked:
-                wire.close()
-            raise
-        return made
-
-    async def ask_kept(
-        self,
-        call: Call,
-        body: bytes | None,
-        end_s: float,
-        *,
-        once: bool = False,
-    ) -> Answer | None:
-        """Ask on a kept connection. None where there is none, or where the request can be made again on a new one.
-
-        Raises HttpError, and TimeoutError if the loop's time comes to be ``end_s``.
-        """
-        line, limits = call.line, self._limits
-        kept: Connection | None = self._idle.take(line, JUST_NOW_S if once else KEPT_S)
-        if kept is None:
-            return None
-        kept.end_s = end_s
-        limits.begin(kept)
-        asked = kept.asked + 1
-        """Another number says that the answer has come, and that the connection is somebody else's already."""
-        try:
-            answer: Answer = await kept.ask(request_of(call.head, body), call.secrets)
-            if answer.status != _TIRED:
-                return answer
-        except HttpError:
-            if once or kept.has_heard:
+        idle, head, secrets = request
+        kept = self._pool.take(idle, JUST_NOW_S if once else KEPT_S)
+        if kept is not None:
+            try:
+                answer = await kept.send(head, body, secrets)
+                if answer.status != _REQUEST_TIMEOUT:
+                    return answer
+            except HttpError:
+                if once or kept.bytes_received:
+                    raise
+            except asyncio.CancelledError:
+                if kept.close_if_abandoned() and not kept.bytes_received:
+                    self._pool.drop(
+                        idle
+                    )  # A firewall that has forgotten one connection may have forgotten all.
                 raise
-        except (asyncio.CancelledError, TimeoutError):
-            if kept.asked == asked:
-                kept.close()
-                if not kept.has_heard:
-                    self._idle.drop(line)  # what swallowed this request may have done so to all of them
+        new = await self._dial(idle)
+        try:
+            return await new.send(head, body, secrets)
+        except asyncio.CancelledError:
+            new.close_if_abandoned()
             raise
-        finally:
-            if kept.asked == asked:
-                del limits.under_way[kept]
-        return None
 
-    async def _dial(self, line: IdleConnections) -> Connection:
-        wire = Connection(partial(self._idle.give, line))
+    async def _dial(self, idle: IdleConnections) -> Connection:
+        connection = Connection(partial(self._pool.put, idle))
         self._dials.begin()
         try:
-            await connect(wire, line.way, self._contexts)
+            await connect(connection, idle.route, self._contexts)
         except BaseException as error:
-            wire.close()
+            connection.close()
             self._dials.fail(error)
             raise
-        wire.on_end = partial(self._ended, self._dials.succeed())
-        if not wire.is_closed:
-            self._open.add(wire)
-        return wire
+        connection.on_lost = partial(self._forget, self._dials.succeed())
+        if not connection.is_closed:
+            self._open.add(connection)
+        return connection
 
-    def _ended(self, count: Callable[[], None], wire: Connection) -> None:
-        self._open.discard(wire)
-        count()
+    def _forget(self, count_closed: Callable[[], None], connection: Connection) -> None:
+        self._open.discard(connection)
+        count_closed()

@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 import random
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 from typing import Final, NamedTuple, Protocol
 from urllib.parse import urljoin
 
-from amfast.client.answers import Answer
+from amfast.client.answers import NO_SECRETS, Answer
 from amfast.client.assertion import check_can_sign
-from amfast.client.credentials import host_of, is_steady, left_domain, own_headers
+from amfast.client.credentials import host_of, is_static, left_domain, own_headers
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.errors import HttpError
-from amfast.client.exchange import Call, Exchange
+from amfast.client.exchange import Exchange, Prepared
 from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
@@ -25,7 +24,7 @@ from amfast.runtime.tracing import Attribute, Tracing
 
 REQUESTS_MAX: Final = 10
 """Requests of one call, redirects included (Go's ``net/http``)."""
-_KNOWN_MAX: Final = 1000
+_CACHED_MAX: Final = 1000
 
 _ERROR_STATUS: Final = 400
 _GET_AFTER: Final = (301, 302, 303)
@@ -64,13 +63,13 @@ class HttpClient(Protocol):
         ...
 
 
-class _Prepared(NamedTuple):
-    """A request that was worked out."""
+class _Cached(NamedTuple):
+    """A prepared request, and what it was prepared from."""
 
-    call: Call
-    config: HttpConfig
-    """Held, so that no other is known by its identity."""
+    request: Prepared
     headers: Mapping[str, str]
+    config: HttpConfig
+    """The cache knows a configuration by its ``id``, which this reference keeps from being reused."""
 
 
 class NetworkClient:
@@ -86,16 +85,16 @@ class NetworkClient:
     ) -> None:
         self._tracing = tracing or Tracing()
         self._dials = dials or DialMetrics()
-        self._limits = Timeouts()
-        self._exchange = Exchange(environment, self._dials, self._limits)
-        self._known: dict[tuple[str, str, int], _Prepared] = {}
-        """Requests that are the same each time but for their body, by method, URL and identity of the configuration."""
+        self._timeouts = Timeouts()
+        self._exchange = Exchange(environment, self._dials)
+        self._cache: dict[tuple[str, str, int], _Cached] = {}
+        """Requests in which only the body changes, by method, URL and ``id`` of the configuration."""
         self._tokens = Tokens(partial(self._follow, "POST"), clock, rng)
 
     async def close(self) -> None:
         """Close all connections; the next request would open new ones."""
         self._exchange.close()
-        self._limits.close()
+        self._timeouts.close()
 
     def check(self, config: HttpConfig) -> None:
         """See :meth:`HttpClient.check`."""
@@ -124,37 +123,14 @@ class NetworkClient:
             headers = await sign(method, url, headers, body)
         if timeout_s is None:
             timeout_s = ANSWER_S.get()
-        time = asyncio.get_running_loop().time
-        end_s = time() + timeout_s
-        answer: Answer | None = None
-        afresh = False
+        follow = self._follow if self._tracing.tracer is None else self._follow_in_span
         try:
-            call = self._steady_call(method, url, headers, config)
-            if call is not None:
-                # Nearly all requests end here.
-                answer = await self._exchange.ask_kept(call, body, end_s, once=once)
-                if answer is not None and answer.status not in _REDIRECTS:
-                    return answer
-                afresh = answer is None
-            with Timeout(self._limits, end_s - time()):
-                if self._tracing.tracer is not None:
-                    return await self._traced(method, url, headers, body, config, once=once)
-                return await self._follow(
-                    method, url, headers, body, config, once=once, answer=answer, afresh=afresh
-                )
+            with Timeout(self._timeouts, timeout_s):
+                return await follow(method, url, headers, body, config, once=once)
         except TimeoutError:
             raise HttpError(f"no answer within {timeout_s:g} s", lost=True) from None
 
-    def _steady_call(
-        self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig
-    ) -> Call | None:
-        """What was worked out of the same request before."""
-        known = self._known.get((method, url, id(config)))
-        if known is None or self._tracing.tracer is not None or known.headers != headers:
-            return None
-        return known.call
-
-    async def _traced(
+    async def _follow_in_span(
         self,
         method: str,
         url: str,
@@ -188,48 +164,42 @@ class NetworkClient:
         config: HttpConfig,
         *,
         once: bool = False,
-        answer: Answer | None = None,
-        afresh: bool = False,
     ) -> Answer:
-        """Ask, and go where answers lead; ``answer`` is the first one, if there is one already.
-
-        ``afresh``: the first request needs a new connection.
-        """
-        first, strange = url, False
-        secrets = frozenset[str]() if answer is None else answer.secrets
+        """Make a request and follow its redirects."""
+        first_url, is_foreign, secrets = url, False, NO_SECRETS
         for _ in range(REQUESTS_MAX):
-            if answer is None:
-                prepared = await self._prepared(method, url, headers, config, strange=strange)
-                answer = await self._exchange.request(prepared.call, body, once=once, afresh=afresh)
-                afresh = False
-                secrets |= answer.secrets
-            target = answer.headers.get("location") if answer.status in _REDIRECTS else None
-            if not target or not config.follow_redirects:
-                return answer._replace(secrets=secrets) if secrets else answer
-            url = _joined(url, target)
-            strange = strange or left_domain(first, url)
+            cached = None if is_foreign else self._cache.get((method, url, id(config)))
+            if cached is not None and cached.headers == headers:
+                request = cached.request
+            else:
+                request = await self._prepare(method, url, headers, config, is_foreign=is_foreign)
+            answer = await self._exchange.send(request, body, once=once)
+            location = answer.headers.get("location") if answer.status in _REDIRECTS else None
+            if not location or not config.follow_redirects:
+                return answer._replace(secrets=secrets | answer.secrets) if secrets else answer
+            secrets |= answer.secrets
+            url = _joined(url, location)
+            is_foreign = is_foreign or left_domain(first_url, url)
             if answer.status in _GET_AFTER:
                 method, body = "GET", None
                 headers = {name: v for name, v in headers.items() if name.lower() not in _HEADERS_OF_BODY}
-            answer = None
         raise HttpError(f"redirected {REQUESTS_MAX} times")
 
-    async def _prepared(
-        self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig, *, strange: bool
-    ) -> _Prepared:
-        """Work out a request, and keep it if it will be the same the next time. Raises HttpError."""
-        own = list(own_headers(config, strange=strange))
-        if config.oauth2 is not None and not strange:
+    async def _prepare(
+        self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig, *, is_foreign: bool
+    ) -> Prepared:
+        """Add the credentials to a request, and cache it if they cannot change. Raises HttpError."""
+        own = list(own_headers(config, is_foreign=is_foreign))
+        if config.oauth2 is not None and not is_foreign:
             token = await self._tokens.authorization(config.oauth2, headers.get("User-Agent"))
             own.append(("Authorization", token))
         secrets = frozenset(text for _, value in own for text in (value, value.partition(" ")[2]))
-        call = self._exchange.call(method, url, [*headers.items(), *own], config)._replace(secrets=secrets)
-        prepared = _Prepared(call, config, dict(headers))
-        if not strange and is_steady(config):
-            if len(self._known) >= _KNOWN_MAX:
-                self._known.clear()
-            self._known[method, url, id(config)] = prepared
-        return prepared
+        request = self._exchange.prepare(method, url, [*headers.items(), *own], config, secrets)
+        if not is_foreign and is_static(config):
+            if len(self._cache) >= _CACHED_MAX:
+                self._cache.clear()
+            self._cache[method, url, id(config)] = _Cached(request, dict(headers), config)
+        return request
 
 
 def _joined(url: str, target: str) -> str:

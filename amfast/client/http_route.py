@@ -22,45 +22,45 @@ class HttpRoute(NamedTuple):
     host: str
     """The server's; empty where the proxy passes on requests to all of them."""
     port: int
-    is_safe: bool
+    is_tls: bool
     """Whether TLS is spoken with the server."""
     tls: TlsConfig | None
-    """None without TLS on any part of the way."""
+    """None without TLS on any part of the route."""
     proxy: Target | None
-    said: SecretLists
+    connect_headers: SecretLists
     """To the proxy, before it makes a connection."""
 
 
 def route_to(target: Target, proxy: Target | None, config: HttpConfig) -> HttpRoute:
     """How to get there."""
-    is_safe = target.scheme == "https"
-    tls = config.tls_config if is_safe or (proxy is not None and proxy.scheme == "https") else None
+    is_tls = target.scheme == "https"
+    tls = config.tls_config if is_tls or (proxy is not None and proxy.scheme == "https") else None
     if proxy is None:
-        return HttpRoute(target.host, target.port, is_safe, tls, None, ())
-    if not is_safe and proxy.scheme not in SOCKS:
+        return HttpRoute(target.host, target.port, is_tls, tls, None, ())
+    if not is_tls and proxy.scheme not in SOCKS:
         return HttpRoute("", 0, False, tls, proxy, ())
-    return HttpRoute(target.host, target.port, is_safe, tls, proxy, config.proxy_connect_header)
+    return HttpRoute(target.host, target.port, is_tls, tls, proxy, config.proxy_connect_header)
 
 
-async def connect(wire: Connection, way: HttpRoute, contexts: Contexts) -> None:
+async def connect(connection: Connection, route: HttpRoute, contexts: Contexts) -> None:
     """Go there. Raises HttpError."""
-    context = None if way.tls is None else contexts.get(way.tls)
-    name = (way.tls and way.tls.server_name) or way.host
-    proxy = way.proxy
+    context = None if route.tls is None else contexts.get(route.tls)
+    name = (route.tls and route.tls.server_name) or route.host
+    proxy = route.proxy
     if proxy is None:
         with _explained("cannot connect"):
-            await dial(wire, way.host, way.port, context, name)
+            await dial(connection, route.host, route.port, context, name)
         return
-    tunnel = Tunnel() if way.host else None
+    tunnel = Tunnel() if route.host else None
     with _explained("cannot connect to the proxy"):
         to_proxy = context if proxy.scheme == "https" else None
-        await dial(tunnel or wire, proxy.host, proxy.port, to_proxy, proxy.host)
+        await dial(tunnel or connection, proxy.host, proxy.port, to_proxy, proxy.host)
     if tunnel is None:
         return
     try:
-        await tunnel.ask(proxy, way.said, way.host, way.port)
+        await tunnel.ask(proxy, route.connect_headers, route.host, route.port)
         with _explained("cannot connect"):
-            await tunnel.become(wire, context if way.is_safe else None, name)
+            await tunnel.become(connection, context if route.is_tls else None, name)
     except BaseException:
         tunnel.close()
         raise

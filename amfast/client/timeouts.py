@@ -75,7 +75,7 @@ class Timeout:
         self._limits = limits
         self._task = task
         self._before = task.cancelling()
-        self.end_s = asyncio.get_running_loop().time() + seconds
+        self.end_s = task.get_loop().time() + seconds
         self.is_over = False
 
     def __enter__(self) -> None:

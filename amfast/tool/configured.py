@@ -58,7 +58,7 @@ class Configured:
         if proxy is not None and proxy.username is not None and url.scheme == "http":
             yield "Proxy-Authorization", basic(proxy)
         try:
-            yield from own_headers(self._config, strange=strange)
+            yield from own_headers(self._config, is_foreign=strange)
         except HttpError as error:
             raise AmfastError(str(error)) from None
         if self._config.oauth2 is not None and not strange:

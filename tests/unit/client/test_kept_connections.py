@@ -112,7 +112,7 @@ def let_pass(client: NetworkClient, seconds: float) -> None:
     loop = asyncio.get_running_loop()
     before = loop.time
     loop.time = lambda: before() + seconds  # type: ignore[method-assign]
-    client._limits._look()
+    client._timeouts._look()
 
 
 async def post(client: NetworkClient, receiver: Receiver, **more: Any) -> Answer:
@@ -251,9 +251,9 @@ def test_a_connection_is_asked_every_few_seconds_whether_it_is_still_there(run: 
         receiver = Receiver()
         async with talking(receiver) as client:
             await post(client, receiver)
-            (wire,) = client._exchange._open
-            assert wire._transport is not None
-            sock = wire._transport.get_extra_info("socket")
+            (connection,) = client._exchange._open
+            assert connection._transport is not None
+            sock = connection._transport.get_extra_info("socket")
             assert sock.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE) == 1
             times = [socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL]
             assert [sock.getsockopt(socket.IPPROTO_TCP, one) for one in times] == [15, 5]
@@ -261,7 +261,7 @@ def test_a_connection_is_asked_every_few_seconds_whether_it_is_still_there(run: 
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL, 1)
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, 500)
             receiver.forget(0)
-            while not wire.is_closed:  # noqa: ASYNC110 - until the system says so
+            while not connection.is_closed:  # noqa: ASYNC110 - until the system says so
                 await asyncio.sleep(0.01)
 
     run(body())
@@ -305,7 +305,7 @@ def test_one_connection_that_has_ended_takes_no_other_with_it(run: Run) -> None:
 async def in_one_turn(client: NetworkClient, receiver: Receiver) -> list[asyncio.Task[Answer]]:
     """Two requests. The second has the connection before who made the first goes on with its answer."""
     await post(client, receiver)
-    kept, has_taken = client._exchange._idle._kept, []
+    kept, has_taken = client._exchange._pool._kept, []
 
     async def take() -> Answer:
         while not kept:  # noqa: ASYNC110 - the turn matters
@@ -330,7 +330,7 @@ def test_a_connection_that_is_taken_at_once_has_a_time_limit_of_its_own(run: Run
             answers = await asyncio.gather(*await in_one_turn(client, receiver))
             assert [answer.status for answer in answers] == [200, 200]
             assert receiver.requests == [(0, b"POST")] * 3
-            assert client._limits.under_way == {}
+            assert client._timeouts.under_way == {}
 
     run(body())
 
@@ -384,7 +384,7 @@ def test_whatever_happens_on_a_kept_connection_leaves_the_next_request_unharmed(
                     result = (str(error), error.retry, error.lost)
                 assert (result, len(receiver.requests)) == (expected, requests), name
             assert (await post(client, receiver)).status == 200
-            assert not client._limits.under_way
+            assert not client._timeouts.under_way
 
     run(body())
 

@@ -112,8 +112,8 @@ def post(servers: list[Server], how: HttpConfig, url: str = "", times: int = 1) 
 def test_a_port_in_the_url_is_named_though_it_is_the_usual_one(monkeypatch: pytest.MonkeyPatch) -> None:
     server = Server()
 
-    async def to_the_server(wire: Connection, host: str, _port: int, *tls: Any) -> None:
-        await dial(wire, host, server.port, *tls)
+    async def to_the_server(connection: Connection, host: str, _port: int, *tls: Any) -> None:
+        await dial(connection, host, server.port, *tls)
 
     monkeypatch.setattr("amfast.client.http_route.dial", to_the_server)
     for url in "http://127.0.0.1:80/p", "http://127.0.0.1/p":
@@ -138,15 +138,15 @@ def test_secrets_in_files_are_read_for_each_request_and_trimmed(tmp_path: Path) 
     token = tmp_path / "token"
     how = config("authorization: {credentials_file: token}", tmp_path)
     token.write_text(" one\n")
-    first = list(own_headers(how, strange=False))
+    first = list(own_headers(how, is_foreign=False))
     token.write_text("two")
-    assert (first, list(own_headers(how, strange=False))) == (
+    assert (first, list(own_headers(how, is_foreign=False))) == (
         [("Authorization", "Bearer one")],
         [("Authorization", "Bearer two")],
     )
     token.unlink()
     with pytest.raises(HttpError, match="token: No such file"):
-        list(own_headers(how, strange=False))
+        list(own_headers(how, is_foreign=False))
 
 
 def test_further_headers_are_sent_in_order_and_as_often_as_they_have_values(tmp_path: Path) -> None:

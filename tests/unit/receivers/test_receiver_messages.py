@@ -70,7 +70,7 @@ class Outside(People):
         parts, proxy = urlsplit(url), config.proxy_url
         place = self._places[(parts if proxy is None else urlsplit(proxy.reveal())).port or 0]
         asked = url if proxy is not None and parts.scheme == "http" else url.partition(parts.netloc)[2] or "/"
-        said = (*headers.items(), *own_headers(config, strange=False))
+        said = (*headers.items(), *own_headers(config, is_foreign=False))
         event: dict[str, Any] = {
             "request": f"{method} {asked}",
             "headers": sorted([name.lower(), place.named(value)] for name, value in said),

@@ -78,8 +78,8 @@ def test_only_the_server_itself_is_told_the_token(tmp_path: Path) -> None:
     file.write_text("T1\n")
     notify(rocketchat(http, token_file=str(file)), alert(alertname="X"))
     config = http.asked[0]["config"]
-    assert list(own_headers(config, strange=False)) == [("X-Auth-Token", "T1"), ("X-User-Id", "U5ER")]
-    assert list(own_headers(config, strange=True)) == []
+    assert list(own_headers(config, is_foreign=False)) == [("X-Auth-Token", "T1"), ("X-User-Id", "U5ER")]
+    assert list(own_headers(config, is_foreign=True)) == []
 
 
 @pytest.mark.parametrize(
