@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import json
 import logging
 import os
@@ -12,12 +11,14 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from amfast import codecache, logs
+from amfast import logs
 from amfast.cli import flags, grammar
 from amfast.cli.checks import check_options
 from amfast.cli.declare import Command
 from amfast.cli.example import EXAMPLE
 from amfast.cli.flags import DAEMON, Options
+from amfast.config.documents import json_schema
+from amfast.daemon import process
 from amfast.model.errors import AmfastError
 from amfast.model.version import API_VERSION
 
@@ -39,13 +40,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     if options.config_example:
         return _print(EXAMPLE if program is DAEMON else _for_archive(EXAMPLE, program.name))
     if options.config_schema:
-        from amfast.config.documents import json_schema  # noqa: PLC0415 - only this needs it
-
         return _print(json.dumps(json_schema(), indent=2) + "\n")
     logs.setup(options.log_level, options.log_format, sys.stderr)
-    status = _run(options, program.name)
-    codecache.keep()
-    return status
+    return _run(options, program.name)
 
 
 def _called(name: str) -> Command:
@@ -63,10 +60,7 @@ def _run(options: Options, name: str) -> int:
         check_options(options)
         if not Path(options.config_file).exists():
             return _tell_how_to_begin(name, options.config_file)
-        from amfast.daemon import process  # noqa: PLC0415 - only a run needs all the parts
 
-        gc.freeze()  # loaded code stays, so Python need not look through it for cycles
-        gc.enable()
         return process.run(options)
     except AmfastError as error:
         first, *more = str(error).splitlines()

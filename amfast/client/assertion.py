@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import base64
-import importlib.util
 import json
 from typing import TYPE_CHECKING, Final
 
 from amfast.client.errors import HttpError
 from amfast.config.http import OAuth2
-from amfast.model.errors import AmfastError
-from amfast.runtime.extras import way_to
+from amfast.runtime import extras
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.hashes import HashAlgorithm
@@ -20,10 +18,8 @@ VALID_S: Final = 600
 
 def check_can_sign() -> None:
     """Load the library that signs. Raises AmfastError when it is not there."""
-    if importlib.util.find_spec("cryptography") is None:
-        raise AmfastError(f"oauth2 with signed assertions needs the package cryptography: {way_to('jwt')}")
-    for part in ("serialization", "asymmetric.rsa"):  # by the first token it might have been upgraded
-        importlib.import_module(f"cryptography.hazmat.primitives.{part}")
+    modules = (f"cryptography.hazmat.primitives.{part}" for part in ("serialization", "asymmetric.rsa"))
+    extras.load("jwt", "oauth2 with signed assertions needs the package cryptography", *modules)
 
 
 def signed_assertion(config: OAuth2, key: str, *, now_s: int, number: str) -> str:

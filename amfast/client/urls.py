@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from functools import lru_cache
 from typing import Final, NamedTuple
 from urllib.parse import quote, unquote
@@ -98,7 +99,6 @@ def ascii_host(host: str) -> str:
     """A name in small letters, spelt as it goes over the wire where it is international (IDNA 2008)."""
     if host.isascii():
         return host.lower()
-    import unicodedata  # noqa: PLC0415 - a megabyte for the few who need it
 
     named = unicodedata.normalize("NFKC", unicodedata.normalize("NFKC", host).lower()).replace("。", ".")
     return ".".join(

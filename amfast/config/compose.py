@@ -9,9 +9,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Final
 
+import yaml
+
 from amfast.config import syntax_errors
 from amfast.config.files import BYTES_MAX
-from amfast.config.libyaml import yaml
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.scalars import resolve
 

@@ -6,6 +6,7 @@ import ssl
 from collections.abc import Callable, Mapping
 from typing import Final, TypeAlias
 
+from amfast.config import openssl
 from amfast.config.server_tls import ANY, ASKED, IF_GIVEN, Pair, Pem, ServerTls
 from amfast.model.errors import AmfastError
 from amfast.runtime.tls import PemError, server_context, show, speak, trust
@@ -74,8 +75,6 @@ def _server_context(server: ServerTls, texts: Texts) -> ssl.SSLContext:
         context.minimum_version = ssl.TLSVersion.TLSv1_3
     has_curves = _set_curves(context, server.curve_preferences)
     if not has_curves or client_auth == ANY:
-        from amfast.config import openssl  # noqa: PLC0415 - seldom needed
-
         if not has_curves:
             openssl.set_curves(context, server.curve_preferences)
         if client_auth == ANY:

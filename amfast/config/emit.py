@@ -7,7 +7,8 @@ from collections.abc import Callable, Iterable
 from functools import cached_property
 from typing import Final, TypeAlias, TypeVar
 
-from amfast.config.libyaml import yaml
+import yaml
+
 from amfast.config.scalars import reads_as_text
 
 T = TypeVar("T")

@@ -16,7 +16,7 @@ from amfast.config.intervals import DEFINED_INTERVALS, INTERVALS
 from amfast.config.kinds import FILE_BESIDE, TEXT
 from amfast.config.nodes import Mapping, Scalar
 from amfast.config.observability import EventRecorder, Tracing
-from amfast.config.receivers import BUILT, PRINTED, block_of
+from amfast.config.receivers import BLOCKS, BUILT, PRINTED
 from amfast.config.routes import INTERVAL_USES, USES, RouteBlock
 from amfast.config.schema import JsonSchema, Kind, Place, Row, Rows, Shape, is_null, read_rows, show_rows
 from amfast.config.types import IntegrationConfig, Intervals, Receiver
@@ -38,7 +38,10 @@ class ReceiverKind(Kind[Receiver]):
             Row(
                 "labels", "labels", TEXT_MAP, "Labels for API filters; `name` is always the receiver's name."
             ),
-            *(Row(f"{kind}_configs", kind, ListOf(BlockOf(partial(block_of, kind)))) for kind in PRINTED),
+            *(
+                Row(f"{kind}_configs", kind, ListOf(BlockOf(partial(BLOCKS.__getitem__, kind))))
+                for kind in PRINTED
+            ),
         )
     )
 

@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import ipaddress
 import logging
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import TypeVar
 
-from amfast import lazy_import
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.client.http import HttpClient
-from amfast.config.kinds import Secret
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
-from amfast.config.types import Config, IntegrationConfig
+from amfast.config.types import Config
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
@@ -141,8 +138,7 @@ class Coordinator:
                 raise AmfastError("the node is about to end")
             succeeded = False
             try:
-                with lazy_import.of_one_version(_upgraded()):
-                    config = await self._parts.run(self._parts.load_config)
+                config = await self._parts.run(self._parts.load_config)
                 await self.apply(config)
                 succeeded = True
             except AmfastError as error:
@@ -186,9 +182,8 @@ class Coordinator:
         same, the old configuration is put in force again.
         """
         old = self._in_force
-        with lazy_import.of_one_version(_upgraded()):
-            new = self._prepare(config, *await self._parts.run(partial(self._file_matchers, config)))
-            await self._parts.trace(config.tracing)
+        new = self._prepare(config, *await self._parts.run(partial(self._file_matchers, config)))
+        await self._parts.trace(config.tracing)
         try:
             await self._put_in_force(new, timers)
         except Exception:
@@ -216,14 +211,6 @@ class Coordinator:
             one.name: carried_over(one.integrations, before.get(one.name, ())) for one in config.receivers
         }
         pipelines, integrations = self._pipelines(config, root, stages, templates, known)
-        if not lazy_import.waits("amfast.template.templates") or any(
-            one.options.labels for one in root.walk()
-        ):
-            lazy_import.run_all("amfast.template")  # a template may need any part of it during a notification
-        if not all(_needs_no_tls(one) for receiver in config.receivers for one in receiver.integrations):
-            lazy_import.run_all("ssl")
-        if integrations:
-            _load_connecting()
         return Prepared(config, templates, root, destinations, inhibitor, pipelines, integrations, known)
 
     async def _put_in_force(self, new: Prepared, timers: Mapping[GroupName, int] | None = None) -> None:
@@ -371,18 +358,6 @@ class Coordinator:
                 yield from dispatcher.metrics()
 
 
-def _upgraded() -> AmfastError:
-    text = "amfast was upgraded since this node started, and this needs a part that was not loaded"
-    return AmfastError(f"{text}: restart the node")
-
-
-def _load_connecting() -> None:
-    """Load what connections to receivers need."""
-    types = {"IPv4Address": object, "IPv6Address": object}  # only annotations name them
-    with lazy_import.standing_in(ipaddress, types):
-        lazy_import.run_all("aiohappyeyeballs")
-
-
 def _render_labels(
     templates: Renderer, external_url: str, flush: Flush, alerts: Alerts
 ) -> Generator[None, None, tuple[Labels, Sequence[str]]]:
@@ -407,9 +382,3 @@ def _render_labels(
         data = yield from seen.data_in_steps(notification, route_labels_rendered=False)
         labels, failed = templates.route_labels(data)
     return labels, [f"{name}: {brief(error)}" for name, error in failed.items()]
-
-
-def _needs_no_tls(integration: IntegrationConfig) -> bool:
-    """Whether the integration posts to an ``http`` URL. A redirect may still lead to ``https``."""
-    url = getattr(integration, "url", None) if integration.kind == "webhook" else None
-    return isinstance(url, Secret) and url.reveal().startswith("http://")

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import logging
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast.alerts.store import AlertStore
 from amfast.cli.flags import Options
@@ -20,9 +20,7 @@ from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_turns
 from amfast.runtime.tasks import Tasks
-
-if TYPE_CHECKING:
-    from amfast.web.settings import Settings
+from amfast.web.settings import Settings
 
 WATCH_INTERVAL_S: Final = 2.0
 """Seconds between two looks at the clock, at new objects, and at files that may change."""

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast._ext.messages.changes import Changes
 from amfast.alerts.store import AlertStore
@@ -44,12 +44,11 @@ from amfast.storage.alerts import AlertsFile, Contents
 from amfast.storage.disk import Machine
 from amfast.storage.folder import DataFolder
 from amfast.storage.snapshot import SnapshotFile
+from amfast.web.guard import Guard
 from amfast.web.message import Handler
 from amfast.web.server import Server
+from amfast.web.settings import Settings
 from amfast.web.uri import is_request_uri
-
-if TYPE_CHECKING:
-    from amfast.web.settings import Settings
 
 LOG_SPACING_S: Final = 0.25
 """Seconds between two writes of the notification log's journal. Flushes wait for them, perhaps thousands a second."""
@@ -248,7 +247,6 @@ def web_settings(options: Options) -> Settings | None:
     """The settings of ``--web.config.file``; None without the flag. Raises AmfastError, after it was logged."""
     if not options.web_config_file:
         return None
-    from amfast.web.settings import Settings  # noqa: PLC0415 - for the few with such a file
 
     try:
         return Settings(options.web_config_file, logger("api"))
@@ -263,7 +261,6 @@ def web_server(settings: Settings | None, answer: Handler, clock: Clock, rng: ra
     log = logger("api")
     if settings is None:
         return Server(answer, clock=clock, log=log)
-    from amfast.web.guard import Guard  # noqa: PLC0415 - likewise
 
     guard = Guard(settings, answer, clock=clock, secret=rng.randbytes(32))
     return Server(guard.handle, clock=clock, log=log, settings=settings)

@@ -14,16 +14,20 @@ from functools import partial
 from threading import get_ident
 from typing import Final
 
-from amfast import codecache
 from amfast._ext.runtime.allocator import keep_freed
 from amfast.cli.flags import Options
-from amfast.daemon import event_loop, garbage
+from amfast.daemon import garbage, preload
 from amfast.daemon.app import App
 from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
 from amfast.logs import log_unheard
 from amfast.matching.regex_threads import searches
 from amfast.runtime.tasks import Tasks
+
+try:
+    from uvloop import new_event_loop
+except ImportError:  # not every platform has it
+    from asyncio import new_event_loop  # type: ignore[assignment]
 
 FREED_BYTES_KEPT: Final = 4 << 20
 
@@ -35,6 +39,7 @@ log = logging.getLogger("amfast")
 
 def run(options: Options) -> int:
     """Run a node until a signal ends it. Gives the exit status. Raises AmfastError if the node cannot start."""
+    preload.load()
     _raise_file_limit()
     keep_freed(FREED_BYTES_KEPT)
     sys.setswitchinterval(SWITCH_INTERVAL_S)
@@ -42,7 +47,7 @@ def run(options: Options) -> int:
     # This does what Python's own handler does. asyncio's runner replaces only that one, and its replacement takes long
     # to remove: Python then writes the whole task as text.
     signal.signal(signal.SIGINT, partial(signal.default_int_handler))
-    with asyncio.Runner(loop_factory=event_loop.factory()) as runner:
+    with asyncio.Runner(loop_factory=new_event_loop) as runner:
         return runner.run(_run(options))
 
 
@@ -75,7 +80,6 @@ async def _run(options: Options) -> int:
         await asyncio.wait((starting, told_to_stop), return_when=asyncio.FIRST_COMPLETED)
         if starting.done():
             starting.result()
-            codecache.end()
             garbage.settle()
             tasks.every(garbage.GUARD_INTERVAL_S, garbage.LeakGuard().look)
             systemd.tell("READY=1")

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 import re
+import sqlite3
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast.history.database import telling_errors
 from amfast.history.packing import numbers, unpack
@@ -15,9 +16,6 @@ from amfast.history.rows import CHANGES, Entry, entries, lines
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.json_text import encode
 from amfast.model.timestamp import Time, format_ms
-
-if TYPE_CHECKING:
-    import sqlite3
 
 LINES_MAX: Final = 2_000_000
 """A question is given up after it has read so many lines, which takes seconds."""

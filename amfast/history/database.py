@@ -7,9 +7,10 @@ transactions whose journals fit into the room that is kept for them.
 from __future__ import annotations
 
 import contextlib
+import sqlite3
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast.history.batch import Batch, Changes, Row
 from amfast.history.files import Files, Room
@@ -18,9 +19,6 @@ from amfast.history.pruning import Pruner
 from amfast.history.rows import FULL_BYTES, Block, SaidAlerts, changes, group_json, lines
 from amfast.history.schema import APPLICATION, STORE_ALERTS, STORE_ENTRIES, TABLES, VERSION
 from amfast.history.version1 import move_from_version_1
-
-if TYPE_CHECKING:
-    import sqlite3
 
 _DAMAGE: Final = ("SQLITE_CORRUPT", "SQLITE_NOTADB")
 _JOURNAL_SHARE: Final = 4
@@ -54,8 +52,6 @@ class Unusable(Exception):  # noqa: N818 - an answer more than an error
 @contextlib.contextmanager
 def telling_errors() -> Iterator[None]:
     """Raise Unusable or OSError for what sqlite3 raises, and Unusable for rows that cannot be read."""
-    import sqlite3  # noqa: PLC0415 - a megabyte that a node without anything to keep does not need
-
     try:
         yield
     except sqlite3.Error as error:
@@ -83,7 +79,6 @@ class Database:
         """No row is old enough to be forgotten until this time is."""
         self._alerts_count = ALERTS_MAX + 1
         """At most so many alerts are in the file; they are counted when that is too many."""
-        import sqlite3  # noqa: PLC0415 - as above
 
         with telling_errors():
             self.connection = sqlite3.connect(path, isolation_level=None, check_same_thread=False)

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
+import sqlite3
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast.history.packing import number_bytes, numbers, pack, unpack
 from amfast.history.rows import Entry, entries, lines
 from amfast.history.schema import STORE_ALERTS
-
-if TYPE_CHECKING:
-    import sqlite3
 
 _SHARE: Final = 16
 """If there is no room, one part in so many goes at one time."""

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
+import sqlite3
 from collections.abc import Iterator
 from itertools import groupby
 from operator import itemgetter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast.history.packing import number_bytes
 from amfast.history.rows import CHANGES, FULL_BYTES, Block, SaidAlerts, group_tag
 from amfast.history.schema import STORE_ALERTS, STORE_ENTRIES
-
-if TYPE_CHECKING:
-    import sqlite3
 
 _ALERTS: Final = """
 SELECT hash, since, said, (SELECT group_concat(grp) FROM member WHERE alert = hash) FROM alert ORDER BY rowid

@@ -10,6 +10,7 @@ ones are matched by their positions (``_ext/matching/glushkov.pyx``), and the re
 
 from __future__ import annotations
 
+import logging
 import re
 from collections import OrderedDict, deque
 from collections.abc import Callable, Sequence
@@ -294,7 +295,6 @@ class _Search:
 
 
 def _warn_of_limit(text: str, value: str, most: int) -> None:
-    import logging  # noqa: PLC0415 - amfast-tool starts without it
 
     attrs = {"expression": text[:_LOGGED_CHARS], "value_length": len(value), "limit_steps": most}
     message = "A regular expression takes too long to search for, and does not match"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import importlib.util
 import os
 import ssl
 from collections.abc import Callable, Mapping
@@ -13,11 +12,10 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.sns import Sigv4
-from amfast.model.errors import AmfastError
 from amfast.model.notification import NotifyError
 from amfast.receivers.payload import shown
 from amfast.receivers.signature import Signer, signed
-from amfast.runtime.extras import way_to
+from amfast.runtime import extras
 
 if TYPE_CHECKING:
     from botocore.credentials import Credentials
@@ -30,9 +28,7 @@ T = TypeVar("T")
 
 def check_can_sign() -> None:
     """Load the library. Raises AmfastError when it is not there."""
-    if importlib.util.find_spec("botocore") is None:
-        raise AmfastError(f"needs the package botocore: {way_to('aws')}")
-    importlib.import_module("botocore.session")  # by the first message it might have been upgraded
+    extras.load("aws", "needs the package botocore", "botocore.session")
 
 
 class Aws:

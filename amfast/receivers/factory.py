@@ -1,14 +1,15 @@
-"""How the integrations of a receiver are built. The module of a kind is loaded when a receiver has one of it."""
+"""Builds the integrations of a receiver."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from importlib import import_module
-from typing import Any
+from typing import Any, Final
 
 from amfast.client.dial_metrics import CALLER
 from amfast.client.http import HttpClient
 from amfast.config.http import HttpConfig
+from amfast.config.receivers import BUILT
 from amfast.config.types import Receiver
 from amfast.model.errors import AmfastError
 from amfast.model.notification import Integration
@@ -22,11 +23,10 @@ Build = Callable[[Any, int, Any, Renderer, Pause], Integration]
 """Takes the configuration, its index among the receiver's of this kind, the client
 (that of mails for mails, that of HTTP for all others), the templates and the pause."""
 
-
-def integration_of(kind: str) -> Build:
-    """``Slack`` of the module ``slack``, for instance."""
-    found: Build = getattr(import_module(f"amfast.receivers.{kind}"), kind.capitalize())
-    return found
+_INTEGRATIONS: Final[Mapping[str, Build]] = {
+    kind: getattr(import_module(f"amfast.receivers.{kind}"), kind.capitalize()) for kind in BUILT
+}
+"""The class of each kind, such as ``Slack`` of the module ``slack``."""
 
 
 def build(
@@ -47,7 +47,7 @@ def build(
             if how is not None:
                 CALLER.set(config.kind)
                 http.check(how)
-            integration = integration_of(config.kind)(config, index, client, templates, pause)
+            integration = _INTEGRATIONS[config.kind](config, index, client, templates, pause)
         except AmfastError as error:
             raise AmfastError(f"receiver {receiver.name!r}, {config.kind}[{index}]: {error}") from None
         files = tuple(dict.fromkeys(files_of(config)))

@@ -5,17 +5,17 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 
 from amfast.client.timeouts import Timeouts
 from amfast.client.tls import Contexts
 from amfast.config.receivers import email
 from amfast.model.notification import NotifyError
+from amfast.receivers.mail import Mail
 from amfast.receivers.payload import Pause
-
-if TYPE_CHECKING:
-    from amfast.receivers.mail import Mail
-    from amfast.receivers.smtp import Server
+from amfast.receivers.smtp import Server
+from amfast.receivers.smtp_refusals import ConnectionOverError
+from amfast.receivers.smtp_session import connected
 
 KEPT_S: Final = 5.0
 """How long a connection waits for another mail. Servers have few to give, and count those that say nothing."""
@@ -70,11 +70,6 @@ class NetworkMail:
 
     async def send(self, config: email.EmailConfig, mail: Mail, pause: Pause) -> Mapping[str, NotifyError]:
         """See :meth:`MailClient.send`."""
-        # Only a node with mail has the library.
-        from amfast.receivers.smtp import Server  # noqa: PLC0415
-        from amfast.receivers.smtp_refusals import ConnectionOverError  # noqa: PLC0415
-        from amfast.receivers.smtp_session import connected  # noqa: PLC0415
-
         line = self._lines.get(id(config))
         if line is None:
             line = self._lines[id(config)] = _Line()

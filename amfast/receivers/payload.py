@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Awaitable, Callable, Collection, Generator, Mapping
+from email.utils import parsedate_to_datetime
 from typing import Any, Final, TypeVar
 
 from amfast.client.answers import Answer
@@ -93,7 +94,6 @@ def retry_after_s(answer: Answer) -> float:
         return float(after[:_SECONDS_DIGITS])
     if not after:
         return 0.0
-    from email.utils import parsedate_to_datetime  # noqa: PLC0415 - seldom needed, and large
 
     try:
         until, now = (parsedate_to_datetime(text) for text in (after, answer.headers.get("date", "")))

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import importlib.util
 import logging
 import ssl
 from collections.abc import Callable
@@ -13,12 +12,11 @@ from typing import Any, Final
 
 from amfast.config.observability import KafkaOutput as KafkaConfig
 from amfast.config.tls import TlsConfig
-from amfast.model.errors import AmfastError
 from amfast.recorder.metrics import Counts
 from amfast.recorder.outputs import CLOSE_S, Entry
 from amfast.recorder.queued import QUEUE_MAX, Queued
+from amfast.runtime import extras
 from amfast.runtime.clock import Clock
-from amfast.runtime.extras import way_to
 from amfast.runtime.tasks import Tasks
 
 MakeContext = Callable[[TlsConfig], "ssl.SSLContext"]
@@ -43,8 +41,7 @@ logging.getLogger("aiokafka").setLevel(
 
 def check_kafka() -> None:
     """Raise AmfastError if the client is not installed."""
-    if importlib.util.find_spec("aiokafka") is None:
-        raise AmfastError(f"event_recorder.kafka_outputs needs aiokafka: {way_to('kafka')}")
+    extras.load("kafka", "event_recorder.kafka_outputs needs aiokafka", "aiokafka")
 
 
 def producer_options(config: KafkaConfig, tls: MakeContext) -> dict[str, Any]:

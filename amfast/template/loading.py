@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from importlib import resources
+from typing import Final, NamedTuple
 
 from amfast.config.files import read_bytes
 from amfast.model.errors import ConfigError
@@ -12,15 +13,14 @@ from amfast.template.errors import TemplateError
 from amfast.template.globs import GlobError, expand
 from amfast.template.rendering import Renderer, check, near_function
 
-if TYPE_CHECKING:
-    from importlib.abc import ResourceLoader
-
-    __loader__: ResourceLoader
-
 FILE_BYTES_MAX: Final = 1_000_000
 ALL_BYTES_MAX: Final = 32 << 20
 
-_DEFAULTS: Final = ("text.tmpl", "email.tmpl")
+_DEFAULTS: Final = tuple(
+    ("", resources.files("amfast.template").joinpath("defaults", name).read_text("utf-8"))
+    for name in ("text.tmpl", "email.tmpl")
+)
+"""The built-in templates. Their names are empty, so that no file of a user takes the place of one."""
 
 
 class _File(NamedTuple):
@@ -41,16 +41,9 @@ def load_templates(globs: Sequence[str], now: Callable[[], gotime.Time]) -> Rend
     """
     files = [*_files(globs)]
     try:
-        return Renderer([(file.name, file.text) for file in files], now, _defaults())
+        return Renderer([(file.name, file.text) for file in files], now, _DEFAULTS)
     except TemplateError as error:
         raise ConfigError("\n".join(_problems(files)) or str(error)) from error
-
-
-def _defaults() -> list[tuple[str, str]]:
-    # No file of a user has an empty name, so none of theirs takes the place of one of these.
-    # Read through the module's loader, as amfast may be a program in one file.
-    folder = __file__.rpartition("/")[0]
-    return [("", __loader__.get_data(f"{folder}/defaults/{name}").decode()) for name in _DEFAULTS]
 
 
 def _files(globs: Sequence[str]) -> Iterator[_File]:

@@ -6,16 +6,14 @@ import asyncio
 import difflib
 import re
 from collections.abc import Callable, Sequence
+from concurrent.futures import Executor, ThreadPoolExecutor
 from functools import cached_property
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import Final, TypeVar
 
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.template import builtin, functions, gotime, quoting, templates, values
 from amfast.template import data as seen
 from amfast.template.errors import TemplateError
-
-if TYPE_CHECKING:
-    from concurrent.futures import Executor
 
 T = TypeVar("T")
 
@@ -85,8 +83,6 @@ class Renderer:
     async def aside(self, work: Callable[[Renderer], T]) -> T:
         """Do long work with a copy of this in a thread, while other things go on. One work waits for the other."""
         if self._thread is None:
-            from concurrent.futures import ThreadPoolExecutor  # noqa: PLC0415 - nodes have it, the tool seldom needs it
-
             self._thread = ThreadPoolExecutor(1, "templates")
         return await asyncio.get_running_loop().run_in_executor(self._thread, self._with_copy, work)
 

@@ -13,6 +13,7 @@ from amfast.config.kinds import Secret
 from amfast.config.observability import Tracing
 from amfast.config.tls import TlsConfig
 from amfast.model.errors import AmfastError
+from amfast.runtime import extras
 
 MakeContext = Callable[[TlsConfig], "ssl.SSLContext"]
 _TIMEOUT_S: Final = 10.0
@@ -20,7 +21,11 @@ _NS: Final = 1e9
 
 
 def make_exporter(config: Tracing, tls: MakeContext) -> Any:
-    """The exporter. Raises AmfastError if a setting cannot be used, and ImportError if a library is missing."""
+    """The exporter. Raises AmfastError if a setting cannot be used or a library is missing."""
+    exporter = f"opentelemetry.exporter.otlp.proto.{'grpc' if config.client_type == 'grpc' else 'http'}"
+    extras.load(
+        "tracing", "tracing needs opentelemetry", "opentelemetry.sdk.trace", f"{exporter}.trace_exporter"
+    )
     timeout_s = config.timeout_ns / _NS if config.timeout_ns > 0 else _TIMEOUT_S
     headers = _headers(config)
     own_tls = TlsConfig() if config.tls_config is None else config.tls_config

@@ -6,17 +6,13 @@ import asyncio
 import contextlib
 import logging
 import threading
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.tls import TlsConfig
-from amfast.model.errors import AmfastError
-from amfast.runtime.extras import way_to
 from amfast.runtime.tracing import Tracing
 from amfast.tracing.exporters import MakeContext, make_exporter
-
-if TYPE_CHECKING:
-    from amfast.tracing.tracer import OtelTracer
+from amfast.tracing.tracer import OtelTracer
 
 CLOSE_S: Final = 5.0
 
@@ -50,14 +46,7 @@ class TracingManager:
         await self._close(old)
 
     def _make(self, config: TracingConfig) -> OtelTracer:
-        try:
-            from amfast.tracing.tracer import OtelTracer  # noqa: PLC0415 - 7 MB, and an extra
-
-            exporter = make_exporter(config, self._tls)
-        except ImportError as error:
-            missing = (error.name or "opentelemetry").partition(".")[0]
-            raise AmfastError(f"tracing needs {missing}: {way_to('tracing')}") from None
-        return OtelTracer(exporter, config.sampling_fraction)
+        return OtelTracer(make_exporter(config, self._tls), config.sampling_fraction)
 
     async def _close(self, tracer: OtelTracer | None) -> None:
         if tracer is None:

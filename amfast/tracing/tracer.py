@@ -1,52 +1,43 @@
-"""Makes spans with OpenTelemetry's SDK, which is imported only if a configuration has ``tracing``."""
+"""Makes spans with OpenTelemetry's SDK."""
+
+# ruff: noqa: PLC0415 - the SDK is an extra, so only a configuration with ``tracing`` imports it
 
 from __future__ import annotations
 
 import platform
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Final
-
-from opentelemetry import context as contexts
-from opentelemetry import trace
-from opentelemetry.sdk.resources import (
-    PROCESS_RUNTIME_DESCRIPTION,
-    SERVICE_NAME,
-    SERVICE_VERSION,
-    TELEMETRY_SDK_LANGUAGE,
-    TELEMETRY_SDK_NAME,
-    TELEMETRY_SDK_VERSION,
-    Resource,
-)
-from opentelemetry.sdk.trace import TracerProvider
-from opentelemetry.sdk.trace.export import BatchSpanProcessor, SpanExporter
-from opentelemetry.sdk.trace.sampling import ParentBased, TraceIdRatioBased
-from opentelemetry.sdk.version import __version__ as sdk_version
-from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
+from typing import TYPE_CHECKING
 
 from amfast.model.version import REFERENCE_VERSION
 from amfast.runtime.tracing import Attribute, Span, SpanKind
 
-_KINDS: Final = {
-    "internal": trace.SpanKind.INTERNAL,
-    "server": trace.SpanKind.SERVER,
-    "client": trace.SpanKind.CLIENT,
-}
+if TYPE_CHECKING:
+    from opentelemetry.sdk.trace.export import SpanExporter
+    from opentelemetry.trace import Span as OtelSpan
 
 
 class OtelTracer:
     """A :class:`amfast.runtime.tracing.Tracer` that exports its spans in batches, from a thread."""
 
     def __init__(self, exporter: SpanExporter, sampling_fraction: float) -> None:
+        from opentelemetry.sdk import resources
+        from opentelemetry.sdk.trace import TracerProvider
+        from opentelemetry.sdk.trace.export import BatchSpanProcessor
+        from opentelemetry.sdk.trace.sampling import ParentBased, TraceIdRatioBased
+        from opentelemetry.sdk.version import __version__ as sdk_version
+        from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
+
         share = min(sampling_fraction, 1.0) if sampling_fraction > 0 else 0.0
-        resource = Resource(
+        runtime = f"{platform.python_implementation()} {platform.python_version()}"
+        resource = resources.Resource(
             {
-                SERVICE_NAME: "alertmanager",
-                SERVICE_VERSION: REFERENCE_VERSION,
-                PROCESS_RUNTIME_DESCRIPTION: f"{platform.python_implementation()} {platform.python_version()}",
-                TELEMETRY_SDK_LANGUAGE: "python",
-                TELEMETRY_SDK_NAME: "opentelemetry",
-                TELEMETRY_SDK_VERSION: sdk_version,
+                resources.SERVICE_NAME: "alertmanager",
+                resources.SERVICE_VERSION: REFERENCE_VERSION,
+                resources.PROCESS_RUNTIME_DESCRIPTION: runtime,
+                resources.TELEMETRY_SDK_LANGUAGE: "python",
+                resources.TELEMETRY_SDK_NAME: "opentelemetry",
+                resources.TELEMETRY_SDK_VERSION: sdk_version,
             }
         )
         self._provider = TracerProvider(
@@ -67,8 +58,11 @@ class OtelTracer:
         stays: bool,
     ) -> Iterator[Span]:
         """See :meth:`amfast.runtime.tracing.Tracing.span`."""
+        from opentelemetry import context as contexts
+        from opentelemetry import trace
+
         above = None if caller is None else self._propagator.extract(caller, contexts.Context())
-        span = self._tracer.start_span(name, above, _KINDS[kind], attributes)
+        span = self._tracer.start_span(name, above, trace.SpanKind[kind.upper()], attributes)
         token = contexts.attach(trace.set_span_in_context(span))
         try:
             yield _Span(span)
@@ -89,7 +83,7 @@ class OtelTracer:
 
 
 class _Span:
-    def __init__(self, span: trace.Span) -> None:
+    def __init__(self, span: OtelSpan) -> None:
         self._span = span
 
     def set(self, name: str, value: Attribute) -> None:
@@ -99,4 +93,6 @@ class _Span:
         self._span.add_event(name)
 
     def fail(self, text: str) -> None:
-        self._span.set_status(trace.StatusCode.ERROR, text)
+        from opentelemetry.trace import StatusCode
+
+        self._span.set_status(StatusCode.ERROR, text)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 import zlib
 from collections.abc import Awaitable, Callable, Iterator, Mapping
-from functools import cache, lru_cache
+from functools import lru_cache
 from importlib import import_module
 from typing import Final, Protocol
 
@@ -41,7 +41,7 @@ def coding_for(accept_encoding: str) -> str:
     best, coding = max((weights.get(name, 0.0), name) for name in _PACKERS)
     if best <= 0 or best < weights.get("identity", 0.0):
         return ""
-    if coding == "zstd" and _zstd_packer() is None:
+    if coding == "zstd" and _ZSTD_PACKER is None:
         return "gzip" if weights.get("gzip", 0.0) > 0 else ""
     return coding
 
@@ -110,20 +110,22 @@ def _gzip() -> _Packer:
 
 
 def _zstd() -> _Packer:
-    packer = _zstd_packer()
+    packer = _ZSTD_PACKER
     assert packer is not None  # noqa: S101 - or coding_for would not have chosen it
     return packer(_ZSTD_LEVEL)
 
 
-@cache
-def _zstd_packer() -> Callable[[int], _Packer] | None:
-    """Loaded for the first client that takes it. A Python can be built without it."""
+def _load_zstd() -> Callable[[int], _Packer] | None:
+    """Load zstd, without which a Python can be built."""
     try:
         library = import_module("compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd")
     except ImportError:
         return None
     packer: Callable[[int], _Packer] = library.ZstdCompressor
     return packer
+
+
+_ZSTD_PACKER: Final = _load_zstd()
 
 
 _PACKERS: Final[Mapping[str, Callable[[], _Packer]]] = {"gzip": _gzip, "zstd": _zstd}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable
-from functools import lru_cache
+from collections.abc import Awaitable, Iterator
+from importlib import resources
+from importlib.resources.abc import Traversable
 from pathlib import Path
 from typing import Final
 
@@ -12,7 +13,6 @@ from xxhash import xxh3_64
 from amfast.web.compression import coding_for, compressing
 from amfast.web.message import Request, Response, text_error
 
-_FILES: Final = Path(__file__).parents[1] / "page"
 _INDEX: Final = "index.html"
 _TYPES: Final = {
     ".html": "text/html; charset=utf-8",
@@ -27,6 +27,18 @@ _POLICY: Final = (
 """Whatever an alert holds, nothing runs and nothing is loaded that does not come from this node."""
 
 
+def _read(folder: Traversable, prefix: str = "") -> Iterator[tuple[str, bytes]]:
+    for entry in folder.iterdir():
+        if entry.is_dir():
+            yield from _read(entry, f"{prefix}{entry.name}/")
+        elif Path(entry.name).suffix in _TYPES:
+            yield prefix + entry.name, entry.read_bytes()
+
+
+_FILES: Final = dict(_read(resources.files("amfast") / "page"))
+"""The files by name. They are read at the start, because an upgrade replaces them under a running node."""
+
+
 def index(request: Request) -> Response | Awaitable[Response]:
     return _answer(request, _INDEX)
 
@@ -38,7 +50,7 @@ def file(request: Request) -> Response | Awaitable[Response]:
 
 def _answer(request: Request, name: str) -> Response | Awaitable[Response]:
     """Browsers keep a file, and ask each time whether it is still the same."""
-    body = _files().get(name)
+    body = _FILES.get(name)
     if body is None:
         return text_error(404, "404 page not found")
     tag = f'"{xxh3_64(body).hexdigest()}"'
@@ -55,10 +67,3 @@ def _answer(request: Request, name: str) -> Response | Awaitable[Response]:
     answer = Response(200, body, headers)
     coding = coding_for(request.header(b"accept-encoding") or "")
     return compressing(lambda _request: answer, coding)(request) if coding else answer
-
-
-@lru_cache
-def _files() -> dict[str, bytes]:
-    """All files by name, read at one time: an upgrade replaces them under a running node, and versions do not mix."""
-    paths = [path for path in _FILES.rglob("*") if path.suffix in _TYPES]
-    return {str(path.relative_to(_FILES)): path.read_bytes() for path in paths}

@@ -9,6 +9,8 @@ from hashlib import blake2b
 from threading import Thread
 from typing import Final
 
+import bcrypt
+
 from amfast.config.web_config import HASH
 
 REMEMBERED_MAX: Final = 100
@@ -85,8 +87,6 @@ def _in_thread(password: bytes, hashed: str) -> asyncio.Future[bool]:
 
 def _is_right(password: bytes, hashed: str) -> bool:
     """As Go's bcrypt: the version in the hash says nothing, and what is damaged fits no password."""
-    import bcrypt  # noqa: PLC0415 - for the few with users
-
     if not HASH.fullmatch(hashed):
         return False
     _, _, cost, rest = hashed.split("$")

@@ -7,7 +7,7 @@ import logging
 import socket
 from collections.abc import Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast.model.errors import AmfastError
 from amfast.runtime.clock import Clock, Timer
@@ -15,11 +15,9 @@ from amfast.runtime.tasks import attempt
 from amfast.web.connection import Connection
 from amfast.web.message import Handler
 from amfast.web.server_context import ServerContext
+from amfast.web.settings import Settings
 from amfast.web.sockets import BACKLOG, bound, keep_alive, name_of, port_of, why
-
-if TYPE_CHECKING:
-    from amfast.web.settings import Settings
-    from amfast.web.tls import TlsListener
+from amfast.web.tls import TlsListener
 
 CHECK_INTERVAL_S: Final = 5.0
 
@@ -64,8 +62,6 @@ class Server:
         keep_alive(sock)
         settings = self._context.settings
         if settings is not None and settings.has_tls:
-            from amfast.web.tls import TlsListener  # noqa: PLC0415 - for the few with such settings
-
             self._listeners.append(TlsListener(sock, self._context, settings))
             return
         loop = asyncio.get_running_loop()

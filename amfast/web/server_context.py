@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from amfast._ext.http.http_protocol import ServerShared
 from amfast._ext.http.request_heads import Heads
@@ -11,9 +11,7 @@ from amfast.runtime.clock import Clock
 from amfast.web import bounds
 from amfast.web.answer_heads import AnswerHeads
 from amfast.web.message import Handler, Request
-
-if TYPE_CHECKING:
-    from amfast.web.settings import Settings
+from amfast.web.settings import Settings
 
 
 class Open(Protocol):

@@ -71,7 +71,7 @@ async def _look_up(host: str | None, port: int) -> list[Any]:
     """The addresses as :func:`socket.getaddrinfo` gives them; a thread is asked for names only."""
     with suppress(socket.gaierror):
         flags = socket.AI_PASSIVE | socket.AI_NUMERICHOST
-        # Bytes, as for a text Python loads what names in other languages take.
+        # Bytes, because Python raises UnicodeError for a text that is not a valid name.
         number = host.encode("ascii", "replace") if host else None
         return socket.getaddrinfo(number, port, type=socket.SOCK_STREAM, flags=flags)
     loop = asyncio.get_running_loop()

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import sysconfig
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 
 from licences import notice
@@ -40,10 +40,8 @@ CODE_SUFFIXES = (".py", ".so", ".pyc", ".pyi", ".pyx", ".pxd", ".c", ".h", ".typ
 class Bundle:
     """What stands behind the interpreter, and the index that says where."""
 
-    def __init__(self, together: Sequence[str] = ()) -> None:
+    def __init__(self) -> None:
         self.content = bytearray()
-        self.together: dict[str, dict[str, object]] = {name.partition(".")[0]: {} for name in together}
-        self.names_together = frozenset(together)
         self.modules: dict[str, tuple[str, bool, int, int, tuple[str, ...] | None]] = {}
         self.files: dict[str, tuple[int, int]] = {}
         self.libraries: dict[str, tuple[int, int, tuple[str, ...]]] = {}
@@ -59,13 +57,8 @@ class Bundle:
             if path.is_dir() or LEFT_OUT.match(name):
                 continue
             if path.suffix == ".py":
-                module, code = module_of(name), code_of(path, name)
-                place = (0, 0)
-                if module in self.names_together:
-                    self.together[module.partition(".")[0]][module] = code
-                else:
-                    place = self.add(marshal.dumps(code))
-                self.modules[module] = (name, path.name == "__init__.py", *place, None)
+                place = self.add(marshal.dumps(code_of(path, name)))
+                self.modules[module_of(name)] = (name, path.name == "__init__.py", *place, None)
             elif path.suffix == ".so":
                 self.add_compiled(path, name.removeprefix("lib-dynload/"))
             elif path.suffix not in CODE_SUFFIXES and folder != STANDARD and ".dist-info/" not in name:
@@ -81,19 +74,9 @@ class Bundle:
                 code = compile("", ROOT + file, "exec", dont_inherit=True)
                 self.modules[module] = (file, True, *self.add(marshal.dumps(code)), None)
 
-    def add_together(self) -> None:
-        """Add the code of those that are always needed, each package in one piece, which is read faster."""
-        for codes in self.together.values():
-            place = self.add(marshal.dumps(codes))
-            for module in codes:
-                name, is_package, *_ = self.modules[module]
-                self.modules[module] = (name, is_package, *place, None)
-
     def add_compiled(self, path: Path, name: str) -> None:
         if path.name.endswith(tuple(importlib.machinery.EXTENSION_SUFFIXES)):
-            place, needs = self.add(stripped(path)), self.needs(path)
-            for module in modules_in(path, name):
-                self.modules[module] = (name, False, *place, needs)
+            self.modules[module_of(name)] = (name, False, *self.add(stripped(path)), self.needs(path))
 
     def needs(self, path: Path) -> tuple[str, ...]:
         """The libraries that come with this interpreter and not with every Linux, which are added."""
@@ -114,14 +97,6 @@ def module_of(name: str) -> str:
     folder, _, file = name.rpartition("/")
     parts = [*folder.split("/"), file.partition(".")[0]] if folder else [file.partition(".")[0]]
     return ".".join(parts).removesuffix(".__init__")
-
-
-def modules_in(path: Path, name: str) -> list[str]:
-    """The module that a compiled file is called after, or those that are linked together in it."""
-    own = module_of(name)
-    package, _, last = own.rpartition(".")
-    begun = re.findall(r" PyInit_(\w+)$", run(tool("readelf"), "--dyn-syms", "--wide", path), re.MULTILINE)
-    return [own] if last in begun or not begun else [f"{package}.{module}" for module in begun]
 
 
 def code_of(path: Path, name: str) -> object:
@@ -203,14 +178,12 @@ def main() -> None:
     parser.add_argument("--linked", type=Path, required=True, help="where the interpreter alone is kept")
     parser.add_argument("--out", type=Path, required=True, help="the program")
     parser.add_argument("--notice", type=Path, required=True, help="what it holds, and under which licences")
-    parser.add_argument("--together", nargs="*", default=(), help="modules that each start needs")
     options = parser.parse_args()
     link(options.linked)
     shutil.copy(options.linked, options.out)
-    bundle = Bundle(options.together)
+    bundle = Bundle()
     bundle.add_tree(STANDARD)
     bundle.add_tree(options.packages)
-    bundle.add_together()
     options.notice.write_text(notice(options.packages, bundle.libraries))
     start = options.out.stat().st_size
 

@@ -40,8 +40,6 @@ class Bundle:
         begin, size = int.from_bytes(tail[:8], "little"), int.from_bytes(tail[8:], "little")
         self.modules, self.files, self.libraries = marshal.loads(os.pread(self.file, size, begin))
         self.loaded = set()
-        self.codes = {}
-        self.compiled = {}
         self.paths = "/proc/self/"
 
     def find_spec(self, name, path=None, target=None):
@@ -61,15 +59,11 @@ class Bundle:
             return None
         for library in needs:
             self.load_library(library)
-        file = -1
-        if begin not in self.compiled:  # several modules may be linked together
-            file, self.compiled[begin] = self.in_memory(spec.name, begin, size)
-        spec.origin = self.compiled[begin]
+        file, spec.origin = self.in_memory(spec.name, begin, size)
         try:
             return _imp.create_dynamic(spec)
         finally:
-            if file >= 0:
-                os.close(file)
+            os.close(file)
 
     def exec_module(self, module):
         name = module.__spec__.name
@@ -81,13 +75,8 @@ class Bundle:
             _imp.exec_dynamic(module)
 
     def get_code(self, name):
-        if name not in self.codes:
-            _, _, begin, size, _ = self.modules[name]
-            found = marshal.loads(os.pread(self.file, size, begin))
-            self.codes.update(
-                found if isinstance(found, dict) else {name: found}
-            )  # a package may lie in one piece
-        return self.codes.pop(name)
+        _, _, begin, size, _ = self.modules[name]
+        return marshal.loads(os.pread(self.file, size, begin))
 
     def get_source(self, name):
         return None

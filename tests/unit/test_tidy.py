@@ -40,8 +40,6 @@ ALLOWED = {
     "history": (*STATION, "storage.disk", "storage.disk_threads"),
     "storage": ("model", "runtime"),
     "logs": ("model",),
-    "codecache": (),
-    "lazy_import": (),
     "cli": ("model", "runtime", "matching"),
     "explain": EVERYTHING,
     "daemon": EVERYTHING,

@@ -1,7 +1,8 @@
-"""The configurations of all integrations, in one module each. A module is loaded when a file uses its kind."""
+"""The configurations of all integrations, in one module each."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from importlib import import_module
 from typing import Final
 
@@ -19,8 +20,7 @@ BUILT: Final = (
 )  # fmt: skip
 """All kinds, in the order in which the integrations of a receiver are built."""
 
-
-def block_of(kind: str) -> type[Integration]:
-    """The class for a kind, such as ``SlackConfig`` in the module ``slack``."""
-    found: type[Integration] = getattr(import_module(f"{__name__}.{kind}"), f"{kind.capitalize()}Config")
-    return found
+BLOCKS: Final[Mapping[str, type[Integration]]] = {
+    kind: getattr(import_module(f"{__name__}.{kind}"), f"{kind.capitalize()}Config") for kind in BUILT
+}
+"""The configuration class of each kind, such as ``SlackConfig`` of the module ``slack``."""

@@ -8,6 +8,7 @@ import hmac
 import os
 import random
 import ssl
+import sys
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -383,7 +384,7 @@ def test_an_answer_without_words_is_enough() -> None:
 
 
 def test_without_its_library_a_receiver_says_how_to_install_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("importlib.util.find_spec", lambda _: None)
+    monkeypatch.setitem(sys.modules, "botocore.session", None)
     receiver = Receiver(name="team", integrations=(SnsConfig(topic_arn="t", http_config=HttpConfig()),))
     with pytest.raises(AmfastError) as caught:
         build(receiver, GivenHttp(), NetworkMail(), renderer(), at_once)

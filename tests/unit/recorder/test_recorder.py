@@ -6,6 +6,7 @@ import asyncio
 import json
 import logging
 import os
+import sys
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -618,7 +619,7 @@ def test_tls_towards_the_brokers_is_checked_when_the_output_is_built():
 
 def test_without_the_library_kafka_is_refused_with_the_name_of_the_extra(monkeypatch):
     check_can_record(Config(kafka_outputs=(kafka(),)))
-    monkeypatch.setattr(kafka_output.importlib.util, "find_spec", lambda _name: None)
+    monkeypatch.setitem(sys.modules, "aiokafka", None)
     check_can_record(Config(stdout_outputs=(StdoutOutput(),)))
     with pytest.raises(AmfastError, match=r"needs aiokafka: .* -m pip install 'amfast\[kafka\]'"):
         check_can_record(Config(kafka_outputs=(kafka(),)))

@@ -378,18 +378,16 @@ def test_a_misspelt_expression_is_no_alertname(run: Run) -> None:
 
 LOADED = """
 import sys
-from amfast import lazy_import
 from amfast.tool.__main__ import main
 
 main()
-ran = {name for name, module in sys.modules.items() if type(module) is not lazy_import.Lazy}
-print(ran & {*sys.argv[-1].split(",")})
+print(sys.modules.keys() & {*sys.argv[-1].split(",")})
 """
 
 
 @pytest.mark.usefixtures("run")
 def test_a_call_loads_no_more_than_it_needs() -> None:
-    heavy = "amfast.config,amfast.template,asyncio,inspect,logging,re2,ssl,yaml"
+    heavy = "amfast.config,amfast.daemon,amfast.template,yaml"
     with serving(Seen()) as place:
         command = [sys.executable, "-c", LOADED, *at(place), heavy]
         done = subprocess.run(command, capture_output=True, text=True, check=True)

@@ -357,7 +357,7 @@ def test_a_client_gets_the_coding_it_likes_best(header: str, coding: str) -> Non
 
 
 def test_a_python_without_zstd_answers_with_gzip(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(compression, "_zstd_packer", lambda: None)
+    monkeypatch.setattr(compression, "_ZSTD_PACKER", None)
     assert [coding_for(header) for header in ("zstd, gzip", "zstd", "zstd, gzip;q=0")] == ["gzip", "", ""]
 
 
