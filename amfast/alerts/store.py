@@ -42,6 +42,10 @@ ALERTS_MAX = 250_000
 """Of a body; the parser refuses one that has more."""
 GONE_MIN = 10_000
 """How many alerts must have gone before their memory is given back to the system, which takes some milliseconds."""
+MANY_ALERTS = 10_000
+"""A store with more alerts than this does not wait for the regular collection to remove the idle ones."""
+IDLE_NS = 180 * NS
+"""A resolved alert is idle when it was not posted for so long. Prometheus repeats it every minute or two, for 15."""
 LEASE_NS = 300 * NS
 """How long an alert that was read from disk fires without being repeated: the usual resolve_timeout."""
 OFFSET_HOLDS_NS = 900 * NS
@@ -104,6 +108,7 @@ class AlertStore(Posting):
         self.on_news: Callable[[StoredAlert], None] = _ignore
         """Called with every alert that could inhibit others, when it begins to fire or ends."""
         self._on_told: Told | None = None
+        self._on_freed: Callable[[Sequence[int]], None] = _ignore
         self._takes_turns = False
         self._behind: deque[Iterator[None]] = deque()
 
@@ -114,11 +119,17 @@ class AlertStore(Posting):
         """
         self.places.close()
         self.table.make_room = self.table.on_forgotten = self.table.on_shortened = None
+        self._on_freed = _ignore
 
     def record(self, on_told: Told | None) -> None:
         """Call ``on_told`` with all posted alerts from now on, after they have their groups."""
         self._on_told = on_told
         self.table.keeps_told = on_told is not None
+
+    def report_freed(self, on_freed: Callable[[Sequence[int]], None]) -> None:
+        """Have each collection call ``on_freed`` with the keys of the alerts that neither store nor groups hold."""
+        self._on_freed = on_freed
+        self.table.freed = []
 
     def __len__(self) -> int:
         return len(self.table)
@@ -270,21 +281,48 @@ class AlertStore(Posting):
         self._most_held = max(self._most_held, held)
 
     async def collect_garbage(self) -> int:
-        """Remove ended alerts, a slice at a time. Gives their number."""
+        """Remove all resolved alerts, and return their number."""
+        count = await self._remove_resolved(0, only_idle=False)
+        await self._free_removed()
+        return count
+
+    async def collect_idle(self) -> None:
+        """If there are many alerts, remove the resolved ones that have left their groups and are no longer repeated.
+
+        Until the regular collection, they could come to take several times the memory of the alerts that fire.
+        """
+        if len(self) > MANY_ALERTS and await self._remove_resolved(IDLE_NS, only_idle=True):
+            await self._free_removed()
+        await self._pass_on_freed()
+
+    async def _remove_resolved(self, age_ns: int, *, only_idle: bool) -> int:
         count, start = 0, -1
         self._give_back()
         while start:
-            start, gone = self.table.collect(self._clock.now_ns(), max(start, 0), ROWS_A_SLICE)
+            at_ns = self._clock.now_ns() - age_ns
+            start, gone = self.table.collect(at_ns, max(start, 0), ROWS_A_SLICE, only_idle=only_idle)
             count += gone
             await self._clock.sleep(0)
+        return count
+
+    async def _free_removed(self) -> None:
+        """Free the rows of removed alerts, and shrink the table."""
         start = -1
         while start:
             start = self.table.sweep(max(start, 0), SWEPT_A_SLICE)
+            await self._pass_on_freed()
             self._give_back()
             await self._clock.sleep(0)
         for _ in self.table.fit():
             await self._clock.sleep(0)
-        return count
+
+    async def _pass_on_freed(self) -> None:
+        while keys := self.table.freed:
+            some = keys[-SWEPT_A_SLICE:]
+            del keys[-SWEPT_A_SLICE:]
+            self._on_freed(some)
+            if keys:
+                await self._clock.sleep(0)
 
     def metrics(self) -> Iterator[Family]:
         processing = Summary()

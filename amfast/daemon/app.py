@@ -128,6 +128,7 @@ class App:
             self._folder.on_taken = partial(_keep, self._history)
         self._muted_by = LastMutes(), LastMutes()
         """What inhibition and silences have muted, as far as the history knows."""
+        self._store.report_freed(self._forget_alerts)
         self._origins = AllowedOrigins(options.web_cors_origin)
         self._web_settings = parts.web_settings(options)
         self._server = parts.web_server(self._web_settings, self._answer, clock, rng)
@@ -242,6 +243,11 @@ class App:
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns of its next flush."""
         return iter(()) if self._coordinator is None else self._coordinator.timers()
+
+    def _forget_alerts(self, keys: Sequence[int]) -> None:
+        """Drop what was cached about alerts that are gone, or it would pile up while alerts come and go."""
+        for cache in (self._silences, self._queries.mutes.inhibitor, *self._muted_by):
+            cache.forget_alerts(keys)
 
     async def _apply_recorder(self, config: EventRecorder) -> None:
         if self._recorder is not None:

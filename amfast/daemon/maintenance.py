@@ -24,6 +24,8 @@ from amfast.web.settings import Settings
 
 WATCH_INTERVAL_S: Final = 2.0
 """Seconds between two looks at the clock, at new objects, and at files that may change."""
+IDLE_INTERVAL_S: Final = 60.0
+"""Seconds between two collections of idle alerts."""
 
 _log = logging.getLogger("amfast")
 
@@ -52,6 +54,7 @@ class Maintenance:
     ) -> None:
         """Begin all periodic work."""
         tasks.every(options.alerts_gc_interval_s, self._collect_alerts)
+        tasks.every(IDLE_INTERVAL_S, self._store.collect_idle)
         tasks.keep(partial(self._reload_when_asked, coordinator))
         tasks.every(WATCH_INTERVAL_S, self._watch_clock)
         tasks.every(WATCH_INTERVAL_S, self._collect_young)

@@ -389,6 +389,11 @@ class Inhibitor:
         while not self.expire():
             yield
 
+    def forget_alerts(self, keys: Iterable[int]) -> None:
+        """Forget which rules have the alerts with these keys as targets."""
+        for key in keys:
+            self._known.pop(key)
+
     def _forget_targets(self) -> list[LargeDict[Any, Any]]:
         """Begin anew with those who ask. Returns what is to be let go of."""
         leaving = [*self._leaving, self._known, *[equal.targets for equal in self._equals]]

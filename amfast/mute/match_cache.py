@@ -95,6 +95,12 @@ class MatchCache:
         self._known, self._old = LargeDict(), LargeDict()
         self._unfinished.forget_all()
 
+    def forget_alerts(self, keys: Sequence[int]) -> None:
+        """Forget which silences match the label sets with these keys."""
+        for key in keys:
+            self._known.pop(key)
+            self._old.pop(key)
+
     def age(self) -> Iterator[None]:
         """Forget the label sets that nobody has asked about since the last call: alerts come and go.
 

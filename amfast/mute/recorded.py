@@ -38,6 +38,11 @@ class LastMutes:
         self._last[key] = muted_by
         return True
 
+    def forget_alerts(self, keys: Iterable[int]) -> None:
+        """Forget what muted the alerts with these keys."""
+        for key in keys:
+            self._last.pop(key)
+
     def told(self, keys: Sequence[int]) -> list[object]:
         """What mutes each alert as far as the history knows."""
         return list(map(self._last.get, keys))

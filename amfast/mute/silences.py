@@ -533,6 +533,10 @@ class Silences:
         times = (fields.starts_at_ns, fields.ends_at_ns, fields.updated_at_ns, fields.expires_at_ns)
         return bool(fields.id) and min(times) > 0
 
+    def forget_alerts(self, keys: Sequence[int]) -> None:
+        """Forget which silences match the alerts with these keys."""
+        self._verdicts.forget_alerts(keys)
+
     def collect_garbage(self) -> int:
         """Forget silences whose retention has been over for a while, a slice at a time; returns how many."""
         return completed(self.collecting())

@@ -109,6 +109,7 @@ cdef class Table:
     cdef bint is_reading  # a body, whose alerts may name forms of rows that nobody holds
     cdef list leaving  # rows that nobody holds any more, since then
     cdef public bint keeps_told
+    cdef public list freed
     cdef Router router
     cdef public PairTest silences_want, rules_want, sources_want
     cdef uint32_t job, instance  # numbers of these names

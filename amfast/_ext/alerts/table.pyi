@@ -39,6 +39,8 @@ class Table:
     """Told of every stored alert that ends earlier than before."""
     keeps_told: bool
     """Whether each alert that is stored is kept for :meth:`take_told`."""
+    freed: list[int] | None
+    """If this is a list, it gets the key of each routed alert whose row is freed."""
     all_are_sources: bool
     """Every alert may be a source of an inhibition rule, not only those with a marked pair."""
 
@@ -56,8 +58,12 @@ class Table:
     def __iter__(self) -> Iterator[StoredAlert]:
         """Everything stored, by fingerprint."""
 
-    def collect(self, now_ns: int, start: int, count: int) -> tuple[int, int]:
-        """Forget what has ended among ``count`` rows from ``start``; returns where to go on (0: done) and how many."""
+    def collect(self, at_ns: int, start: int, count: int, *, only_idle: bool = False) -> tuple[int, int]:
+        """Remove the alerts that were resolved by ``at_ns``, among ``count`` rows from ``start``.
+
+        With ``only_idle``, an alert stays if a group holds it or if it was posted since. Returns where to go on (0 at
+        the end) and how many alerts were removed.
+        """
 
     def clock_set(self, step_ns: int, start: int, count: int) -> int:
         """Move the ends that were made by this node's clock, which has just been set by so much.

@@ -232,6 +232,8 @@ cdef class Table:
         if self.is_reading:
             self.leaving.append(id)
             return
+        if self.freed is not None and row.place != NOTHING:
+            self.freed.append(self.key_of(id))
         tag = self.tag_of_pairs(row.labels, row.labels_size)
         slots_remove(section_of(&self.by_labels, tag), tag, id)
         while row.forms != NOTHING:
@@ -519,11 +521,15 @@ cdef class Table:
 
     # Forgetting
 
-    def collect(self, now_ns, uint32_t start, uint32_t count):
-        cdef Instant now = instant_of(now_ns, 0)
+    def collect(self, at_ns, uint32_t start, uint32_t count, *, bint only_idle=False):
+        cdef Instant at = instant_of(at_ns, 0)
         cdef uint32_t id, end = min(self.rows_size, start + count), gone = 0
+        cdef Row* row
         for id in range(start, end):
-            if self.states[id] & STORED and has_ended(&self.rows[id], &now):
+            row = &self.rows[id]
+            if not self.states[id] & STORED or not has_ended(row, &at):
+                continue
+            if not only_idle or (row.groups == 0 and is_before(&row.updated, &at)):
                 self._forget(id)
                 gone += 1
         if end < self.rows_size:

@@ -1,0 +1,127 @@
+"""Whether memory follows what fires: prints the resident memory of three nodes each minute, while alerts come and go.
+
+20,000 alerts fire at any time, and 50 a second are replaced by others. Five clients list all groups each second, a rule
+inhibits some alerts, short silences mute others, and the configuration is reloaded. All flags have their defaults.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import json
+import os
+import signal
+import sys
+import time
+import urllib.request
+from collections.abc import Sequence
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+from busy_node import Sink
+from processes import Machine, Node, cpu_ns, get, memory_kib, wait_for_members
+
+NODES = 3
+LOAD = ("--alerts=20000", "--interval=1m", "--churn=50", "--pollers=5")
+SILENCES_A_MINUTE = 6
+RELOAD_MINUTES = 5
+CONFIG = """\
+route:
+  receiver: sink
+  group_by: [alertname, cluster]
+  group_wait: 30s
+  group_interval: 1m
+inhibit_rules:
+- source_matchers: [severity="critical"]
+  target_matchers: [severity="warning", team="team-1"]
+  equal: [alertname, namespace]
+receivers:
+- name: sink
+  webhook_configs:
+  - url: http://127.0.0.1:{port}/
+"""
+
+
+def post(node: Node, path: str, value: object = None) -> None:
+    """Raises OSError unless the node accepts the request."""
+    body, headers = json.dumps(value).encode(), {"Content-Type": "application/json"}
+    request = urllib.request.Request(f"http://127.0.0.1:{node.http_port}{path}", body, headers)
+    urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
+
+
+def silence(node: Node, number: int) -> None:
+    """Mute the alerts of one name in some clusters, for a minute."""
+    now = datetime.now(UTC)
+    matchers = [
+        {"name": "alertname", "value": f"ServiceObjectiveMissed{number % 50:02d}", "isRegex": False},
+        {"name": "cluster", "value": f"eu-.*|other-{number}", "isRegex": True},
+    ]
+    times = {"startsAt": now.isoformat(), "endsAt": (now + timedelta(minutes=1)).isoformat()}
+    post(node, "/api/v2/silences", {"matchers": matchers, "createdBy": "bench", "comment": "short", **times})
+
+
+def total(node: Node, metric: str) -> int:
+    """The sum of all series of a metric."""
+    lines = get(node, "/metrics").decode().splitlines()
+    return int(sum(float(line.split()[-1]) for line in lines if line.startswith(metric + "{")))
+
+
+def row(minute: int, nodes: Sequence[Node]) -> str:
+    """A row of the table. The counts show that the load arrives."""
+    memory = " | ".join(f"{memory_kib(node.pid)[0] / 1024:.1f}" for node in nodes)
+    received = total(nodes[0], "alertmanager_alerts_received_total")
+    notified = sum(total(node, "alertmanager_notifications_total") for node in nodes)
+    return f"| {minute} | {memory} | {received} | {notified} | {cpu_ns(nodes[0].pid) / 1e9:.0f} |"
+
+
+def take_step(step: int, nodes: Sequence[Node]) -> None:
+    """Create a silence. Print a row and reload the nodes if that is due."""
+    minute, rest = divmod(step, SILENCES_A_MINUTE)
+    if rest == 0:
+        print(row(minute, nodes), flush=True)
+    silence(nodes[step % NODES], step)
+    if rest == 1 and minute % RELOAD_MINUTES == RELOAD_MINUTES - 1:
+        for node in nodes:
+            post(node, "/-/reload")
+
+
+def start(machine: Machine, port: int, minutes: int) -> list[Node]:
+    """Start the nodes and their load. ``port`` is that of the receiver."""
+    nodes: list[Node] = []
+    for _ in range(NODES):
+        peers = [node.gossip_address for node in nodes]
+        nodes.append(machine.node("amfast", peers, config=CONFIG.format(port=port)))
+    wait_for_members(nodes, NODES)
+    targets = [f"--target=127.0.0.1:{node.http_port}" for node in nodes]
+    load = [sys.executable, "-m", "amfast.load", *LOAD, *targets, f"--duration={minutes + 1}m", "--quiet"]
+    machine.start(load, environment={"PYTHONPATH": str(Path(__file__).parents[1])})
+    return nodes
+
+
+async def measure(minutes: int) -> None:
+    """Print a table, a row for each minute."""
+    sink = await asyncio.get_running_loop().create_server(Sink, "127.0.0.1", 0)
+    with Machine() as machine:
+        nodes = start(machine, sink.sockets[0].getsockname()[1], minutes)
+        print(f"Process {os.getpid()}, nodes {[node.pid for node in nodes]}", file=sys.stderr)
+        print("| minute | MiB | MiB | MiB | alerts received | notifications | processor time, s |")
+        print("| ---: " * 7 + "|", flush=True)
+        began_s = time.monotonic()
+        for step in range(1, minutes * SILENCES_A_MINUTE + 1):
+            await asyncio.sleep(began_s + step * 60 / SILENCES_A_MINUTE - time.monotonic())
+            try:
+                await asyncio.to_thread(take_step, step, nodes)
+            except TimeoutError:  # Hours of measurement should outlast a moment in which the machine is busy.
+                print(f"A node did not answer in minute {step // SILENCES_A_MINUTE}", file=sys.stderr)
+
+
+def main() -> None:
+    """Read the flags and measure."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--minutes", type=int, default=120, help="how long to run (default 120)")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that nodes are stopped then, too
+    asyncio.run(measure(parser.parse_args().minutes))
+
+
+if __name__ == "__main__":
+    main()
