@@ -132,7 +132,10 @@ class Options:
         effect="none",
     )
     alerts_gc_interval_s: float = flag(
-        "alerts.gc-interval", "duration", "30m", "How often resolved alerts are removed from memory."
+        "alerts.gc-interval",
+        "duration",
+        "30m",
+        "How often resolved alerts are removed from memory. With more than 10,000 alerts they may go sooner.",
     )
     alerts_per_alertname_limit: int = flag(
         "alerts.per-alertname-limit",
