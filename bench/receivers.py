@@ -1,6 +1,6 @@
 """What a notification of each kind of receiver costs, by ours and by Go's Alertmanager side by side.
 
-Both have groups of the same alerts, and tell them once a second with the default texts, half a second after each other.
+Both have groups of the same alerts, and send them once a second with the default texts, half a second after each other.
 What is measured is the processor time of each server's process over some seconds, divided by the notifications that
 came: that of a whole flush, from the timer to the log of notifications.
 """
@@ -96,7 +96,7 @@ class _MailServer(Controller):
 
 @contextmanager
 def _outside(kind: str, folder: Path) -> Iterator[tuple[Callable[[], int], str]]:
-    """Whom one server tells: what counts the notifications, and the entry of its configuration."""
+    """Run the receiver of one server. Yields a counter of notifications, and the entry for the configuration."""
     folder.mkdir()
     authority = Authority(folder)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -148,8 +148,8 @@ def _post(node: Node, alerts: bytes) -> None:
     connection.close()
 
 
-def _told(server: str, kind: str, machine: Machine, entry: str, alerts: bytes) -> Node | None:
-    """A server that tells of the alerts from now on; None if it does not know the kind."""
+def _notifying(server: str, kind: str, machine: Machine, entry: str, alerts: bytes) -> Node | None:
+    """Start a server that notifies of the alerts from now on. Return None if it does not know the kind."""
     config = _CONFIG.format(kind=kind, entry=entry)
     environment = GO_ENVIRONMENT if server == "go" else {}
     node = machine.node(server, core=SERVER_CORE, environment=environment, config=config, alone=True)
@@ -169,7 +169,7 @@ def costs_us(servers: Sequence[str], kind: str, alerts: bytes, seconds: int) -> 
         outside = {server: stack.enter_context(_outside(kind, folder / server)) for server in servers}
         machine = stack.enter_context(Machine())
         nodes = {
-            server: _told(server, kind, machine, its_entry, alerts)
+            server: _notifying(server, kind, machine, its_entry, alerts)
             for server, (_, its_entry) in outside.items()
         }
 

@@ -1,4 +1,4 @@
-"""What comes back from a request, and how much of it."""
+"""The answer to an HTTP request, and the limits for reading it."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 BODY_BYTES_MAX: Final = 64 << 10
-"""Of an answer's body, what is kept; a connection whose answer is longer is closed."""
+"""A body is truncated to this size, and its connection is then closed."""
 BODY_WAIT_S: Final = 5.0
-"""How long to read a body: the verdict stands in the status, and a body that does not end must not delay it."""
+"""A body is read for at most this long, because the status already decides the attempt."""
 HEADER_BYTES_MAX: Final = 64 << 10
 HEADERS_MAX: Final = 1024
 
@@ -17,10 +17,10 @@ NO_SECRETS: Final[frozenset[str]] = frozenset()
 
 
 class Answer(NamedTuple):
-    """The final answer: ``body`` is as much as was read within the client's bounds; header names in lower case."""
+    """The final answer to a request. The body may be truncated, and the names of headers are in lower case."""
 
     status: int
     body: bytes
     headers: Mapping[str, str]
     secrets: frozenset[str] = NO_SECRETS
-    """What the request said that must not be shown where the answer repeats it."""
+    """The credentials of the request, which must be masked if the answer repeats them."""

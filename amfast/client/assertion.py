@@ -1,4 +1,4 @@
-"""A signed statement of who we are, for which a token server gives a token (RFC 7523, RFC 7515)."""
+"""Signs the JWT assertion that a token server exchanges for a token (RFC 7523, RFC 7515)."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ def check_can_sign() -> None:
 
 
 def signed_assertion(config: OAuth2, key: str, *, now_s: int, number: str) -> str:
-    """The JWT of a configuration, valid from ``now_s``; ``key`` is an RSA key in PEM, ``number`` unique.
+    """Return a JWT that is valid from ``now_s``. ``key`` is an RSA key in PEM, and ``number`` is a unique id.
 
-    Raises HttpError: the key cannot be used.
+    Raises HttpError if the key cannot be used.
     """
     from cryptography.exceptions import UnsupportedAlgorithm  # noqa: PLC0415 - 20 MB for the few that sign
     from cryptography.hazmat.primitives import hashes, serialization  # noqa: PLC0415

@@ -1,4 +1,4 @@
-"""What requests carry because ``http_config`` says so: who we are, and further headers.
+"""Builds the headers that ``http_config`` adds to requests: credentials and custom headers.
 
 See docs/alertmanager/configuration.md, HTTP clients.
 """
@@ -20,13 +20,13 @@ _FILE_BYTES_MAX: Final = 64 << 10
 _SENSITIVE: Final = frozenset(
     ("Authorization", "Www-Authenticate", "Cookie", "Cookie2", "Proxy-Authorization", "Proxy-Authenticate")
 )
-"""Headers that are meant for the server that was asked first, and not for where it redirects to."""
+"""These headers must not follow a redirect to another domain."""
 
 
 def own_headers(config: HttpConfig, *, is_foreign: bool) -> Iterator[tuple[str, str]]:
-    """Names and values, in order. Files are read anew for each request. Raises HttpError.
+    """Yield the names and values of the headers, in order. Files are read for each request. Raises HttpError.
 
-    ``is_foreign``: a redirect has left the domain that was asked first, which alone is told what is secret.
+    ``is_foreign`` means that a redirect has left the original domain, so that secrets are withheld.
     """
     if not is_foreign and (authorization := _authorization(config)) is not None:
         yield "Authorization", authorization
@@ -44,7 +44,7 @@ def own_headers(config: HttpConfig, *, is_foreign: bool) -> Iterator[tuple[str, 
 
 
 def is_static(config: HttpConfig) -> bool:
-    """Whether a request says the same each time, as nothing is read from files or fetched for it."""
+    """Return whether the headers never change, because none of them comes from a file or a token server."""
     basic, given = config.basic_auth, config.authorization
     return not (
         config.oauth2
@@ -67,7 +67,7 @@ def _authorization(config: HttpConfig) -> str | None:
 
 
 def secret_text(secret: Secret | None, file: str) -> str:
-    """What a secret says that stands in the configuration or in a file. Raises HttpError."""
+    """Return a secret from its file, or else from the configuration. Raises HttpError."""
     return _content(file) if file else _reveal(secret)
 
 
@@ -85,7 +85,7 @@ def _content(path: str) -> str:
 
 
 def host_of(url: str) -> str:
-    """The host of a URL in lower case, empty for none."""
+    """Return the host of a URL in lower case, or an empty string if it has none."""
     try:
         return (urlsplit(url).hostname or "").lower()
     except ValueError:
@@ -93,6 +93,6 @@ def host_of(url: str) -> str:
 
 
 def left_domain(first: str, now: str) -> bool:
-    """Whether a redirect leads to another host than the first one and its subdomains."""
+    """Return whether a redirect leads to a host that is neither the first one nor one of its subdomains."""
     parent, host = host_of(first), host_of(now)
     return host != parent and (":" in host or not host.endswith(f".{parent}"))

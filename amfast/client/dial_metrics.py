@@ -1,4 +1,4 @@
-"""Connections that are made, counted by who wants them."""
+"""Counts outgoing connections by the kind of integration that opens them."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from amfast.model.metric import Family
 Reason = Literal["refused", "resolution", "timeout", "unknown"]
 
 CALLER: Final[ContextVar[str]] = ContextVar("caller", default="")
-"""The kind of integration, or the part of the node, on whose behalf requests are made; it says so before each."""
+"""The kind of integration, or the part of the node, that makes a request. The caller sets it before each request."""
 
 
 class _Counts:
@@ -28,13 +28,13 @@ class _Counts:
 
 
 class DialMetrics:
-    """All connections of a node to receivers."""
+    """Counts all connections of a node to receivers."""
 
     def __init__(self) -> None:
         self._by_caller: dict[str, _Counts] = {}
 
     def expect(self) -> None:
-        """Have series for the caller before its first connection."""
+        """Create the series of the current caller, so that they exist before its first connection."""
         self._by_caller.setdefault(CALLER.get(), _Counts())
 
     def begin(self) -> None:
@@ -43,7 +43,7 @@ class DialMetrics:
         self._by_caller[CALLER.get()].attempted += 1
 
     def succeed(self) -> Callable[[], None]:
-        """Count a connection, and give what counts its end."""
+        """Count an established connection, and return the function that counts its end."""
         counts = self._by_caller[CALLER.get()]
         counts.established += 1
         return counts.close
@@ -73,7 +73,7 @@ class DialMetrics:
 
 
 def _reason(error: BaseException) -> Reason:
-    """What an error is about, or the one that it was made of."""
+    """Classify an error by its own type or by that of an error that led to it."""
     cause: BaseException | None = error
     while cause is not None:
         if isinstance(cause, socket.gaierror):

@@ -1,4 +1,4 @@
-"""What can go wrong with a request."""
+"""The errors of HTTP requests, in words that show no secret."""
 
 from __future__ import annotations
 
@@ -14,9 +14,10 @@ _NOT_FOUND: Final = {
 
 
 class HttpError(Exception):
-    """A request that got no answer. The text shows nothing of the URL; ``retry`` says whether another try can help.
+    """A request got no answer. The text shows nothing of the URL.
 
-    ``lost`` says that the request may have arrived, and only its answer been lost.
+    ``retry`` is whether another attempt can help. ``lost`` means that the request may have arrived although its answer
+    did not.
     """
 
     def __init__(self, text: str, *, retry: bool = True, lost: bool = False) -> None:
@@ -26,7 +27,7 @@ class HttpError(Exception):
 
 
 def why(error: OSError) -> str:
-    """The system's own words for the number: the error's text may name the address, which may be secret."""
+    """Describe an error by its number, because its own text may contain the address, which may be secret."""
     if isinstance(error, ssl.CertificateError):
         return f"the certificate is not trusted ({error.verify_message})"
     if isinstance(error, ssl.SSLError):
@@ -35,7 +36,7 @@ def why(error: OSError) -> str:
         return _NOT_FOUND.get(error.errno or 0, "the host name does not resolve")
     if (
         isinstance(error, ConnectionAbortedError) and not error.errno
-    ):  # as the event loop says it, and so below
+    ):  # The event loop raises this error and the next one without a number.
         return "TLS did not begin in time"
     if isinstance(error, ConnectionError) and not error.errno:
         return "the connection ended before TLS was spoken"

@@ -1,4 +1,4 @@
-"""Requests as they are sent."""
+"""Writes the request line and the headers of a request."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ def request(
     headers: list[tuple[str, str]],
     proxy: Target | None,
 ) -> bytes:
-    """All lines but those of a body. ``proxy`` is one that is asked to pass the request on. Raises HttpError."""
+    """Return the head of a request without ``Content-Length``. Raises HttpError.
+
+    ``proxy`` is given when the request goes to a proxy that forwards it, and not through a tunnel.
+    """
     place = "" if proxy is None else f"{target.scheme}://{target.host_header}"
     line = f"{method} {place}{target.path}{query} HTTP/1.1\r\n".encode()
     return line + _headers(target.host_header, target.login, tuple(headers), proxy and proxy.login)
@@ -29,7 +32,7 @@ def request(
 def _headers(
     host: str, login: Login | None, headers: tuple[tuple[str, str], ...], proxy_login: Login | None
 ) -> bytes:
-    """All that do not depend on the body. Raises HttpError."""
+    """Return the header lines that do not depend on the body. Raises HttpError."""
     named = {name.lower() for name, _ in headers}
     lines = [] if "host" in named else [f"Host: {host}"]
     lines += [f"{name}: {value}" for name, value in headers]
@@ -41,12 +44,12 @@ def _headers(
 
 
 def basic(name: str, password: str) -> str:
-    """Who we are, as a header says it."""
+    """Return the value of a header for basic authentication."""
     return f"Basic {base64.b64encode(f'{name}:{password}'.encode()).decode()}"
 
 
 def joined(lines: list[str]) -> bytes:
-    """The lines, each with its end. Raises HttpError for one that would not stay a line."""
+    """Join lines with CRLF after each. Raises HttpError if one of them contains a line break."""
     text = "\r\n".join(lines)
     if text.count("\n") != len(lines) - 1 or text.count("\r") != len(lines) - 1 or "\0" in text:
         raise HttpError("a header of the request has a line break in it", retry=False)

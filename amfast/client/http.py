@@ -1,4 +1,4 @@
-"""HTTP out: one method behind which the client library can be replaced."""
+"""The HTTP client of integrations: it adds credentials, follows redirects and limits the time of a request."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import Attribute, Tracing
 
 REQUESTS_MAX: Final = 10
-"""Requests of one call, redirects included (Go's ``net/http``)."""
+"""One call makes at most this many requests, redirects included, as in Go's ``net/http``."""
 _CACHED_MAX: Final = 1000
 
 _ERROR_STATUS: Final = 400
@@ -32,14 +32,14 @@ _REDIRECTS: Final = (*_GET_AFTER, 307, 308)
 _HEADERS_OF_BODY: Final = ("content-encoding", "content-language", "content-location", "content-type")
 
 Sign = Callable[[str, str, Mapping[str, str], bytes | None], Awaitable[Mapping[str, str]]]
-"""Gives the headers of a request (method, URL, headers, body) with those that sign it. Raises NotifyError."""
+"""A signer takes method, URL, headers and body, and returns the headers with a signature. It raises NotifyError."""
 
 
 class HttpClient(Protocol):
-    """What integrations need of HTTP."""
+    """The interface through which integrations use HTTP."""
 
     def check(self, config: HttpConfig) -> None:
-        """Raise AmfastError when no request can be made so: a library is missing, or a file of ``tls_config``."""
+        """Raise AmfastError if a library or a file of ``tls_config`` is missing."""
         ...
 
     async def request(
@@ -56,9 +56,11 @@ class HttpClient(Protocol):
     ) -> Answer:
         """Make a request and return the final answer, whatever its status. Raises HttpError.
 
-        After 301 to 303 a redirect is followed by a GET without body, after 307 and 308 by the same request.
-        ``timeout_s`` bounds all of it, or ``ANSWER_S``; ``config`` says how it is sent, and ``sign`` signs the first.
-        ``once``: it must not be made again when it may have arrived. Others are, where a kept connection proves dead.
+        A redirect with 301 to 303 is followed by a GET without a body, one with 307 or 308 by the same request.
+        ``timeout_s`` limits the whole call and defaults to ``ANSWER_S``. ``sign`` signs the first request.
+
+        A request is repeated if a kept connection turns out to be dead. ``once`` forbids that where the request may
+        have arrived.
         """
         ...
 
@@ -73,7 +75,7 @@ class _Cached(NamedTuple):
 
 
 class NetworkClient:
-    """:class:`HttpClient` over the network. ``environment`` may name proxies (``HTTP_PROXY`` and the like)."""
+    """The real :class:`HttpClient`. ``environment`` may name proxies, as in ``HTTP_PROXY``."""
 
     def __init__(
         self,
@@ -92,12 +94,12 @@ class NetworkClient:
         self._tokens = Tokens(partial(self._follow, "POST"), clock, rng)
 
     async def close(self) -> None:
-        """Close all connections; the next request would open new ones."""
+        """Close all connections. A later request opens a new one."""
         self._exchange.close()
         self._timeouts.close()
 
     def check(self, config: HttpConfig) -> None:
-        """See :meth:`HttpClient.check`."""
+        """Raise AmfastError if the configuration cannot work, and create the caller's metrics."""
         self._dials.expect()
         if config.oauth2 is not None and config.oauth2.signs:
             check_can_sign()
@@ -118,7 +120,7 @@ class NetworkClient:
         sign: Sign | None = None,
         once: bool = False,
     ) -> Answer:
-        """See :meth:`HttpClient.request`."""
+        """Make a request as :meth:`HttpClient.request` describes it."""
         if sign is not None:
             headers = await sign(method, url, headers, body)
         if timeout_s is None:
@@ -140,9 +142,9 @@ class NetworkClient:
         *,
         once: bool = False,
     ) -> Answer:
-        """As :meth:`_follow`, and tells the server which span it belongs to. The span shows no more than the host."""
-        said: dict[str, Attribute] = {"http.request.method": method, "server.address": host_of(url)}
-        with self._tracing.span(f"HTTP {method}", said, kind="client") as span:
+        """Make a request in a tracing span, which the server gets as a header. The span shows only the URL's host."""
+        attributes: dict[str, Attribute] = {"http.request.method": method, "server.address": host_of(url)}
+        with self._tracing.span(f"HTTP {method}", attributes, kind="client") as span:
             try:
                 answer = await self._follow(
                     method, url, {**headers, **self._tracing.headers()}, body, config, once=once

@@ -1,4 +1,4 @@
-"""Ways to servers: at once, through a proxy, or to a proxy that passes on what it is asked."""
+"""Connects to a server directly, through a proxy's tunnel, or to a proxy that forwards requests."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from amfast.config.tls import TlsConfig
 
 
 class HttpRoute(NamedTuple):
-    """What connections have in common that can serve one another's requests."""
+    """The settings of a connection. Requests with equal routes can share connections."""
 
     host: str
-    """The server's; empty where the proxy passes on requests to all of them."""
+    """The host of the server. It is empty for a proxy that forwards requests to any server."""
     port: int
     is_tls: bool
-    """Whether TLS is spoken with the server."""
+    """Whether the server itself is reached over TLS."""
     tls: TlsConfig | None
-    """None without TLS on any part of the route."""
+    """The TLS settings are None if neither the server nor the proxy uses TLS."""
     proxy: Target | None
     connect_headers: SecretLists
-    """To the proxy, before it makes a connection."""
+    """The headers of the CONNECT request to the proxy."""
 
 
 def route_to(target: Target, proxy: Target | None, config: HttpConfig) -> HttpRoute:
-    """How to get there."""
+    """Return the route for requests to a target."""
     is_tls = target.scheme == "https"
     tls = config.tls_config if is_tls or (proxy is not None and proxy.scheme == "https") else None
     if proxy is None:
@@ -43,35 +43,35 @@ def route_to(target: Target, proxy: Target | None, config: HttpConfig) -> HttpRo
 
 
 async def connect(connection: Connection, route: HttpRoute, contexts: Contexts) -> None:
-    """Go there. Raises HttpError."""
+    """Open a connection along a route. Raises HttpError."""
     context = None if route.tls is None else contexts.get(route.tls)
     name = (route.tls and route.tls.server_name) or route.host
     proxy = route.proxy
     if proxy is None:
-        with _explained("cannot connect"):
+        with _as_http_error("cannot connect"):
             await dial(connection, route.host, route.port, context, name)
         return
     tunnel = Tunnel() if route.host else None
-    with _explained("cannot connect to the proxy"):
+    with _as_http_error("cannot connect to the proxy"):
         to_proxy = context if proxy.scheme == "https" else None
         await dial(tunnel or connection, proxy.host, proxy.port, to_proxy, proxy.host)
     if tunnel is None:
         return
     try:
-        await tunnel.ask(proxy, route.connect_headers, route.host, route.port)
-        with _explained("cannot connect"):
-            await tunnel.become(connection, context if route.is_tls else None, name)
+        await tunnel.open(proxy, route.connect_headers, route.host, route.port)
+        with _as_http_error("cannot connect"):
+            await tunnel.hand_over(connection, context if route.is_tls else None, name)
     except BaseException:
         tunnel.close()
         raise
 
 
 @contextlib.contextmanager
-def _explained(what: str) -> Iterator[None]:
-    """What goes wrong with dialling becomes an HttpError."""
+def _as_http_error(what: str) -> Iterator[None]:
+    """Turn the errors of dialling into an HttpError that begins with ``what``."""
     try:
         yield
     except OSError as error:
         raise HttpError(f"{what}: {why(error)}") from None
-    except ValueError:  # a name that is none, of the host or for TLS
+    except ValueError:  # The host name or the TLS server name is invalid.
         raise HttpError("the host name is malformed", retry=False) from None

@@ -1,7 +1,7 @@
-"""Which proxy a request goes through, as ``http_config`` or the environment says.
+"""Chooses the proxy of a request from ``http_config`` or from the environment.
 
-Go's ``golang.org/x/net/http/httpproxy`` decides: where hosts may be named that need no proxy, this machine is never
-reached through one.
+The rules are those of Go's ``golang.org/x/net/http/httpproxy``: wherever ``no_proxy`` applies, loopback addresses
+bypass the proxy too.
 """
 
 from __future__ import annotations
@@ -29,9 +29,9 @@ Address: TypeAlias = "ipaddress.IPv4Address | ipaddress.IPv6Address"
 
 
 def proxy_for(config: HttpConfig, url: str, environment: Mapping[str, str]) -> str | None:
-    """The URL of the proxy for a request, None for none: ``http``, ``https`` or one of :data:`SOCKS`.
+    """Return the URL of the proxy for a request, or None. Its scheme is ``http``, ``https`` or in :data:`SOCKS`.
 
-    Raises HttpError: the proxy's URL is malformed, or the environment must not be trusted.
+    Raises HttpError if the proxy's URL is malformed or the environment cannot be trusted.
     """
     if config.proxy_from_environment:
         scheme = urlsplit(url).scheme.lower()
@@ -52,11 +52,11 @@ def _set(environment: Mapping[str, str], name: str) -> str:
 
 @lru_cache(_REMEMBERED)
 def _usable(proxy: str) -> str:
-    """A URL with a host: what has none is taken for a host. Raises HttpError."""
+    """Complete the URL of a proxy, which may be given as a bare host. Raises HttpError."""
     found = _WITH_HOST.match(proxy)
     if found is None:
         proxy = f"http://{proxy}"
-    elif found[1].lower() not in (*_PORTS, *SOCKS):  # as Go does: any other is spoken to in HTTP
+    elif found[1].lower() not in (*_PORTS, *SOCKS):  # Go takes any other scheme for HTTP too.
         proxy = f"http{proxy[found.end(1) :]}"
     if proxy_problem(proxy) is not None or not _WITH_HOST.match(proxy):
         raise HttpError("the URL of the proxy is malformed", retry=False)
@@ -64,7 +64,7 @@ def _usable(proxy: str) -> str:
 
 
 def is_direct(url: str, no_proxy: str) -> bool:
-    """Whether a URL is reached without a proxy: it is on this machine, or ``no_proxy`` names it."""
+    """Return whether a URL bypasses the proxy, because it is on this machine or ``no_proxy`` names it."""
     target = urlsplit(url)
     host = ascii_host((target.hostname or "").strip().lower())
     address = _address(host)
@@ -83,7 +83,7 @@ def _address(text: str) -> Address | None:
 
 
 def _names(part: str, host: str, address: Address | None, port: str) -> bool:
-    """Whether one part of ``no_proxy`` means a host: ``*``, a network, an address or a domain, maybe with a port."""
+    """Return whether an entry of ``no_proxy`` (``*``, a network, an address or a domain) matches host and port."""
     if part in ("", "*"):
         return part == "*"
     if _CIDR.fullmatch(part) and (network := _network(part)) is not None:

@@ -1,4 +1,4 @@
-"""Takes what may be secret out of a text that people see."""
+"""Masks secrets in texts that people will see."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ _SECRET_CHARS_MIN: Final = 4
 
 
 def without_url(text: str, url: str) -> str:
-    """``text`` with every part of the URL that can be a secret masked: what may be a token, not what may be a word."""
+    """Mask every part of a URL in ``text`` that is long enough to be a token."""
     parts = urlsplit(url)
     pieces = {url, parts.path, parts.query, f"{parts.path}?{parts.query}", parts.username, parts.password}
     pieces.update(parts.path.split("/"), (value for _, value in parse_qsl(parts.query)))
@@ -19,7 +19,7 @@ def without_url(text: str, url: str) -> str:
 
 
 def without(text: str, secrets: Iterable[str]) -> str:
-    """``text`` with what is long enough to be a secret masked."""
+    """Mask the secrets in ``text``, except those so short that they would match ordinary words."""
     for piece in sorted(secrets, key=len, reverse=True):
         if len(piece) >= _SECRET_CHARS_MIN:
             text = text.replace(piece, "<secret>")

@@ -1,4 +1,4 @@
-"""Connections to hosts that may have several addresses."""
+"""Opens TCP and TLS connections to hosts that may have several addresses."""
 
 from __future__ import annotations
 
@@ -12,40 +12,41 @@ import aiohappyeyeballs
 from amfast.runtime.dns import Found, look_up
 from amfast.runtime.handover import hand_over
 
-FOUND_S: Final = 7.0
-"""How long somebody waits for the addresses of a host: the system asks a second name server after 5 s. It may go on for
-longer, and who comes back meanwhile waits for the same answer."""
+LOOKUP_S: Final = 7.0
+"""A caller waits this long for DNS, because the system turns to a second name server after 5 s.
+
+The lookup itself may go on for longer, and later callers share it.
+"""
 CONNECT_S: Final = 20.0
-"""For any address of a host to answer. By then the system has asked five times, and the name may lead elsewhere."""
+"""Connecting may take this long. By then the system has sent five SYNs, and the name may have a new address."""
 HANDSHAKE_S: Final = 10.0
-"""For TLS, as in Go."""
+"""A TLS handshake may take this long, as in Go."""
 _PORT_MAX: Final = 65535
-UNHEARD_S: Final = 30.0
-"""How long the other side may leave unsaid that it has got something, before the connection counts as dead (Linux)."""
-_ASKED_S: Final = 15
-"""How long a connection is idle before it is asked whether it is still there, as in Go. What stands on the way forgets
-those that say nothing for minutes, and tells nobody."""
-_ASKED_AGAIN_S: Final = 5
-"""A question may get lost."""
+UNACKNOWLEDGED_S: Final = 30.0
+"""A connection counts as dead when sent data stays unacknowledged for this long (Linux only)."""
+_KEEPALIVE_IDLE_S: Final = 15
+"""Keep-alive probes start after this time, as in Go, because firewalls silently forget idle connections."""
+_KEEPALIVE_INTERVAL_S: Final = 5
+"""Keep-alive probes are repeated at this interval, because one may get lost."""
 _NEXT_ADDRESS_S: Final = 0.25
-"""How long one address of a host may take before the next is tried beside it (RFC 8305)."""
+"""After this time the next address of a host is tried in parallel (RFC 8305)."""
 
 
 async def dial(
     protocol: asyncio.BaseProtocol, host: str, port: int | str, tls: ssl.SSLContext | None, name: str
 ) -> None:
-    """Connect the protocol to the address that answers first, which with ``tls`` has to be called ``name``.
+    """Connect a protocol to the address that answers first. With ``tls``, the certificate must match ``name``.
 
-    Raises OSError, and ValueError for a host name that is none.
+    Raises OSError, and ValueError for an invalid host name.
     """
     infos = await addresses(host, port)
     async with asyncio.timeout(CONNECT_S):
         try:
             sock = await aiohappyeyeballs.start_connection(infos, happy_eyeballs_delay=_NEXT_ADDRESS_S)
         except OSError as error:
-            raise error.with_traceback(None) from None  # which holds the error itself, in a circle
+            raise error.with_traceback(None) from None  # The traceback would make a reference cycle.
     try:
-        _watch(sock)
+        _set_options(sock)
     except BaseException:
         sock.close()
         raise
@@ -59,10 +60,10 @@ async def dial(
 
 
 async def addresses(host: str, port: int | str) -> Found:
-    """Where to connect to. Raises OSError, and ValueError for a name that is none."""
+    """Resolve a host and a port. Raises OSError, and ValueError for an invalid name."""
     port = _port_of(port) if isinstance(port, str) else port
     try:
-        async with asyncio.timeout(FOUND_S):
+        async with asyncio.timeout(LOOKUP_S):
             found = await look_up(host)
     except TimeoutError:
         raise socket.gaierror(socket.EAI_AGAIN, "the name server does not answer") from None
@@ -70,7 +71,7 @@ async def addresses(host: str, port: int | str) -> Found:
 
 
 def _port_of(text: str) -> int:
-    """A port, which may be called by its service. Raises OSError."""
+    """Return the port for a number or for the name of a service. Raises OSError."""
     try:
         port = int(text) if text.isascii() and text.isdecimal() else socket.getservbyname(text, "tcp")
     except OSError:
@@ -80,14 +81,14 @@ def _port_of(text: str) -> int:
     return port
 
 
-def _watch(sock: socket.socket) -> None:
-    """Send at once, and have the system notice when the other side is gone."""
+def _set_options(sock: socket.socket) -> None:
+    """Turn off Nagle's algorithm, and have the system detect a dead peer."""
     sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
     for name, value in (
-        ("TCP_KEEPIDLE", _ASKED_S),
-        ("TCP_KEEPINTVL", _ASKED_AGAIN_S),
-        ("TCP_USER_TIMEOUT", int(UNHEARD_S * 1000)),
+        ("TCP_KEEPIDLE", _KEEPALIVE_IDLE_S),
+        ("TCP_KEEPINTVL", _KEEPALIVE_INTERVAL_S),
+        ("TCP_USER_TIMEOUT", int(UNACKNOWLEDGED_S * 1000)),
     ):
-        if (option := getattr(socket, name, None)) is not None:  # not all systems have them
+        if (option := getattr(socket, name, None)) is not None:  # Some systems lack these options.
             sock.setsockopt(socket.IPPROTO_TCP, option, value)

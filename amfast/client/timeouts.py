@@ -1,4 +1,4 @@
-"""Time limits for many things at once."""
+"""Time limits for many concurrent requests, which share one timer."""
 
 from __future__ import annotations
 
@@ -7,53 +7,52 @@ import math
 from types import TracebackType
 from typing import Final, Protocol
 
-_APART_S: Final = 0.01
-"""Those that end so close to one another are seen to together."""
+_RESOLUTION_S: Final = 0.01
+"""Limits that expire within this time of one another are handled together."""
 
 
 class Limited(Protocol):
-    """What has to be over at a time."""
+    """An operation with a deadline."""
 
     end_s: float
     is_over: bool
     """Whether it was interrupted."""
 
     def interrupt(self) -> None:
-        """The time is over."""
+        """End the operation, because its deadline has passed."""
 
 
 class Timeouts:
-    """Gives limits that work like ``asyncio.timeout``, which costs as much as half of a request.
+    """Watches deadlines more cheaply than ``asyncio.timeout``, which sets and cancels a timer for each.
 
-    Nearly all are over long before their time, so that one timer does for all of them.
+    Nearly all requests end long before their deadline, so one timer for the earliest deadline is enough.
     """
 
     def __init__(self) -> None:
         self.under_way: dict[Limited, None] = {}
         self._timer: asyncio.TimerHandle | None = None
         self.due_s = math.inf
-        """When that is looked at next."""
+        """The time at which the timer fires."""
 
     def close(self) -> None:
-        """Forget about all."""
+        """Cancel the timer."""
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
             self.due_s = math.inf
 
     def begin(self, limited: Limited) -> None:
-        """Interrupt it at its time, unless it is taken from ``under_way`` before."""
+        """Interrupt an operation at its deadline, unless it has been removed from ``under_way`` by then."""
         self.under_way[limited] = None
         if limited.end_s < self.due_s:
-            self.look_at(limited.end_s)
+            self._set_timer(limited.end_s)
 
-    def look_at(self, due_s: float) -> None:
-        """See at that time whose time is over."""
+    def _set_timer(self, due_s: float) -> None:
         self.close()
-        self._timer = asyncio.get_running_loop().call_at(due_s, self._look)
+        self._timer = asyncio.get_running_loop().call_at(due_s, self._expire)
         self.due_s = due_s
 
-    def _look(self) -> None:
+    def _expire(self) -> None:
         self.close()
         now_s = asyncio.get_running_loop().time()
         for limit in self.under_way:
@@ -61,17 +60,17 @@ class Timeouts:
                 limit.interrupt()
         next_s = min((limit.end_s for limit in self.under_way if not limit.is_over), default=math.inf)
         if next_s < math.inf:
-            self.look_at(max(next_s, now_s + _APART_S))
+            self._set_timer(max(next_s, now_s + _RESOLUTION_S))
 
 
 class Timeout:
-    """Around what may take ``seconds``. Raises TimeoutError when it takes longer."""
+    """A context manager that cancels its block after ``seconds`` and raises TimeoutError."""
 
     __slots__ = ("_before", "_limits", "_task", "end_s", "is_over")
 
     def __init__(self, limits: Timeouts, seconds: float) -> None:
         task = asyncio.current_task()
-        assert task is not None  # noqa: S101 - there is always one where something is awaited
+        assert task is not None  # noqa: S101 - only a task can await
         self._limits = limits
         self._task = task
         self._before = task.cancelling()
@@ -89,7 +88,7 @@ class Timeout:
             raise TimeoutError
 
     def interrupt(self) -> None:
-        """The time is over."""
+        """Cancel the task, because its deadline has passed."""
         if not self.is_over:
             self.is_over = True
             self._task.cancel()

@@ -1,4 +1,4 @@
-"""TLS towards the servers of receivers, as ``tls_config`` says."""
+"""Builds the TLS contexts for connections to receivers from ``tls_config``."""
 
 from __future__ import annotations
 
@@ -12,20 +12,20 @@ from amfast.config.tls import TlsConfig
 from amfast.runtime import tls
 
 _VERSIONS: Final = {"TLS10": "TLSv1", "TLS11": "TLSv1_1", "TLS12": "TLSv1_2", "TLS13": "TLSv1_3"}
-"""What ``ssl`` calls them."""
+"""This maps the configuration's names of versions to those of ``ssl``."""
 
 Stamp = tuple[tuple[int, int] | None, ...]
-"""When each file was written, and its size."""
+"""The modification time and the size of each file."""
 
 
 class Contexts:
-    """One context for each ``tls_config``, made anew when one of its files has changed."""
+    """Caches one context for each ``tls_config``, and rebuilds it when one of its files changes."""
 
     def __init__(self) -> None:
         self._known: dict[TlsConfig, tuple[Stamp, ssl.SSLContext]] = {}
 
     def get(self, config: TlsConfig) -> ssl.SSLContext:
-        """Raises HttpError: a file that cannot be read or used."""
+        """Return the context for a configuration. Raises HttpError if a file cannot be read or used."""
         stamp = tuple(_stamp(name) for name in (config.ca_file, config.cert_file, config.key_file))
         found = self._known.get(config)
         if found is None or found[0] != stamp:
@@ -43,7 +43,7 @@ def _stamp(name: str) -> tuple[int, int] | None:
 
 
 def _problem(config: TlsConfig) -> str | None:
-    """Why TLS can never be spoken so, whatever the files hold."""
+    """Return why a configuration cannot work whatever its files contain, or None."""
     for name in ("ca_ref", "cert_ref", "key_ref"):
         if getattr(config, name):
             return f"{name} names something in a secret manager, and there is none"
@@ -53,7 +53,7 @@ def _problem(config: TlsConfig) -> str | None:
 
 
 def make_context(config: TlsConfig) -> ssl.SSLContext:
-    """What ``ssl`` needs to speak TLS so. Raises HttpError."""
+    """Build the context for a configuration. Raises HttpError."""
     if problem := _problem(config):
         raise HttpError(f"tls_config: {problem}")
     context = tls.client_context()
@@ -81,7 +81,7 @@ def _version(name: str) -> ssl.TLSVersion | None:
 
 
 def _pem(text: str | Secret | None, file: str) -> bytes | None:
-    """The text, from its file if it has one; None if there is neither. Raises HttpError."""
+    """Return PEM from the file, or else from the text, or None if there is neither. Raises HttpError."""
     if not file:
         text = text.reveal() if isinstance(text, Secret) else text
         return text.encode() if text else None

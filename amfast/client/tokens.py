@@ -1,6 +1,6 @@
-"""Tokens of OAuth 2.0: fetched before the first request that needs one, and again when their time is over.
+"""Fetches OAuth 2.0 tokens before the first request that needs one, and again when they expire.
 
-What is sent, and what is made of the answer, is that of ``golang.org/x/oauth2`` and ``prometheus/common``.
+Requests and the handling of answers follow ``golang.org/x/oauth2`` and ``prometheus/common``.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from amfast.config.kinds import Secret
 from amfast.runtime.clock import Clock
 
 EARLY_S: Final = 10
-"""How long before its end a token is no longer used."""
+"""A token is replaced this long before it expires."""
 
 _EXPIRES_S_MAX: Final = (1 << 31) - 1
 _FORMS: Final = ("application/x-www-form-urlencoded", "text/plain")
@@ -34,7 +34,7 @@ _DETAIL_CHARS: Final = 200
 
 
 class Post(Protocol):
-    """How a request for a token is made. Raises HttpError."""
+    """A function that posts a request for a token. It raises HttpError."""
 
     async def __call__(
         self, url: str, headers: Mapping[str, str], body: bytes, config: HttpConfig
@@ -43,20 +43,20 @@ class Post(Protocol):
 
 @dataclass(slots=True)
 class _Source:
-    """What is known of one token server."""
+    """The state for one token server."""
 
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
     secret: str | None = None
     header: str = ""
-    """The whole value of ``Authorization``, empty for no token."""
+    """The whole value of ``Authorization``. It is empty while there is no token."""
     ends_us: int | None = None
-    """Monotonic time from which the token is not used; None for never."""
+    """The monotonic time at which the token must be replaced, or None if it does not expire."""
     in_body: bool | None = None
-    """Whether this server wants to know us by the body; None before it has taken either."""
+    """Whether the server wants the credentials in the body. It is None until the server has accepted either form."""
 
 
 class Tokens:
-    """One token for each ``oauth2`` of a configuration, as long as the configuration is there."""
+    """Keeps one token for each ``oauth2`` section, for as long as that configuration exists."""
 
     def __init__(self, post: Post, clock: Clock, rng: random.Random) -> None:
         self._post = post
@@ -65,9 +65,9 @@ class Tokens:
         self._sources: dict[int, _Source] = {}
 
     async def authorization(self, config: OAuth2, user_agent: str | None) -> str:
-        """The header ``Authorization``. Raises HttpError.
+        """Return the value of the header ``Authorization``. Raises HttpError.
 
-        Who comes while a token is being fetched waits for it; when that fails, the next one tries.
+        Callers wait while a token is being fetched. If the fetch fails, the next caller tries again.
         """
         source = self._sources.get(id(config))
         if source is None:
@@ -94,13 +94,13 @@ class Tokens:
             now_s = self._clock.now_ns() // 1_000_000_000
             assertion = signed_assertion(config, secret, now_s=now_s, number=number)
             form = _form(config, {"grant_type": JWT_GRANT, "assertion": assertion})
-            return await self._ask(config, headers, form, _way(config), (secret, assertion))
+            return await self._request_token(config, headers, form, _http_config(config), (secret, assertion))
         form = _form(config, {"grant_type": "client_credentials"})
         known = (quote_plus(config.client_id), quote_plus(secret))
-        in_head = _way(config, BasicAuth(username=known[0], password=Secret(known[1])))
+        in_head = _http_config(config, BasicAuth(username=known[0], password=Secret(known[1])))
         if not source.in_body:
             try:
-                found = await self._ask(config, headers, form, in_head, (secret, known[1]))
+                found = await self._request_token(config, headers, form, in_head, (secret, known[1]))
             except HttpError:
                 if source.in_body is False:
                     raise
@@ -110,21 +110,21 @@ class Tokens:
         form["client_id"] = config.client_id
         if secret:
             form["client_secret"] = secret
-        found = await self._ask(config, headers, form, _way(config), (secret, known[1]))
+        found = await self._request_token(config, headers, form, _http_config(config), (secret, known[1]))
         source.in_body = True
         return found
 
-    async def _ask(
+    async def _request_token(
         self,
         config: OAuth2,
         headers: Mapping[str, str],
         form: Mapping[str, str],
-        how: HttpConfig,
+        http: HttpConfig,
         secrets: tuple[str, ...],
     ) -> tuple[str, int]:
         body = urlencode(sorted(form.items())).encode()
         try:
-            answer = await self._post(config.token_url, headers, body, how)
+            answer = await self._post(config.token_url, headers, body, http)
         except HttpError as error:
             raise HttpError(f"no token: {error}", retry=error.retry) from None
         return token_of(answer, (*secrets, *answer.secrets))
@@ -146,9 +146,9 @@ def _form(config: OAuth2, own: dict[str, str]) -> dict[str, str]:
     return {**own, **given}
 
 
-def _way(config: OAuth2, who: BasicAuth | None = None) -> HttpConfig:
+def _http_config(config: OAuth2, basic_auth: BasicAuth | None = None) -> HttpConfig:
     return HttpConfig(
-        basic_auth=who,
+        basic_auth=basic_auth,
         tls_config=config.tls_config,
         proxy_url=config.proxy_url,
         no_proxy=config.no_proxy,
@@ -158,48 +158,48 @@ def _way(config: OAuth2, who: BasicAuth | None = None) -> HttpConfig:
 
 
 def token_of(answer: Answer, secrets: tuple[str, ...]) -> tuple[str, int]:
-    """The header for an answer of a token server, and for how many seconds it is good, 0 for ever.
+    """Return the header value from a token server's answer, and its lifetime in seconds (0 if unlimited).
 
-    Raises HttpError, whose text quotes the server's own error without the ``secrets``.
+    Raises HttpError, whose text quotes the server's error with the ``secrets`` masked.
     """
     refused = answer.status // 100 != 2  # noqa: PLR2004 - the 2xx answers
     try:
-        said = _read(answer)
+        reply = _read(answer)
     except (ValueError, RecursionError):
         if not refused:
             raise HttpError("no token: the answer of the token server cannot be read") from None
-        said = {}
-    error = said.get("error") or ""
+        reply = {}
+    error = reply.get("error") or ""
     if refused or error:
         detail = ": ".join(
-            filter(None, (_shown(said.get(name), secrets) for name in ("error", "error_description")))
+            filter(None, (_shown(reply.get(name), secrets) for name in ("error", "error_description")))
         )
         raise HttpError(
             f"no token: the token server refuses with {answer.status}" + (f" ({detail})" if detail else "")
         )
-    token, kind = said.get("access_token"), said.get("token_type") or "Bearer"
+    token, kind = reply.get("access_token"), reply.get("token_type") or "Bearer"
     if not token or not isinstance(token, str) or not isinstance(kind, str):
         raise HttpError("no token: the answer of the token server has no access_token")
     header = f"{_TYPES.get(kind.lower(), kind)} {token}"
     if not (header.isascii() and header.isprintable()):
         raise HttpError("no token: the token has characters that no header can have")
-    return header, said["expires_in"]
+    return header, reply["expires_in"]
 
 
 def _read(answer: Answer) -> dict[str, Any]:
-    """The members of the answer, ``expires_in`` a whole number. Raises ValueError."""
+    """Parse an answer in JSON or as a form, with ``expires_in`` as an integer. Raises ValueError."""
     text = answer.body.decode()
     if answer.headers.get("content-type", "").partition(";")[0].strip().lower() in _FORMS:
-        said: dict[str, Any] = dict(parse_qsl(text, keep_blank_values=True))
+        reply: dict[str, Any] = dict(parse_qsl(text, keep_blank_values=True))
         try:
-            said["expires_in"] = _seconds(said.get("expires_in"))
+            reply["expires_in"] = _seconds(reply.get("expires_in"))
         except ValueError:
-            said["expires_in"] = 0
-        return said
-    said = json.loads(text)
-    if not isinstance(said, dict):
+            reply["expires_in"] = 0
+        return reply
+    reply = json.loads(text)
+    if not isinstance(reply, dict):
         raise ValueError  # noqa: TRY004 - as for everything else that cannot be read
-    return {**said, "expires_in": _seconds(said.get("expires_in"))}
+    return {**reply, "expires_in": _seconds(reply.get("expires_in"))}
 
 
 def _seconds(value: object) -> int:

@@ -1,4 +1,4 @@
-"""What a proxy is told before a connection through it is the server's."""
+"""Opens tunnels through HTTP proxies (CONNECT) and SOCKS5 proxies."""
 
 from __future__ import annotations
 
@@ -19,17 +19,17 @@ from amfast.model.version import USER_AGENT
 SOCKS: Final = ("socks5", "socks5h")
 
 _ANSWER_S: Final = 60.0
-"""How long a proxy may take to reach the server."""
+"""A proxy may take this long to reach the server."""
 _STATUS: Final = re.compile(rb"HTTP/1\.[01] ([1-5][0-9]{2})\b")
 _OPEN: Final = 2
-"""The first digit of the answer to CONNECT."""
-_STRANGER: Final = (401, 407)
+"""The status of a successful CONNECT begins with this digit."""
+_UNAUTHORIZED: Final = (401, 407)
 
 _NO_PROXY: Final = "the proxy does not answer as one does"
 
 _VERSION: Final = 5
-_NOBODY, _USER = 0, 2
-"""Ways to say who one is (RFC 1928, RFC 1929)."""
+_NO_AUTH, _PASSWORD = 0, 2
+"""The authentication methods of SOCKS (RFC 1928, RFC 1929)."""
 _TEXT_MAX: Final = 255
 _ADDRESS_BYTES: Final = {1: 4, 4: 16}
 _NAME: Final = 3
@@ -42,7 +42,7 @@ _REFUSALS: Final = {
 
 
 class Tunnel(asyncio.Protocol):
-    """A connection to a proxy, and then through it."""
+    """A connection to a proxy, which becomes a connection to the server."""
 
     def __init__(self) -> None:
         self._reader = asyncio.StreamReader(HEADER_BYTES_MAX)
@@ -57,17 +57,17 @@ class Tunnel(asyncio.Protocol):
         self._reader.feed_eof()
 
     def close(self) -> None:
-        """Give it up."""
+        """Abort the connection."""
         self._transport.abort()
 
-    async def ask(self, proxy: Target, headers: SecretLists, host: str, port: int) -> None:
-        """Have the proxy connect us; an HTTP proxy is told the ``headers``. Raises HttpError."""
+    async def open(self, proxy: Target, headers: SecretLists, host: str, port: int) -> None:
+        """Have the proxy connect to a host. Only an HTTP proxy gets the ``headers``. Raises HttpError."""
         try:
             async with asyncio.timeout(_ANSWER_S):
                 if proxy.scheme in SOCKS:
-                    await self._ask_socks(proxy, host, port)
+                    await self._open_socks(proxy, host, port)
                 else:
-                    await self._ask_http(proxy, headers, host, port)
+                    await self._open_http(proxy, headers, host, port)
         except TimeoutError:
             raise HttpError("the proxy does not answer") from None
         except asyncio.IncompleteReadError:
@@ -75,8 +75,8 @@ class Tunnel(asyncio.Protocol):
         except asyncio.LimitOverrunError:
             raise HttpError(_NO_PROXY) from None
 
-    async def become(self, protocol: asyncio.Protocol, tls: ssl.SSLContext | None, name: str) -> None:
-        """Hand the connection over, with ``tls`` to a server that has to be called ``name``. Raises OSError."""
+    async def hand_over(self, protocol: asyncio.Protocol, tls: ssl.SSLContext | None, name: str) -> None:
+        """Give the tunnel to a protocol. With ``tls``, the server's certificate must match ``name``. Raises OSError."""
         transport = self._transport
         if transport.is_closing():
             raise ConnectionResetError
@@ -91,7 +91,7 @@ class Tunnel(asyncio.Protocol):
             transport = found
         protocol.connection_made(transport)
 
-    async def _ask_http(self, proxy: Target, headers: SecretLists, host: str, port: int) -> None:
+    async def _open_http(self, proxy: Target, headers: SecretLists, host: str, port: int) -> None:
         place = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
         own = [
             (name, "" if value is None else value.reveal()) for name, values in headers for value in values
@@ -108,24 +108,24 @@ class Tunnel(asyncio.Protocol):
         if status is None:
             raise HttpError(_NO_PROXY)
         if int(status[1]) // 100 != _OPEN:
-            hint = ": it wants another name and password" if int(status[1]) in _STRANGER else ""
+            hint = ": it wants another name and password" if int(status[1]) in _UNAUTHORIZED else ""
             raise HttpError(f"the proxy refuses the connection with {int(status[1])}{hint}")
 
-    async def _ask_socks(self, proxy: Target, host: str, port: int) -> None:
-        """Names are looked up by the proxy, also for ``socks5``, as Go does."""
+    async def _open_socks(self, proxy: Target, host: str, port: int) -> None:
+        """Open a SOCKS tunnel. The proxy resolves the name, also for the scheme ``socks5``, as in Go."""
         read, write = self._reader.readexactly, self._transport.write
-        ways = (_NOBODY,) if proxy.login is None else (_NOBODY, _USER)
-        write(bytes((_VERSION, len(ways), *ways)))
-        version, way = await read(2)
+        methods = (_NO_AUTH,) if proxy.login is None else (_NO_AUTH, _PASSWORD)
+        write(bytes((_VERSION, len(methods), *methods)))
+        version, method = await read(2)
         if version != _VERSION:
             raise HttpError(_NO_PROXY)
-        if way == _USER and proxy.login is not None:
-            write(b"\x01" + b"".join(_counted(text) for text in proxy.login))
+        if method == _PASSWORD and proxy.login is not None:
+            write(b"\x01" + b"".join(_with_length(text) for text in proxy.login))
             if (await read(2))[1] != 0:
                 raise HttpError("the SOCKS proxy refuses the name and the password")
-        elif way != _NOBODY:
+        elif method != _NO_AUTH:
             raise HttpError("the SOCKS proxy wants a name and a password")
-        write(bytes((_VERSION, 1, 0)) + _place(host) + port.to_bytes(2, "big"))
+        write(bytes((_VERSION, 1, 0)) + _socks_address(host) + port.to_bytes(2, "big"))
         _, refusal, _, kind = await read(4)
         if refusal:
             why = _REFUSALS.get(refusal, f"error {refusal}")
@@ -133,16 +133,16 @@ class Tunnel(asyncio.Protocol):
         await read((_ADDRESS_BYTES.get(kind) or (await read(1))[0]) + 2)
 
 
-def _counted(text: str) -> bytes:
+def _with_length(text: str) -> bytes:
     encoded = text.encode()
     if len(encoded) > _TEXT_MAX:
-        raise HttpError("the SOCKS proxy cannot be told a text of more than 255 bytes", retry=False)
+        raise HttpError("the SOCKS proxy cannot take a text of more than 255 bytes", retry=False)
     return bytes((len(encoded),)) + encoded
 
 
-def _place(host: str) -> bytes:
+def _socks_address(host: str) -> bytes:
     try:
         address = ipaddress.ip_address(host.partition("%")[0]).packed
     except ValueError:
-        return bytes((_NAME,)) + _counted(host)
+        return bytes((_NAME,)) + _with_length(host)
     return bytes((next(kind for kind, size in _ADDRESS_BYTES.items() if size == len(address)),)) + address

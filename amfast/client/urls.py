@@ -1,4 +1,4 @@
-"""URLs as they are asked."""
+"""Splits and escapes URLs for requests."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _PORTS: Final = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
 _PORT_MAX: Final = 65535
 _REMEMBERED: Final = 1000
 _AS_GIVEN: Final = "!$%&'()*+,-./:;=?@[]_~"
-"""What may stand in a path or a query, beside letters and digits; nothing of that is spelt anew."""
+"""These characters, like letters and digits, are not escaped in a path or a query."""
 _SENT_AS_IT_IS: Final = re.compile(r"[!$-;=?-\[\]_a-z~]*")
 _CONTROL: Final = re.compile(r"[\0-\x1f\x7f]")
 
@@ -24,19 +24,19 @@ Login = tuple[str, str]
 
 
 class Target(NamedTuple):
-    """What a URL says before its query."""
+    """The parts of a URL before its query."""
 
     scheme: str
     host: str
     port: int
     path: str
-    """As it is sent."""
+    """The path is escaped already."""
     host_header: str
     login: Login | None
 
 
 def in_parts(url: str) -> tuple[str, str]:
-    """What :func:`target_of` reads, and the query as it is sent, with its question mark. Raises ValueError."""
+    """Split a URL into the part for :func:`target_of` and the escaped query with its ``?``. Raises ValueError."""
     if len(url) > URL_CHARS_MAX:
         raise ValueError
     place, question, query = url.partition("#")[0].partition("?")
@@ -49,7 +49,7 @@ def in_parts(url: str) -> tuple[str, str]:
 
 @lru_cache(_REMEMBERED)
 def target_of(url: str) -> Target:
-    """What a URL of http or https says that has no query. Raises ValueError."""
+    """Parse an http or https URL that has no query. Raises ValueError."""
     if url_problem(url):
         raise ValueError
     return _read(url)
@@ -57,7 +57,7 @@ def target_of(url: str) -> Target:
 
 @lru_cache(_REMEMBERED)
 def proxy_of(url: str) -> Target:
-    """The same for a proxy, which may also speak SOCKS. Raises ValueError."""
+    """Parse the URL of an HTTP or SOCKS proxy. Raises ValueError."""
     if proxy_problem(url):
         raise ValueError
     return _read(url)
@@ -85,7 +85,7 @@ def _read(url: str) -> Target:
 
 
 def _host_and_port(place: str) -> tuple[str, str]:
-    """The port may be missing. Raises ValueError."""
+    """Split an authority into host and port, which may be empty. Raises ValueError."""
     if place.startswith("["):
         host, _, port = place[1:].partition("]")
         return host.lower().replace("%25", "%", 1), port[1:]
@@ -96,7 +96,7 @@ def _host_and_port(place: str) -> tuple[str, str]:
 
 
 def ascii_host(host: str) -> str:
-    """A name in small letters, spelt as it goes over the wire where it is international (IDNA 2008)."""
+    """Return a host name in lower case, and in Punycode if it is international (IDNA 2008)."""
     if host.isascii():
         return host.lower()
 

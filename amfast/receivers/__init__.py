@@ -1,1 +1,1 @@
-"""The ways out: one file for each kind of integration, and one table of them."""
+"""The integrations that deliver notifications, with one module for each kind."""

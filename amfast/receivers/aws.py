@@ -1,4 +1,4 @@
-"""What AWS's own library does for us: it finds region, address and credentials."""
+"""Finds the region, the endpoint and the credentials of an AWS service through botocore."""
 
 from __future__ import annotations
 
@@ -21,43 +21,43 @@ if TYPE_CHECKING:
     from botocore.credentials import Credentials
 
 _WAIT_S: Final = 5
-"""For a server that gives credentials."""
+"""A server that issues credentials may take this long."""
 
 T = TypeVar("T")
 
 
 def check_can_sign() -> None:
-    """Load the library. Raises AmfastError when it is not there."""
+    """Load botocore. Raises AmfastError if it is not installed."""
     extras.load("aws", "needs the package botocore", "botocore.session")
 
 
 class Aws:
-    """One service of AWS, and who we are to it. What the library has found is kept until it fails."""
+    """One AWS service and the credentials for it. What botocore has found is cached until it fails."""
 
-    def __init__(self, service: str, who: Sigv4, http: HttpConfig, now_ns: Callable[[], int]) -> None:
-        self._new = partial(_Library, service, who, http)
+    def __init__(self, service: str, sigv4: Sigv4, http: HttpConfig, now_ns: Callable[[], int]) -> None:
+        self._new = partial(_Library, service, sigv4, http)
         self._now_ns = now_ns
         self._library: _Library | None = None
         self._thread = ThreadPoolExecutor(1, "aws")
 
     async def address(self) -> str:
-        """Where the service is. Raises NotifyError."""
+        """Return the endpoint of the service. Raises NotifyError."""
         return await self._ask(lambda library: library.address)
 
     async def sign(
         self, method: str, url: str, headers: Mapping[str, str], body: bytes | None
     ) -> Mapping[str, str]:
-        """The headers of a request, with those that sign it. Raises NotifyError."""
+        """Return the headers of a request with its signature added. Raises NotifyError."""
         return await self._ask(
             lambda library: signed(library.signer(), self._now_ns(), method, url, headers, body)
         )
 
     def forget(self) -> None:
-        """Look for everything anew the next time: it may have been replaced."""
+        """Drop the cached settings and credentials, because they may have been replaced."""
         self._library = None
 
     async def _ask(self, question: Callable[[_Library], T]) -> T:
-        """Have a question answered, in a thread if it may take files and servers."""
+        """Call botocore, in a thread if it may have to read files or contact servers."""
         if self._library is not None and self._library.has_credentials:
             return self._answer(question)
         return await asyncio.get_running_loop().run_in_executor(self._thread, self._answer, question)
@@ -74,35 +74,35 @@ class Aws:
 
 
 class _Library:
-    """The library, told what the configuration says. All else it finds itself, and renews credentials that end."""
+    """A botocore session with the configured settings. It finds the others itself, and renews expiring credentials."""
 
-    def __init__(self, service: str, who: Sigv4, http: HttpConfig) -> None:
+    def __init__(self, service: str, sigv4: Sigv4, http: HttpConfig) -> None:
         from botocore.config import Config  # noqa: PLC0415
         from botocore.session import Session  # noqa: PLC0415
 
         self._service = service
-        self._who = who
-        self._session = session = Session(profile=who.profile or None)
-        self._region = who.region or os.environ.get("AWS_REGION") or session.get_config_variable("region")
+        self._sigv4 = sigv4
+        self._session = session = Session(profile=sigv4.profile or None)
+        self._region = sigv4.region or os.environ.get("AWS_REGION") or session.get_config_variable("region")
         if not self._region:
             raise ValueError("the region is not known, set sigv4.region")
         proxy = http.proxy_url.reveal() if http.proxy_url else ""
-        how = Config(
+        client_config = Config(
             connect_timeout=_WAIT_S,
             read_timeout=_WAIT_S,
             retries={"total_max_attempts": 1},
             proxies=None if http.proxy_from_environment else {"http": proxy, "https": proxy} if proxy else {},
         )
-        session.set_default_client_config(how)
+        session.set_default_client_config(client_config)
         session.set_config_variable("region", self._region)
         tls = http.tls_config
         trusted = tls.ca_file or session.get_config_variable("ca_bundle")
-        trusted = trusted or ssl.get_default_verify_paths().cafile  # the library has a list of its own
+        trusted = trusted or ssl.get_default_verify_paths().cafile  # Botocore would use its own list.
         session.set_config_variable("ca_bundle", False if tls.insecure_skip_verify else trusted)
 
     @property
     def has_credentials(self) -> bool:
-        """Whether there are some that need not be renewed yet."""
+        """Whether credentials are at hand that need no renewal yet."""
         found = vars(self).get("_credentials")
         return found is not None and not (hasattr(found, "refresh_needed") and found.refresh_needed())
 
@@ -113,21 +113,21 @@ class _Library:
             DeferredRefreshableCredentials,
         )
 
-        who, session = self._who, self._session
-        if who.access_key and who.secret_key:
-            session.set_credentials(who.access_key, who.secret_key.reveal())
+        sigv4, session = self._sigv4, self._session
+        if sigv4.access_key and sigv4.secret_key:
+            session.set_credentials(sigv4.access_key, sigv4.secret_key.reveal())
         found = session.get_credentials()
         if found is None:
             raise ValueError("there are no credentials, here or where its library looks for them")
-        if not who.role_arn:
+        if not sigv4.role_arn:
             return found
-        more = {"ExternalId": who.external_id} if who.external_id else None
-        role = AssumeRoleCredentialFetcher(session.create_client, found, who.role_arn, more)
+        more = {"ExternalId": sigv4.external_id} if sigv4.external_id else None
+        role = AssumeRoleCredentialFetcher(session.create_client, found, sigv4.role_arn, more)
         return DeferredRefreshableCredentials(role.fetch_credentials, "assume-role")
 
     @cached_property
     def address(self) -> str:
-        """Where the service is."""
+        """The endpoint of the service."""
         from botocore.configprovider import ConfiguredEndpointProvider  # noqa: PLC0415
         from botocore.loaders import create_loader  # noqa: PLC0415
         from botocore.regions import EndpointResolver  # noqa: PLC0415
@@ -147,6 +147,6 @@ class _Library:
         return f"https://{known['hostname']}"
 
     def signer(self) -> Signer:
-        """Who we are at this moment."""
+        """Return the current credentials."""
         found = self._credentials.get_frozen_credentials()
         return Signer(found.access_key, found.secret_key, found.token, self._region, self._service)

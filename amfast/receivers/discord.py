@@ -1,4 +1,4 @@
-"""Messages in a channel of Discord."""
+"""Sends notifications to a channel of Discord."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _GREEN: Final = 0x2ECC71
 
 
 class Discord(Messenger[DiscordConfig]):
-    """One webhook of a channel."""
+    """Posts to the webhook of one channel."""
 
     def request(self, texts: Texts) -> Request:
         config = self.config
@@ -26,7 +26,7 @@ class Discord(Messenger[DiscordConfig]):
 
 
 def _request(config: DiscordConfig, texts: Texts, url: str) -> Request:
-    """The message."""
+    """Build the request, with the texts cut to Discord's limits."""
     embed = {
         "title": cut_to_chars(texts.text(config.title), _TITLE_CHARS),
         "description": cut_to_chars(texts.text(config.message), _DESCRIPTION_CHARS),

@@ -20,8 +20,11 @@ from amfast.receivers.payload import Pause
 from amfast.template.rendering import Renderer
 
 Build = Callable[[Any, int, Any, Renderer, Pause], Integration]
-"""Takes the configuration, its index among the receiver's of this kind, the client
-(that of mails for mails, that of HTTP for all others), the templates and the pause."""
+"""The constructor of an integration.
+
+It takes the configuration, its index among those of its kind in the receiver, the mail or HTTP client, the templates
+and the pause.
+"""
 
 _INTEGRATIONS: Final[Mapping[str, Build]] = {
     kind: getattr(import_module(f"amfast.receivers.{kind}"), kind.capitalize()) for kind in BUILT
@@ -41,12 +44,12 @@ def build(
     for config in receiver.integrations:
         index = counts.get(config.kind, 0)
         counts[config.kind] = index + 1
-        how: HttpConfig | None = getattr(config, "http_config", None)
+        http_config: HttpConfig | None = getattr(config, "http_config", None)
         client = mail if config.kind == "email" else http
         try:
-            if how is not None:
+            if http_config is not None:
                 CALLER.set(config.kind)
-                http.check(how)
+                http.check(http_config)
             integration = _INTEGRATIONS[config.kind](config, index, client, templates, pause)
         except AmfastError as error:
             raise AmfastError(f"receiver {receiver.name!r}, {config.kind}[{index}]: {error}") from None

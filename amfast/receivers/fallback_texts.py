@@ -1,4 +1,4 @@
-"""Texts of which none keeps the others from being read."""
+"""Renders the texts of a message so that one failing template does not lose the others."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
 
 _UNFINISHED_CHARS: Final = 3000
-"""Of a text whose template failed, perhaps because there was no end to it."""
+"""The output of a failed template is cut to this length, because the template may have failed by being endless."""
 _FAILED: Final = "(the template failed, see the log)"
 
 
 class FallbackTexts:
-    """The texts of one message. One whose template fails says so."""
+    """Renders the texts of one message, and puts a remark into each text whose template fails."""
 
     def __init__(self, texts: Texts) -> None:
         self.texts = texts
         self._fixed = texts.fixed
-        """What need not be rendered."""
+        """The texts of templates that need no rendering."""
         self.errors: list[str] = []
-        """What went wrong, each error once."""
+        """The errors so far, without duplicates."""
 
     def text(self, template: str, instead: str = "") -> str:
-        """What people read. ``instead`` is what is told of a text of which nothing is left."""
+        """Render a text for people. If it fails before it has any output, the template ``instead`` is rendered."""
         if (fixed := self._fixed.get(template)) is not None:
             return fixed
         text, is_whole = self._render(template)
@@ -34,12 +34,12 @@ class FallbackTexts:
         return f"{cut_to_chars(text, _UNFINISHED_CHARS).rstrip()} {_FAILED}".lstrip()
 
     def html(self, template: str, instead: str) -> str:
-        """What people read as HTML. Half of it could hide anything, so that ``instead`` is told where it fails."""
+        """Render HTML for people. If it fails, ``instead`` is rendered, because an unclosed tag could hide the rest."""
         page, is_whole = self._render(template, html=True)
         return page if is_whole else f"<p>{_FAILED}</p>\n{self._render(instead, html=True)[0]}"
 
     def word(self, template: str) -> str:
-        """What a service reads, such as a channel or a colour: it has its own for none, but knows no half ones."""
+        """Render a value for a service, such as a channel. If it fails it is empty, so the service uses its default."""
         if (fixed := self._fixed.get(template)) is not None:
             return fixed
         text, is_whole = self._render(template)
@@ -54,6 +54,6 @@ class FallbackTexts:
         return text, not error
 
     def note(self, error: str) -> None:
-        """Remember what went wrong."""
+        """Record an error."""
         if error not in self.errors:
             self.errors.append(error)

@@ -1,7 +1,7 @@
-"""Files that are replaced while somebody is notified: keys, tokens and certificates are renewed at any time.
+"""Retries attempts that fail while a key, a token or a certificate is being replaced.
 
-For a moment such a file may be empty, be missing, or hold what is no longer true. What fails then is tried again within
-the flush, and not at its next interval.
+For a moment such a file may be empty, missing or out of date. An attempt that fails then is retried within the flush,
+and does not have to wait for the next interval.
 """
 
 from __future__ import annotations
@@ -12,11 +12,11 @@ from collections.abc import Sequence
 from amfast.model.notification import Integration, Notification, NotifyError
 
 _Stamp = tuple[int, int, int] | None
-"""When a file was written, its size, and which one it is; None for no file."""
+"""The modification time, size and inode of a file, or None if it is missing."""
 
 
 class FileRetry:
-    """An integration whose configuration names files."""
+    """Wraps an integration whose configuration names files."""
 
     def __init__(self, integration: Integration, files: Sequence[str]) -> None:
         self._integration = integration
@@ -34,13 +34,13 @@ class FileRetry:
         try:
             await self._integration.notify(notification)
         except NotifyError as error:
-            why = self._unsettled(before)
+            why = self._file_in_flux(before)
             if why is None or (error.retry and not error.after_s):
                 raise
             raise NotifyError(f"{error} ({why})", retry=True, reason=error.reason) from None
 
-    def _unsettled(self, before: Sequence[_Stamp]) -> str | None:
-        """Which file somebody may be replacing, and how that shows."""
+    def _file_in_flux(self, before: Sequence[_Stamp]) -> str | None:
+        """Describe a file that seems to be in the middle of being replaced, or return None."""
         for file, stamp in zip(self._files, before, strict=True):
             now = _stamp(file)
             if now != stamp:
@@ -52,7 +52,7 @@ class FileRetry:
 
 def _stamp(file: str) -> _Stamp:
     try:
-        found = os.stat(file)  # noqa: PTH116 - for each attempt
+        found = os.stat(file)  # noqa: PTH116 - pathlib is too slow for every attempt
     except OSError:
         return None
     return found.st_mtime_ns, found.st_size, found.st_ino

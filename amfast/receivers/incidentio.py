@@ -1,4 +1,4 @@
-"""Alert events of incident.io."""
+"""Sends notifications to incident.io as alert events."""
 
 from __future__ import annotations
 
@@ -20,53 +20,53 @@ from amfast.template.data import Data
 _BYTES: Final = 512 << 10
 _VERSION: Final = "1"
 _NOTHING: Final = Data()
-"""There are no templates that could ask for more."""
+"""This kind has no templates, so no template data is built for it."""
 
 
 class Incidentio(Sender[IncidentioConfig]):
-    """One alert source."""
+    """Posts to one alert source."""
 
     _authorized: tuple[str, HttpConfig] = "", HttpConfig()
-    """The last token, and how to send with it."""
+    """The last token, and the HTTP settings that were built with it."""
 
     async def data(self, _notification: Notification) -> Data:
         return _NOTHING
 
     async def send(self, texts: Texts) -> None:
-        url, how = self._place or self._place_in_files()
+        url, http = self._fixed_endpoint or self._endpoint()
         body = await self._message(texts.notification)
-        check(await self.ask(Request(url, body, config=how)))
+        check(await self.ask(Request(url, body, config=http)))
 
     @cached_property
-    def _place(self) -> tuple[str, HttpConfig] | None:
-        """Where and how to send, if no file says so."""
+    def _fixed_endpoint(self) -> tuple[str, HttpConfig] | None:
+        """The URL and the HTTP settings, or None if they depend on files, which are read for each attempt."""
         config = self.config
-        return None if config.url_file or config.alert_source_token_file else self._place_in_files()
+        return None if config.url_file or config.alert_source_token_file else self._endpoint()
 
-    def _place_in_files(self) -> tuple[str, HttpConfig]:
+    def _endpoint(self) -> tuple[str, HttpConfig]:
         config = self.config
         return address(config.url) or self.secret_url(None, config.url_file, "url_file"), self._with_token()
 
     async def _message(self, notification: Notification) -> bytes:
-        """Of as many alerts as incident.io takes, but at least one. It is over when all alerts are."""
-        told = notification.alerts
+        """Write the message with as many alerts as fit, but at least one. Its status is that of all alerts."""
+        included = notification.alerts
         if self.config.max_alerts:
-            told = told.first(self.config.max_alerts)
+            included = included.first(self.config.max_alerts)
         firing = notification.alerts.firing
         while True:
-            body = await message(notification, told, firing, _VERSION, self._pause)
-            if len(body) <= _BYTES or len(told) == 1:
+            body = await message(notification, included, firing, _VERSION, self._pause)
+            if len(body) <= _BYTES or len(included) == 1:
                 return body
-            told = told.first(max(1, len(told) * _BYTES // len(body)))
+            included = included.first(max(1, len(included) * _BYTES // len(body)))
 
     def _with_token(self) -> HttpConfig:
-        """How to send, with the token. A name and a password count more, and so does OAuth 2."""
-        config, how = self.config, self._http_config
-        if how.oauth2 or not (config.alert_source_token or config.alert_source_token_file):
-            return how
+        """Return the HTTP settings with the token. Basic authentication and OAuth 2 take precedence over it."""
+        config, http = self.config, self._http_config
+        if http.oauth2 or not (config.alert_source_token or config.alert_source_token_file):
+            return http
         token = self.secret(
             config.alert_source_token, config.alert_source_token_file, "alert_source_token_file"
         )
         if self._authorized[0] != token:
-            self._authorized = token, replace(how, authorization=Authorization(credentials=Secret(token)))
+            self._authorized = token, replace(http, authorization=Authorization(credentials=Secret(token)))
         return self._authorized[1]

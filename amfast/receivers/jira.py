@@ -1,4 +1,4 @@
-"""Issues in Jira: one for each group of alerts, which is found again by a label."""
+"""Keeps one issue in Jira for each group of alerts, and finds it again by a label."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _CLOUD: Final = ("atlassian.net", "api.atlassian.com")
 _DONE: Final = "done"
 _BAD_REQUEST: Final = 400
 _NEEDED: Final = {"project", "issuetype", "summary", "labels"}
-"""Fields without which there is no issue, or none that is found again."""
+"""Without these fields an issue cannot be created, or not be found again."""
 _SUMMARY: Final = default("jira.default.summary")
 _SUMMARY_CHARS: Final = 255
 _DESCRIPTION_CHARS: Final = 32767
@@ -40,14 +40,14 @@ class Issue(NamedTuple):
 
 
 class Jira(Pager[JiraConfig]):
-    """One project of one Jira."""
+    """Creates, updates and transitions the issues of one project."""
 
-    async def page(self, told: FallbackTexts) -> None:
-        config, texts = self.config, told.texts
+    async def page(self, fallback: FallbackTexts) -> None:
+        config, texts = self.config, fallback.texts
         issue = found(await self._list("issues", search(config, texts)))
         if issue is None and not texts.is_firing:
-            return  # nobody needs an issue of what is over
-        await self._write(told, issue)
+            return  # Resolved alerts need no new issue.
+        await self._write(fallback, issue)
         if issue is not None and (name := transition(config, issue, is_firing=texts.is_firing)):
             url = below(config.api_url, f"issue/{issue.key}/transitions")
             known = await self._list("transitions", Request(url, method="GET", headers=_HEADERS))
@@ -55,36 +55,36 @@ class Jira(Pager[JiraConfig]):
             check(await self.ask(Request(url, body, headers=_HEADERS)))
 
     async def _list(self, name: str, request: Request) -> Sequence[Any]:
-        """The list of this name in what Jira answers."""
+        """Make a request, and return the list called ``name`` in Jira's answer."""
         answer = await self.ask(request)
         check(answer)
-        said = members(answer).get(name)
-        if not isinstance(said, list):  # an issue that is there must not look as if it were not
+        items = members(answer).get(name)
+        if not isinstance(items, list):  # An empty list instead would open a duplicate issue.
             raise NotifyError("the answer is not Jira's", retry=True)
-        return said
+        return items
 
-    async def _write(self, told: FallbackTexts, issue: Issue | None) -> None:
-        """Change an issue, or open one. The fields that Jira refuses are left out, if it can be without them."""
+    async def _write(self, fallback: FallbackTexts, issue: Issue | None) -> None:
+        """Update an issue or create one. Optional fields that Jira refuses are left out."""
         method, path = ("POST", "issue") if issue is None else ("PUT", f"issue/{issue.key}")
         url = below(self.config.api_url, path)
-        said = fields(self.config, told, is_new=issue is None)
+        values = fields(self.config, fallback, is_new=issue is None)
         while True:
-            # A second issue must not be opened because nobody heard of the first.
-            request = Request(url, json_body({"fields": said}), method, _HEADERS, once=issue is None)
+            # A lost answer must not lead to a second issue.
+            request = Request(url, json_body({"fields": values}), method, _HEADERS, once=issue is None)
             answer = await self.ask(request)
             refused = refusals(answer)
-            left = {name: value for name, value in said.items() if name in _NEEDED or name not in refused}
-            if left == said:
+            left = {name: value for name, value in values.items() if name in _NEEDED or name not in refused}
+            if left == values:
                 check(answer)
                 return
-            told.errors += [
-                f"left out {name}: {shown(str(refused[name]))}" for name in said if name not in left
+            fallback.errors += [
+                f"left out {name}: {shown(str(refused[name]))}" for name in values if name not in left
             ]
-            said = left
+            values = left
 
 
 def search(config: JiraConfig, texts: Texts) -> Request:
-    """Ask for the group's issue: one that is open, or was closed so recently that it is to be opened again."""
+    """Build the search for the group's issue, which is open or was closed recently enough to be reopened."""
     conditions = []
     if config.wont_fix_resolution:
         conditions.append(f"(resolution is EMPTY or resolution != {quote(config.wont_fix_resolution)})")
@@ -106,7 +106,7 @@ def search(config: JiraConfig, texts: Texts) -> Request:
 
 
 def found(issues: Sequence[Any]) -> Issue | None:
-    """The first of the issues."""
+    """Return the first issue of a search result, or None."""
     if not issues:
         return None
     try:
@@ -119,42 +119,45 @@ def _label(texts: Texts) -> str:
     return f"ALERT{{{texts.group_hash}}}"
 
 
-def fields(config: JiraConfig, told: FallbackTexts, *, is_new: bool) -> dict[str, Any]:
-    """What an issue says, or what is to be changed of it."""
-    texts = told.texts
-    labels = ["_".join(told.word(label).split()) for label in config.labels]  # Jira refuses blanks in them
-    said: dict[str, Any] = {
+def fields(config: JiraConfig, fallback: FallbackTexts, *, is_new: bool) -> dict[str, Any]:
+    """Return the fields of a new issue, or those that an update changes."""
+    texts = fallback.texts
+    # Jira refuses blanks in labels.
+    labels = ["_".join(fallback.word(label).split()) for label in config.labels]
+    values: dict[str, Any] = {
         "project": {"key": texts.text(config.project)},
         "issuetype": {"name": texts.text(config.issue_type)},
         "labels": sorted([*filter(None, labels), _label(texts)]),
     }
     if is_new or config.summary.enable_update is not False:
-        said["summary"] = _summary(config, told)
+        values["summary"] = _summary(config, fallback)
     if is_new or config.description.enable_update is not False:
-        said |= filled(description=_description(config, told))
-    if priority := told.word(config.priority):
-        said["priority"] = {"name": priority}
-    own = {name: in_order(render_deeply(value, told.text)) for name, value in (config.fields or {}).items()}
-    return dict(sorted((said | own).items()))
+        values |= filled(description=_description(config, fallback))
+    if priority := fallback.word(config.priority):
+        values["priority"] = {"name": priority}
+    own = {
+        name: in_order(render_deeply(value, fallback.text)) for name, value in (config.fields or {}).items()
+    }
+    return dict(sorted((values | own).items()))
 
 
-def _summary(config: JiraConfig, told: FallbackTexts) -> str:
-    """One line, which must not be empty."""
-    text = told.text(config.summary.template, instead=_SUMMARY)
-    line = " ".join((text if text.strip() else told.text(_SUMMARY)).splitlines())
+def _summary(config: JiraConfig, fallback: FallbackTexts) -> str:
+    """Render the summary, which Jira needs as one line that is not empty."""
+    text = fallback.text(config.summary.template, instead=_SUMMARY)
+    line = " ".join((text if text.strip() else fallback.text(_SUMMARY)).splitlines())
     return cut_to_chars(line, _SUMMARY_CHARS)
 
 
-def _description(config: JiraConfig, told: FallbackTexts) -> Any:  # noqa: ANN401 - whatever the template says in JSON
-    """A text; in version 3 of the API, a document in JSON."""
-    text = told.text(config.description.template)
+def _description(config: JiraConfig, fallback: FallbackTexts) -> Any:  # noqa: ANN401 - any JSON value
+    """Render the description: a text, or a JSON document for version 3 of the API."""
+    text = fallback.text(config.description.template)
     if not urlsplit(address(config.api_url)).path.rstrip("/").endswith("/3"):
         return cut_to_chars(text, _DESCRIPTION_CHARS)
     text = text.strip()
     try:
         given = json.loads(text)
         if isinstance(given, dict):
-            json_body(given)  # some can be read and are too deep to be written
+            json_body(given)  # JSON that could be parsed may be nested too deeply to be written.
             return given
     except (ValueError, RecursionError, NotifyError):
         pass
@@ -162,7 +165,7 @@ def _description(config: JiraConfig, told: FallbackTexts) -> Any:  # noqa: ANN40
 
 
 def document(text: str) -> dict[str, Any]:
-    """The text in Atlassian's document format, which knows no line breaks and no empty texts."""
+    """Convert a text to Atlassian's document format, which allows neither line breaks nor empty texts."""
     paragraphs = [
         {"type": "paragraph", "content": [{"type": "text", "text": line}] if line else []}
         for line in text.splitlines()
@@ -171,14 +174,14 @@ def document(text: str) -> dict[str, Any]:
 
 
 def transition(config: JiraConfig, issue: Issue, *, is_firing: bool) -> str:
-    """Name of the transition that the issue needs, empty for none."""
+    """Return the name of the transition that the issue needs, or an empty string."""
     if (issue.category == _DONE) != is_firing:
         return ""
     return config.reopen_transition if is_firing else config.resolve_transition
 
 
 def id_of(name: str, transitions: Sequence[Any], issue: Issue) -> str:
-    """Id of the transition of this name. Raises NotifyError when the issue has none."""
+    """Return the id of the transition called ``name``. Raises NotifyError if the issue has no such transition."""
     known = [one for one in transitions if isinstance(one, dict)]
     for one in known:
         if one.get("name") == name:
@@ -188,6 +191,6 @@ def id_of(name: str, transitions: Sequence[Any], issue: Issue) -> str:
 
 
 def refusals(answer: Answer) -> Mapping[str, Any]:
-    """What Jira has against single fields, by name."""
+    """Return Jira's errors about single fields, by the name of the field."""
     errors = members(answer).get("errors") if answer.status == _BAD_REQUEST else None
     return errors if isinstance(errors, dict) else {}

@@ -1,4 +1,4 @@
-"""Messages in Mattermost."""
+"""Sends notifications to Mattermost."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _PRIORITIES: Final = (_STANDARD, "important", _URGENT)
 
 
 class Mattermost(Messenger[MattermostConfig]):
-    """One webhook."""
+    """Posts to one incoming webhook."""
 
     def request(self, texts: Texts) -> Request:
         config = self.config
@@ -25,7 +25,7 @@ class Mattermost(Messenger[MattermostConfig]):
 
 
 def message(config: MattermostConfig, texts: Texts) -> dict[str, Any]:
-    """The message. Its text stands in an attachment, unless the configuration has attachments of its own."""
+    """Build the message. Its text goes into an attachment, unless the configuration has attachments of its own."""
     text = texts.text
     own = config.attachments
     found = filled(
@@ -70,7 +70,7 @@ def _attachment(config: MattermostConfig | MattermostAttachment, texts: Texts) -
 
 
 def _priority(config: MattermostPriority, texts: Texts) -> dict[str, Any]:
-    """What Mattermost would refuse is left out: only some priorities can ask for more."""
+    """Build the priority, without the options that Mattermost refuses for its level."""
     level = texts.text(config.priority).lower()
     if level not in _PRIORITIES:
         level = _STANDARD

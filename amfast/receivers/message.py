@@ -1,4 +1,4 @@
-"""The JSON that tells a webhook of alerts, made of stored pieces."""
+"""Writes the JSON message of a webhook from the stored pieces of its alerts."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.payload import Pause
 
 _BYTES_A_STEP: Final = 128 << 10
-"""Of a message, before others may go on: a fraction of a millisecond."""
+"""Writing this many bytes takes a fraction of a millisecond, after which other tasks may run."""
 
 
 async def message(
-    notification: Notification, told: Alerts, firing: Sequence[int], version: str, pause: Pause
+    notification: Notification, included: Alerts, firing: Sequence[int], version: str, pause: Pause
 ) -> bytes:
-    """The object, and a newline. ``told`` are the alerts that there is room for, and any ``firing`` make its status."""
-    written = told.json()
-    while not written.go_on(_BYTES_A_STEP):
+    """Return the message and a newline. It lists the ``included`` alerts, and is firing unless ``firing`` is empty."""
+    writer = included.json()
+    while not writer.go_on(_BYTES_A_STEP):
         await pause()
     receiver = receiver_seen(notification.receiver)
-    return webhook_message(written, notification, receiver, len(told), bool(firing), version)
+    return webhook_message(writer, notification, receiver, len(included), bool(firing), version)

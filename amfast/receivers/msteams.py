@@ -1,4 +1,4 @@
-"""Messages in a channel of Microsoft Teams, through its connector."""
+"""Sends notifications to a channel of Microsoft Teams through a connector."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _GREEN: Final = "2DC72D"
 
 
 class Msteams(Messenger[MsteamsConfig]):
-    """One connector of a channel."""
+    """Posts to the connector of one channel."""
 
     def request(self, texts: Texts) -> Request:
         config = self.config
@@ -23,7 +23,7 @@ class Msteams(Messenger[MsteamsConfig]):
 
 
 def _request(config: MsteamsConfig, texts: Texts, url: str) -> Request:
-    """The message, as the card that connectors take."""
+    """Build the request with a message card, the format of connectors."""
     card = {
         "@context": "http://schema.org/extensions",
         "type": "MessageCard",

@@ -1,4 +1,4 @@
-"""Messages in a channel of Microsoft Teams, through a workflow."""
+"""Sends notifications to a channel of Microsoft Teams through a workflow."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from amfast.receivers.texts import Texts
 
 
 class Msteamsv2(Messenger[Msteamsv2Config]):
-    """One workflow of a channel."""
+    """Posts to the workflow of one channel."""
 
     def request(self, texts: Texts) -> Request:
         config = self.config
@@ -18,7 +18,7 @@ class Msteamsv2(Messenger[Msteamsv2Config]):
 
 
 def _request(config: Msteamsv2Config, texts: Texts, url: str) -> Request:
-    """The message, as an adaptive card."""
+    """Build the request with an adaptive card."""
     title = {
         "type": "TextBlock",
         "text": texts.text(config.title),

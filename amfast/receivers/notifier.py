@@ -1,4 +1,4 @@
-"""What all integrations have in common, whatever way they send."""
+"""The base class of integrations that render templates, and the handling of their secrets."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Notifier(ABC, Generic[C]):
         self._templates = templates
         self._pause = pause
         self._read: set[str] = set()
-        """Secrets that stood in files."""
+        """The secrets that were read from files."""
 
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
@@ -48,15 +48,15 @@ class Notifier(ABC, Generic[C]):
             raise NotifyError(text, retry=error.retry, reason=error.reason, after_s=error.after_s) from None
 
     async def data(self, notification: Notification) -> seen.Data:
-        """What the notification says to templates."""
+        """Build the data that templates see."""
         return await in_steps(seen.data_in_steps(notification), self._pause)
 
     @abstractmethod
     async def send(self, texts: Texts) -> None:
-        """Do what one attempt takes. Raises NotifyError."""
+        """Deliver the notification once. Raises NotifyError."""
 
     def secret(self, own: Secret | None, path: str, key: str) -> str:
-        """A secret of the configuration, or the text of the file that ``key`` names. Raises NotifyError."""
+        """Return the secret ``own``, or else the content of the file that ``key`` configures. Raises NotifyError."""
         if own is not None:
             return own.reveal()
         text = text_in_file(path, key)
@@ -65,7 +65,7 @@ class Notifier(ABC, Generic[C]):
 
 
 def text_in_file(path: str, key: str) -> str:
-    """What a file says that ``key`` names, without blanks around it. Raises NotifyError."""
+    """Return the stripped content of a file. Raises NotifyError, which names the configuration's ``key``."""
     try:
         return read_start(path, _FILE_BYTES_MAX).decode().strip()
     except OSError as error:
@@ -76,14 +76,14 @@ def text_in_file(path: str, key: str) -> str:
 
 
 def hidden(text: str, secrets: Iterable[str]) -> str:
-    """``text`` with the secrets masked, also where they are written as in a URL."""
+    """Mask the secrets in ``text``, also where they are URL-encoded."""
     for secret in secrets:
         text = without_url(text, secret) if "://" in secret else without(text, {secret, quote_plus(secret)})
     return text
 
 
 def secrets_of(config: object) -> frozenset[str]:
-    """All secrets of an integration, those that stand in files included as far as they can be read."""
+    """Return all secrets of an integration, including those in files that can be read."""
     found = set(_secrets(config))
     for path in files_of(config):
         with contextlib.suppress(NotifyError):
@@ -92,7 +92,7 @@ def secrets_of(config: object) -> frozenset[str]:
 
 
 def files_of(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configuration holds
-    """All files that are named in a part of the configuration instead of what they hold."""
+    """Yield the paths of all files that a part of the configuration takes values from."""
     if isinstance(value, tuple):
         for one in value:
             yield from files_of(one)
@@ -108,7 +108,7 @@ def files_of(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configur
 
 
 def _secrets(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configuration holds
-    """All secrets in a part of the configuration."""
+    """Yield all secrets in a part of the configuration."""
     if isinstance(value, Secret):
         yield value.reveal()
     elif isinstance(value, tuple):

@@ -1,4 +1,4 @@
-"""Alerts at Opsgenie."""
+"""Opens, updates and closes alerts at Opsgenie."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from amfast.receivers.requests import Request, below, cut_to_chars, filled, in_o
 _MESSAGE_CHARS: Final = 130
 _MESSAGE: Final = default("opsgenie.default.message")
 _ALWAYS: Final = ("alias", "message", "details", "source")
-"""Members that alerts have even if they are empty."""
+"""These fields are sent even if they are empty."""
 _PRIORITIES: Final = ("P1", "P2", "P3", "P4", "P5")
 _RESPONDERS: Final = ("team", "user", "escalation", "schedule")
 
@@ -27,36 +27,42 @@ Alert = Mapping[str, Any]
 
 
 class Opsgenie(Pager[OpsgenieConfig]):
-    """One integration of an Opsgenie account."""
+    """Notifies one integration of an Opsgenie account."""
 
     _authorized: tuple[str, HttpConfig] = "", HttpConfig()
-    """The last key, and how to send with it."""
+    """The last key, and the HTTP settings that were built with it."""
 
-    async def page(self, told: FallbackTexts) -> None:
+    async def page(self, fallback: FallbackTexts) -> None:
         config = self.config
-        key = told.texts.secret(self.secret(config.api_key, config.api_key_file, "api_key_file"), "api_key")
-        if not told.texts.is_firing:
-            close = self._request("POST", self._url(told, "close"), {"source": told.text(config.source)}, key)
+        key = fallback.texts.secret(
+            self.secret(config.api_key, config.api_key_file, "api_key_file"), "api_key"
+        )
+        if not fallback.texts.is_firing:
+            close = self._request(
+                "POST", self._url(fallback, "close"), {"source": fallback.text(config.source)}, key
+            )
             check(await self.ask(close))
             return
-        url, open_alert = below(config.api_url, "v2/alerts"), alert(config, told)
+        url, open_alert = below(config.api_url, "v2/alerts"), alert(config, fallback)
         await self.insist(
-            told,
+            fallback,
             self._request("POST", url, open_alert, key),
-            lambda: self._request("POST", url, acceptable(open_alert, told), key),
+            lambda: self._request("POST", url, acceptable(open_alert, fallback), key),
         )
         for name in ("message", "description") if config.update_alerts else ():
             change = filled(**{name: open_alert.get(name)})
-            answer = await self.ask(self._request("PUT", self._url(told, name), change, key))
+            answer = await self.ask(self._request("PUT", self._url(fallback, name), change, key))
             try:
                 check(answer)
             except NotifyError as error:
                 if error.retry:
                     raise
-                told.note(f"the {name} of the alert cannot be changed: {error}")
+                fallback.note(f"the {name} of the alert cannot be changed: {error}")
 
-    def _url(self, told: FallbackTexts, what: str) -> str:
-        return below(self.config.api_url, f"v2/alerts/{told.texts.group_hash}/{what}", identifierType="alias")
+    def _url(self, fallback: FallbackTexts, what: str) -> str:
+        return below(
+            self.config.api_url, f"v2/alerts/{fallback.texts.group_hash}/{what}", identifierType="alias"
+        )
 
     def _request(self, method: str, url: str, body: Alert, key: str) -> Request:
         if self._authorized[0] != key:
@@ -65,23 +71,23 @@ class Opsgenie(Pager[OpsgenieConfig]):
 
 
 def with_key(http: HttpConfig, key: str) -> HttpConfig:
-    """How to send with this key. As a header, it is not told to another server when this one redirects there."""
+    """Return the HTTP settings with the key as a secret header, which does not follow a redirect to another domain."""
     who = ("Authorization", Header(secrets=(Secret(f"GenieKey {key}"),)))
     return replace(http, authorization=None, basic_auth=None, http_headers=(*(http.http_headers or ()), who))
 
 
-def alert(config: OpsgenieConfig, told: FallbackTexts) -> Alert:
-    """The alert as it is opened."""
-    text, word = told.text, told.word
+def alert(config: OpsgenieConfig, fallback: FallbackTexts) -> Alert:
+    """Build the alert that is opened."""
+    text, word = fallback.text, fallback.word
     details = {name: text(value) for name, value in config.details}
     return {
-        "alias": told.texts.group_hash,
-        "message": _message(config.message, told),
+        "alias": fallback.texts.group_hash,
+        "message": _message(config.message, fallback),
         **filled(description=text(config.description)),
-        "details": in_order({**told.texts.data.common_labels, **details}),
+        "details": in_order({**fallback.texts.data.common_labels, **details}),
         "source": text(config.source),
         **filled(
-            responders=[one for responder in config.responders for one in _responders(responder, told)],
+            responders=[one for responder in config.responders for one in _responders(responder, fallback)],
             tags=_items(word(config.tags)),
             note=text(config.note),
             priority=word(config.priority),
@@ -91,13 +97,13 @@ def alert(config: OpsgenieConfig, told: FallbackTexts) -> Alert:
     }
 
 
-def _message(template: str, told: FallbackTexts) -> str:
-    return cut_to_chars(told.text(template, instead=_MESSAGE), _MESSAGE_CHARS)
+def _message(template: str, fallback: FallbackTexts) -> str:
+    return cut_to_chars(fallback.text(template, instead=_MESSAGE), _MESSAGE_CHARS)
 
 
-def _responders(responder: OpsgenieResponder, told: FallbackTexts) -> Iterator[dict[str, str]]:
-    """Nobody where all templates give nothing, several for ``teams``."""
-    word = told.word
+def _responders(responder: OpsgenieResponder, fallback: FallbackTexts) -> Iterator[dict[str, str]]:
+    """Yield the responders of one entry: none if its templates are empty, and several for the type ``teams``."""
+    word = fallback.word
     who = filled(id=word(responder.id), name=word(responder.name), username=word(responder.username))
     kind = word(responder.type)
     if kind == "teams":
@@ -107,17 +113,17 @@ def _responders(responder: OpsgenieResponder, told: FallbackTexts) -> Iterator[d
 
 
 def _items(text: str) -> list[str]:
-    """What stands between commas."""
+    """Split a text at its commas."""
     return [one for one in text.strip().split(",") if one]
 
 
-def acceptable(alert: Alert, told: FallbackTexts) -> Alert:
-    """The alert without what Opsgenie refuses: a blank message, unknown priorities, responders who are nobody."""
+def acceptable(alert: Alert, fallback: FallbackTexts) -> Alert:
+    """Return the alert without what Opsgenie refuses: a blank message, an unknown priority, nameless responders."""
     priority = alert.get("priority", "").strip().upper()
     responders = [one | {"type": one["type"].lower()} for one in alert.get("responders", ()) if len(one) > 1]
     better = {
         **alert,
-        "message": alert["message"] if alert["message"].strip() else _message(_MESSAGE, told),
+        "message": alert["message"] if alert["message"].strip() else _message(_MESSAGE, fallback),
         "responders": [one for one in responders if one["type"] in _RESPONDERS],
         "priority": priority if priority in _PRIORITIES else "",
     }

@@ -1,4 +1,4 @@
-"""What the kinds have in common that wake people: nobody sleeps on because of a detail of a message."""
+"""The base class of integrations that page people, where a flaw in a message must not prevent the page."""
 
 from __future__ import annotations
 
@@ -20,52 +20,52 @@ C = TypeVar("C", bound=HttpIntegration)
 
 
 class Pager(Sender[C]):
-    """A sender that says what it can where a template fails, or where the other side does not like a message."""
+    """A sender that delivers what it can when a template fails or the service refuses a message."""
 
     async def send(self, texts: Texts) -> None:
-        told = FallbackTexts(texts)
-        await self.page(told)
-        if told.errors:
+        fallback = FallbackTexts(texts)
+        await self.page(fallback)
+        if fallback.errors:
             notification = texts.notification
             secrets = secrets_of(self.config) | notification.secrets
-            notification.trouble = hidden("; ".join(told.errors), secrets)
+            notification.trouble = hidden("; ".join(fallback.errors), secrets)
 
     @abstractmethod
-    async def page(self, told: FallbackTexts) -> None:
-        """Do what one attempt takes. Raises NotifyError."""
+    async def page(self, fallback: FallbackTexts) -> None:
+        """Deliver the notification once. Raises NotifyError."""
 
     async def insist(
         self,
-        told: FallbackTexts,
+        fallback: FallbackTexts,
         request: Request,
-        plainer: Callable[[], Request],
+        simplified: Callable[[], Request],
         retry_also: Collection[int] = (),
     ) -> None:
-        """Have a request accepted, or another one if that is refused for what it says. Raises NotifyError."""
+        """Send a request, and a simplified one if the service refuses its content. Raises NotifyError."""
         try:
             check(await self.ask(request), retry_also)
         except NotifyError as error:
-            if error.retry or error.reason != "clientError" or (second := plainer()) == request:
+            if error.retry or error.reason != "clientError" or (second := simplified()) == request:
                 raise
             check(await self.ask(second), retry_also)
-            told.note(f"refused at first: {error}")
+            fallback.note(f"refused at first: {error}")
 
 
 def check(answer: Answer, retry_also: Collection[int] = ()) -> None:
-    """As :func:`check_status`, which then quotes nothing but messages and errors where the answer has some."""
+    """Check the status with :func:`check_status`, whose error then quotes only the answer's error messages."""
     if answer.status // 100 != 2:  # noqa: PLR2004 - the 2xx answers
-        check_status(in_words(answer), retry_also)
+        check_status(with_error_messages_only(answer), retry_also)
 
 
-def in_words(answer: Answer) -> Answer:
-    """The answer with nothing but its messages and errors, where it is JSON that has some."""
-    said = members(answer)
-    words = [", ".join(_texts(said.get(name))) for name in ("message", "errorMessages", "errors")]
+def with_error_messages_only(answer: Answer) -> Answer:
+    """Reduce the body of an answer to its error messages, if it is JSON that has some."""
+    reply = members(answer)
+    words = [", ".join(_texts(reply.get(name))) for name in ("message", "errorMessages", "errors")]
     text = ": ".join([one.rstrip(".") for one in words if one])
     return answer._replace(body=text.encode("utf-8", "replace")) if text else answer
 
 
-def _texts(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever JSON can say
+def _texts(value: Any) -> Iterator[str]:  # noqa: ANN401 - any JSON value
     if isinstance(value, str):
         yield value
     elif isinstance(value, Mapping):

@@ -1,4 +1,4 @@
-"""Incidents at PagerDuty: a service key stands for its events API 1, a routing key for its API 2."""
+"""Sends events to PagerDuty: to its events API 1 with a service key, and to API 2 with a routing key."""
 
 from __future__ import annotations
 
@@ -27,79 +27,79 @@ Event = Mapping[str, Any]
 
 
 class Pagerduty(Pager[PagerdutyConfig]):
-    """One service."""
+    """Triggers and resolves the incidents of one service."""
 
-    async def page(self, told: FallbackTexts) -> None:
-        config, secret = self.config, told.texts.secret
+    async def page(self, fallback: FallbackTexts) -> None:
+        config, secret = self.config, fallback.texts.secret
         if config.service_key or config.service_key_file:
             key = self.secret(config.service_key, config.service_key_file, "service_key_file")
-            url, event = _URL_1, event_1(config, told, secret(key, "service_key"))
+            url, event = _URL_1, event_1(config, fallback, secret(key, "service_key"))
         else:
             key = self.secret(config.routing_key, config.routing_key_file, "routing_key_file")
-            url, event = address(config.url), event_2(config, told, secret(key, "routing_key"))
+            url, event = address(config.url), event_2(config, fallback, secret(key, "routing_key"))
         await self.insist(
-            told,
+            fallback,
             Request(url, body(event)),
-            lambda: Request(url, body(acceptable(event, _summary(_SUMMARY, told)))),
+            lambda: Request(url, body(acceptable(event, _summary(_SUMMARY, fallback)))),
             retry_also=[_TOO_MANY_1] if url is _URL_1 else [],
         )
 
 
-def event_1(config: PagerdutyConfig, told: FallbackTexts, key: str) -> Event:
-    """An event for API 1."""
-    is_firing = told.texts.is_firing
+def event_1(config: PagerdutyConfig, fallback: FallbackTexts, key: str) -> Event:
+    """Build an event for API 1."""
+    is_firing = fallback.texts.is_firing
     return {
         "service_key": key,
-        "incident_key": told.texts.group_hash,
+        "incident_key": fallback.texts.group_hash,
         "event_type": "trigger" if is_firing else "resolve",
-        **filled(description=_summary(config.description, told)),
+        **filled(description=_summary(config.description, fallback)),
         "event_action": "",
         "payload": None,
-        **(_client(config, told) if is_firing else {}),
-        "details": _details(config, told),
+        **(_client(config, fallback) if is_firing else {}),
+        "details": _details(config, fallback),
     }
 
 
-def event_2(config: PagerdutyConfig, told: FallbackTexts, key: str) -> Event:
-    """An event for API 2."""
-    word = told.word
+def event_2(config: PagerdutyConfig, fallback: FallbackTexts, key: str) -> Event:
+    """Build an event for API 2."""
+    word = fallback.word
     payload = {
-        "summary": _summary(config.description, told),
-        "source": told.text(config.source),
+        "summary": _summary(config.description, fallback),
+        "source": fallback.text(config.source),
         "severity": word(config.severity or _SEVERITY),
         **filled(
             **{"class": word(config.class_)}, component=word(config.component), group=word(config.group)
         ),
-        "custom_details": _details(config, told),
+        "custom_details": _details(config, fallback),
     }
     images = [
-        {"src": word(one.src), "alt": told.text(one.alt), "href": word(one.href)} for one in config.images
+        {"src": word(one.src), "alt": fallback.text(one.alt), "href": word(one.href)} for one in config.images
     ]
-    links = [{"href": word(one.href), "text": told.text(one.text)} for one in config.links]
+    links = [{"href": word(one.href), "text": fallback.text(one.text)} for one in config.links]
     return {
         "routing_key": key,
-        "dedup_key": told.texts.group_hash,
-        "event_action": "trigger" if told.texts.is_firing else "resolve",
+        "dedup_key": fallback.texts.group_hash,
+        "event_action": "trigger" if fallback.texts.is_firing else "resolve",
         "payload": payload,
-        **_client(config, told),
+        **_client(config, fallback),
         **filled(images=[one for one in images if one["src"]], links=[one for one in links if one["href"]]),
     }
 
 
-def _summary(template: str, told: FallbackTexts) -> str:
-    return cut_to_chars(told.text(template, instead=_SUMMARY), _SUMMARY_CHARS)
+def _summary(template: str, fallback: FallbackTexts) -> str:
+    return cut_to_chars(fallback.text(template, instead=_SUMMARY), _SUMMARY_CHARS)
 
 
-def _client(config: PagerdutyConfig, told: FallbackTexts) -> dict[str, str]:
-    return filled(client=told.text(config.client), client_url=told.word(config.client_url))
+def _client(config: PagerdutyConfig, fallback: FallbackTexts) -> dict[str, str]:
+    return filled(client=fallback.text(config.client), client_url=fallback.word(config.client_url))
 
 
-def _details(config: PagerdutyConfig, told: FallbackTexts) -> Any:  # noqa: ANN401 - whatever JSON can say
-    return in_order(render_deeply(config.details, told.text))
+def _details(config: PagerdutyConfig, fallback: FallbackTexts) -> Any:  # noqa: ANN401 - any JSON value
+    return in_order(render_deeply(config.details, fallback.text))
 
 
 def body(event: Event) -> bytes:
-    """An event in JSON, with the reason instead of its details if they cannot be sent."""
+    """Encode an event as JSON. Details that cannot be sent are replaced by the reason."""
     try:
         text = json_body(event)
         if len(text) <= _BYTES_MAX:
@@ -113,7 +113,7 @@ def body(event: Event) -> bytes:
 
 
 def acceptable(event: Event, summary: str) -> Event:
-    """The event without what PagerDuty refuses: blank texts, severities that it does not know, odd addresses."""
+    """Return the event without what PagerDuty may refuse: blank texts, an unknown severity, images and links."""
     payload = event["payload"]
     if payload is None:
         return event if event.get("description", "").strip() else {**event, "description": summary}

@@ -1,4 +1,4 @@
-"""What the integrations that post JSON have in common: the text of it, and what its answer means."""
+"""Interprets the answers of HTTP services, and turns failures into errors that show no secret."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ JSON_HEADERS: Final = {
 
 T = TypeVar("T")
 Pause = Callable[[], Awaitable[None]]
-"""Lets everything else go on that is due."""
+"""Awaiting a pause lets other tasks run."""
 
 _TOO_MANY: Final = 429
 _SECONDS_DIGITS: Final = 9
@@ -32,7 +32,7 @@ _BY_CLASS: Final[dict[int, FailureReason]] = {4: "clientError", 5: "serverError"
 
 
 async def in_steps(work: Generator[None, None, T], pause: Pause) -> T:
-    """What long work gives in the end, with a pause wherever it yields."""
+    """Run a generator to its end, with a pause wherever it yields, and return its result."""
     while True:
         try:
             next(work)
@@ -43,10 +43,9 @@ async def in_steps(work: Generator[None, None, T], pause: Pause) -> T:
 
 
 def check_status(answer: Answer, retry_also: Collection[int] = (), *, secret_url: str = "") -> None:
-    """Accept 2xx; 5xx, 429 and the codes in ``retry_also`` can be tried again.
+    """Raise NotifyError unless the status is 2xx. It allows a retry for 5xx, 429 and the codes in ``retry_also``.
 
-    Raises NotifyError, whose text quotes the answer without what it repeats of ``secret_url`` and of what the
-    request said to prove who we are.
+    The error quotes the answer, with ``secret_url`` and the credentials of the request masked.
     """
     status = answer.status
     family = status // 100
@@ -62,33 +61,33 @@ def check_status(answer: Answer, retry_also: Collection[int] = (), *, secret_url
 
 
 def reason_of(status: int) -> FailureReason:
-    """What metrics call a failure with this status."""
+    """Return the ``reason`` label under which metrics count a failure with this status."""
     return _REASONS.get(status) or _BY_CLASS.get(status // 100, "other")
 
 
 def body_text(answer: Answer) -> str:
-    """The body without what it repeats of what the request said to prove who we are."""
+    """Return the body as text, with the credentials of the request masked."""
     return without(answer.body.decode("utf-8", "replace"), answer.secrets)
 
 
 def shown(text: str) -> str:
-    """The beginning of what somebody outside says, on one line. Half a word could be half a secret, so none is left."""
+    """Shorten a foreign text to one printable line. It is cut between words, because half a secret escapes masking."""
     if len(text) > _DETAIL_CHARS:
         text = _HALF_A_WORD.sub("", text[:_DETAIL_CHARS])
     return " ".join("".join(char if char.isprintable() else " " for char in text).split())
 
 
 def members(answer: Answer) -> Mapping[str, Any]:
-    """What the JSON object in an answer says; empty if there is none."""
+    """Return the JSON object in an answer, or an empty mapping if there is none."""
     try:
-        said = json.loads(answer.body)
+        reply = json.loads(answer.body)
     except (ValueError, RecursionError):
         return {}
-    return said if isinstance(said, dict) else {}
+    return reply if isinstance(reply, dict) else {}
 
 
 def retry_after_s(answer: Answer) -> float:
-    """How long the server wants to be left alone: a number of seconds or a date, which its own clock tells."""
+    """Return ``Retry-After`` in seconds. A date in it is compared with the server's own ``Date``."""
     after = answer.headers.get("retry-after", "").strip()
     if after.isdecimal():
         return float(after[:_SECONDS_DIGITS])

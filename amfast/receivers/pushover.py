@@ -1,4 +1,4 @@
-"""Messages through Pushover."""
+"""Sends notifications through Pushover."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _MESSAGE_CHARS: Final = 1024
 _URL_CHARS: Final = 512
 _URL_TITLE_CHARS: Final = 100
 _QUERY_CHARS_SURE: Final = 4000
-"""Of an address that every server reads."""
+"""Every server accepts a query of this length."""
 _MESSAGE: Final = default("pushover.default.message")
 _PRIORITIES: Final = ("-2", "-1", "0", "1", "2")
 _RETRY_S: Final = 30
@@ -32,24 +32,24 @@ Fields = Mapping[str, str]
 
 
 class Pushover(Pager[PushoverConfig]):
-    """One user or group."""
+    """Notifies one user or group."""
 
-    async def page(self, told: FallbackTexts) -> None:
-        config, secret = self.config, told.texts.secret
+    async def page(self, fallback: FallbackTexts) -> None:
+        config, secret = self.config, fallback.texts.secret
         token = secret(self.secret(config.token, config.token_file, "token_file"), "token")
         user = secret(self.secret(config.user_key, config.user_key_file, "user_key_file"), "user_key")
-        message = {"token": token, "user": user, **fields(config, told)}
+        message = {"token": token, "user": user, **fields(config, fallback)}
         query = _encoded(message)
-        asked = Request(f"{_URL}?{query}", b"", headers=_headers("text/plain"))
+        first = Request(f"{_URL}?{query}", b"", headers=_headers("text/plain"))
 
-        def plainer() -> Request:
-            better = acceptable(message, told)
+        def simplified() -> Request:
+            better = acceptable(message, fallback)
             if better == message and len(query) <= _QUERY_CHARS_SURE:
-                return asked
+                return first
             form = _encoded(better).encode()
             return Request(_URL, form, headers=_headers("application/x-www-form-urlencoded"))
 
-        await self.insist(told, asked, plainer)
+        await self.insist(fallback, first, simplified)
 
 
 def _encoded(message: Fields) -> str:
@@ -60,12 +60,12 @@ def _headers(content_type: str) -> Mapping[str, str]:
     return {"User-Agent": USER_AGENT, "Content-Type": content_type}
 
 
-def fields(config: PushoverConfig, told: FallbackTexts) -> Fields:
-    """The message, without who sends it and who gets it."""
-    text, word = told.text, told.word
+def fields(config: PushoverConfig, fallback: FallbackTexts) -> Fields:
+    """Build the fields of the message, except the token and the user key."""
+    text, word = fallback.text, fallback.word
     found = {
         "title": cut_to_chars(text(config.title), _TITLE_CHARS),
-        "message": cut_to_chars(_message(config, told), _MESSAGE_CHARS).strip() or "(no details)",
+        "message": cut_to_chars(_message(config, fallback), _MESSAGE_CHARS).strip() or "(no details)",
         "url": cut_to_chars(word(config.url), _URL_CHARS),
         "url_title": text(config.url_title),
         "priority": word(config.priority),
@@ -83,21 +83,21 @@ def fields(config: PushoverConfig, told: FallbackTexts) -> Fields:
     return found
 
 
-def _message(config: PushoverConfig, told: FallbackTexts) -> str:
+def _message(config: PushoverConfig, fallback: FallbackTexts) -> str:
     if not config.html:
-        return told.text(config.message, instead=_MESSAGE)
+        return fallback.text(config.message, instead=_MESSAGE)
     try:
-        return told.texts.html(config.message)
+        return fallback.texts.html(config.message)
     except NotifyError as error:
-        told.note(str(error))
-        return html.escape(told.text(config.message, instead=_MESSAGE))
+        fallback.note(str(error))
+        return html.escape(fallback.text(config.message, instead=_MESSAGE))
 
 
-def acceptable(message: Fields, told: FallbackTexts) -> Fields:
-    """The message without what Pushover may refuse: odd priorities and times, and names that it does not know."""
+def acceptable(message: Fields, fallback: FallbackTexts) -> Fields:
+    """Return the message without what Pushover may refuse: invalid priorities and times, devices and sounds."""
     priority = message["priority"].strip()
     if priority not in _PRIORITIES:
-        priority = "2" if told.texts.is_firing else "0"
+        priority = "2" if fallback.texts.is_firing else "0"
     return {
         **message,
         "url_title": cut_to_chars(message["url_title"], _URL_TITLE_CHARS),

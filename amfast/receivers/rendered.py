@@ -1,6 +1,6 @@
-"""Values of a configuration with templates in their texts, at any depth, and what the rendered texts mean.
+"""Renders the templates in a nested value of the configuration, and interprets their output.
 
-A rendered text is read as YAML: where it says a number, true, null, a list or a mapping, that is the value.
+A rendered text is read as YAML: if it is a number, a boolean, null, a list or a mapping, that becomes the value.
 
 See docs/alertmanager/notify.md, Webhook.
 """
@@ -18,7 +18,7 @@ from amfast.config.places import MERGE
 from amfast.config.scalars import resolve
 
 VALUES_MAX: Final = 100_000
-"""In what a rendered text means, aliases written out; a text that means more is a text."""
+"""A rendered text that has more values than this, with aliases expanded, stays a text."""
 
 _CHAR: Final = r"[ !#-\[\]-~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\U00010000-\U0010ffff]"
 _TEXT: Final = rf'"(?:{_CHAR}++|\\[\\"bfnrt]|\\u(?![dD][89a-fA-F])[0-9a-fA-F]{{4}})*+"'
@@ -26,14 +26,14 @@ _NAME: Final = rf'"{_CHAR}{{0,500}}+"'
 _MAP: Final = rf"\{{(?:{_NAME}:{_TEXT}(?:,{_NAME}:{_TEXT})*+)?+\}}"
 _ALERT: Final = rf"\{{{_NAME}:(?:{_TEXT}|{_MAP})(?:,{_NAME}:(?:{_TEXT}|{_MAP}))*+\}}"
 _JSON: Final = rf"0|[1-9][0-9]{{0,17}}|\[(?:{_ALERT}(?:,{_ALERT})*+)?+\]"
-"""Numbers, and alerts as ``toJson`` writes them: JSON and YAML read them alike, and JSON many times faster.
+"""This matches numbers, and alerts as ``toJson`` writes them. JSON reads them as YAML does, and many times faster.
 
-Compiled when first used: that takes longer than reading most configurations.
+The pattern is compiled on first use, because that takes longer than reading most configurations.
 """
 
 
-def render_deeply(value: Any, text: Callable[[str], str]) -> Any:  # noqa: ANN401 - whatever YAML and JSON can say
-    """The value with its texts, keys included, put through ``text``; keys that are no text are left out."""
+def render_deeply(value: Any, text: Callable[[str], str]) -> Any:  # noqa: ANN401 - any YAML or JSON value
+    """Return the value with all its strings and keys rendered by ``text``. Keys that are not strings are dropped."""
     if isinstance(value, str):
         return _meaning(text(value))
     if isinstance(value, tuple):
@@ -43,7 +43,7 @@ def render_deeply(value: Any, text: Callable[[str], str]) -> Any:  # noqa: ANN40
     return value
 
 
-def _meaning(rendered: str) -> Any:  # noqa: ANN401 - see above
+def _meaning(rendered: str) -> Any:  # noqa: ANN401 - any JSON value
     if re.fullmatch(_JSON, rendered):
         return json.loads(rendered)
     try:
@@ -55,12 +55,12 @@ def _meaning(rendered: str) -> Any:  # noqa: ANN401 - see above
 
 
 class _Meanings:
-    """The values of nodes, counted."""
+    """Converts YAML nodes to values, up to ``VALUES_MAX`` of them."""
 
     def __init__(self) -> None:
         self._left = VALUES_MAX
 
-    def of(self, node: Node) -> Any:  # noqa: ANN401 - see above
+    def of(self, node: Node) -> Any:  # noqa: ANN401 - any JSON value
         self._left -= 1
         if self._left < 0:
             raise YamlError(f"more than {VALUES_MAX} values", node.line, node.column)
@@ -80,7 +80,7 @@ class _Meanings:
         return found
 
     def _merge(self, found: dict[str, Any], node: Node) -> None:
-        """Add the entries of a mapping, or of several, of which the first counts most."""
+        """Add the entries of one mapping or of several, among which the first takes precedence."""
         for one in reversed(node.items) if isinstance(node, Sequence) else [node]:
             value = self.of(one)
             if not isinstance(value, dict):

@@ -1,4 +1,4 @@
-"""A request to the outside, and the JSON in it."""
+"""Helps integrations to build requests: URLs, forms, JSON and truncated texts."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ from amfast.template.quoting import bytes_of
 
 _ELLIPSIS: Final = "…"
 _WITH_EXPONENT: Final = 1e21
-"""The first number that Go writes with one."""
+"""Go writes numbers from this one on with an exponent."""
 _URLS_REMEMBERED: Final = 100
 _SHORT: Final = 3
-"""Where there is no room for an ellipsis."""
+"""A text that is cut to this length or less gets no ellipsis."""
 
 
 class Request(NamedTuple):
-    """One request. ``config`` is how it is sent, if not as the integration's ``http_config`` says.
+    """One request of an integration. ``config``, if given, replaces the integration's ``http_config``.
 
-    ``once``: it must not be made again when it may have arrived.
+    ``once`` means that the request must not be repeated if it may have arrived.
     """
 
     url: str
@@ -41,12 +41,12 @@ class Request(NamedTuple):
 
 
 def address(url: Url | None) -> str:
-    """A URL of the configuration as it is asked; a configuration that was checked has it."""
+    """Return a configured URL as text. It is never missing in a configuration that has passed its checks."""
     return "" if url is None else url.reveal()
 
 
 def below(url: Url | None, path: str, **query: str) -> str:
-    """What is asked for a path below a URL of the configuration; its own query stays."""
+    """Append a path and query parameters to a configured URL, which keeps its own query."""
     return _below(address(url), path, **query)
 
 
@@ -60,14 +60,14 @@ def _below(url: str, path: str, **query: str) -> str:
 
 
 def form_of(fields: Mapping[str, bytes]) -> str:
-    """The fields as a query or a form has them, in the order of their names, which need no escapes."""
+    """Encode fields as a query or a form, sorted by name. The names must not need escaping."""
     return "&".join([f"{name}={query_escaped(value)}" for name, value in sorted(fields.items())])
 
 
-def json_body(value: Any) -> bytes:  # noqa: ANN401 - whatever JSON can say
-    """JSON as Go writes it, and a newline. The members of objects stay in their order.
+def json_body(value: Any) -> bytes:  # noqa: ANN401 - any JSON value
+    """Encode a value as Go's JSON encoder does, with a newline. The members of objects keep their order.
 
-    Raises NotifyError for a number that JSON does not know, and for what is nested too deeply.
+    Raises NotifyError for NaN, infinity, and a value that is nested too deeply.
     """
     try:
         return json_value(value, lambda text: gojson.quote(text).encode()) + b"\n"
@@ -75,11 +75,11 @@ def json_body(value: Any) -> bytes:  # noqa: ANN401 - whatever JSON can say
         raise NotifyError(str(error), retry=False) from None
 
 
-def in_order(value: Any) -> Any:  # noqa: ANN401 - see above
-    """The value with the members of all objects in the order of their names, as Go writes its maps."""
+def in_order(value: Any) -> Any:  # noqa: ANN401 - any JSON value
+    """Return the value with the members of all objects sorted by name, as Go writes maps."""
     if isinstance(value, str):
         return value
-    if isinstance(value, dict | Mapping):  # a dict is told at once, and nearly all are
+    if isinstance(value, dict | Mapping):  # The test for dict comes first, because it is faster.
         names = sorted(value) if "".join(value).isascii() else sorted(value, key=bytes_of)
         return {name: one if type(one := value[name]) is str else in_order(one) for name in names}
     if isinstance(value, float) and value.is_integer() and abs(value) < _WITH_EXPONENT:
@@ -87,20 +87,20 @@ def in_order(value: Any) -> Any:  # noqa: ANN401 - see above
     return [in_order(one) for one in value] if isinstance(value, list | tuple) else value
 
 
-def filled(**members: Any) -> dict[str, Any]:  # noqa: ANN401 - see above
-    """The members that are neither empty nor false."""
+def filled(**members: Any) -> dict[str, Any]:  # noqa: ANN401 - any JSON value
+    """Return the members that are neither empty nor false."""
     return {name: value for name, value in members.items() if value}
 
 
 def cut_to_chars(text: str, most: int) -> str:
-    """The text, or its beginning and an ellipsis, in at most so many characters."""
+    """Cut a text to at most ``most`` characters, of which the last is then an ellipsis."""
     if len(text) <= most:
         return text
     return text[:most] if most <= _SHORT else text[: most - 1] + _ELLIPSIS
 
 
 def cut_to_bytes(text: str, most: int) -> str:
-    """The text, or its beginning and an ellipsis, in at most so many bytes of UTF-8."""
+    """Cut a text to at most ``most`` bytes of UTF-8, which then end with an ellipsis."""
     encoded = bytes_of(text)
     if len(encoded) <= most:
         return text

@@ -1,4 +1,4 @@
-"""Messages in Rocket.Chat."""
+"""Sends notifications to Rocket.Chat."""
 
 from __future__ import annotations
 
@@ -23,22 +23,22 @@ _UNAUTHORIZED: Final = 401
 
 
 class Rocketchat(Sender[RocketchatConfig]):
-    """One channel or user."""
+    """Posts to one channel or user."""
 
     async def send(self, texts: Texts) -> None:
-        url, how = self._place
-        check(await self.ask(Request(url, json_body(message(self.config, texts)), config=how)))
+        url, http = self._endpoint
+        check(await self.ask(Request(url, json_body(message(self.config, texts)), config=http)))
 
     @cached_property
-    def _place(self) -> tuple[str, HttpConfig]:
-        """Where and how to send."""
+    def _endpoint(self) -> tuple[str, HttpConfig]:
+        """The URL and the HTTP settings with the credentials."""
         config, http = self.config, self._http_config
-        # As headers of http_config, they are not told to another server when this one redirects there.
-        who = (
+        # As secret headers of http_config, the credentials do not follow a redirect to another domain.
+        credentials = (
             ("X-Auth-Token", _header(config.token, config.token_file)),
             ("X-User-Id", _header(config.token_id, config.token_id_file)),
         )
-        http = replace(http, http_headers=(*(http.http_headers or ()), *who))
+        http = replace(http, http_headers=(*(http.http_headers or ()), *credentials))
         return post_url(address(config.api_url)), http
 
 
@@ -47,13 +47,13 @@ def _header(secret: Secret | None, file: str) -> Header:
 
 
 def post_url(api_url: str) -> str:
-    """Where messages go."""
+    """Return the URL to which messages are posted."""
     parts = urlsplit(api_url)
     return parts._replace(path=f"{parts.path.rstrip('/')}/api/v1/chat.postMessage").geturl()
 
 
 def message(config: RocketchatConfig, texts: Texts) -> dict[str, Any]:
-    """The message as the API takes it."""
+    """Build the message in the format of the API."""
     text = texts.text
     fields = [
         {"short": config.short_fields if one.short is None else one.short}
@@ -83,13 +83,13 @@ def message(config: RocketchatConfig, texts: Texts) -> dict[str, Any]:
 
 
 def check(answer: Answer) -> None:
-    """Raise NotifyError unless the message was taken."""
+    """Raise NotifyError unless the message was accepted."""
     if answer.status == _UNAUTHORIZED:
         raise NotifyError("the token or the user's id was refused", retry=False, reason="authError")
     check_status(answer)
-    said = members(answer)
-    # The message comes back before the word of success, and the answer may then be too long to be read to its end.
-    if said.get("success") or (not said and b'"message":{' in answer.body):
+    reply = members(answer)
+    # The answer repeats the message before "success", which may therefore be lost when the answer is truncated.
+    if reply.get("success") or (not reply and b'"message":{' in answer.body):
         return
-    why = shown(str(said.get("error")) if said else body_text(answer))
-    raise NotifyError(f"Rocket.Chat refused the message: {why}", retry=not said, reason="clientError")
+    why = shown(str(reply.get("error")) if reply else body_text(answer))
+    raise NotifyError(f"Rocket.Chat refused the message: {why}", retry=not reply, reason="clientError")

@@ -1,4 +1,4 @@
-"""What the integrations that send over HTTP have in common."""
+"""The base classes of integrations that send over HTTP."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Sender(Notifier[C]):
         self._timeout_s = timeout_ns / _NS_PER_S if timeout_ns > 0 else None
 
     async def ask(self, request: Request) -> Answer:
-        """Make a request. Raises NotifyError when there is no answer; what the answer says is the caller's to judge."""
+        """Make a request and return its answer, whatever the status. Raises NotifyError if there is no answer."""
         CALLER.set(self.kind)
         try:
             return await self._http.request(
@@ -54,7 +54,7 @@ class Sender(Notifier[C]):
             raise NotifyError(f"{request.method} failed: {error}", retry=retry) from None
 
     def secret_url(self, own: Secret | None, path: str, key: str) -> str:
-        """As :meth:`secret`, for a URL."""
+        """Return a secret URL from the configuration or from a file. Raises NotifyError if it is invalid."""
         url = self.secret(own, path, key)
         if own is None and (problem := url_problem(url)):
             raise NotifyError(f"{key} {path}: {problem}", retry=False)

@@ -1,4 +1,4 @@
-"""Messages in Slack, through an incoming webhook or as an app."""
+"""Sends notifications to Slack, through an incoming webhook or as an app."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from amfast.receivers.texts import Texts
 _UPDATE_URL: Final = "https://slack.com/api/chat.update"
 _TITLE_CHARS: Final = 1024
 _MARKUP_IN: Final = ("fallback", "pretext", "text")
-_PASSING: Final = (
+_TRANSIENT: Final = (
     "internal_error", "fatal_error", "service_unavailable", "request_timeout", "rate_limited", "ratelimited",
     "team_added_to_org",
 )  # fmt: skip
-"""Errors of the API that are gone a little later."""
-_NEW_TOKEN: Final = "the token is wrong or was revoked"  # noqa: S105 - says what is wrong with one
+"""These errors of the API are worth a retry."""
+_NEW_TOKEN: Final = "the token is wrong or was revoked"  # noqa: S105 - an error text, not a token
 _NEW_WEBHOOK: Final = "the webhook was removed or turned off: make a new one"
 _SETTINGS: Final = "the settings of the workspace or the channel do not allow it"
 _MEANINGS: Final = {
@@ -46,20 +46,20 @@ _MEANINGS: Final = {
     "restricted_action": _SETTINGS,
     "posting_to_general_channel_denied": _SETTINGS,
 }
-"""What Slack's errors say to whoever has to do something about them."""
+"""These explanations are added to Slack's error codes, so that an operator knows what to do."""
 
 _log = logging.getLogger("amfast.dispatcher")
 
 
 class Slack(Sender[SlackConfig]):
-    """One webhook or app."""
+    """Posts through one webhook or app."""
 
     async def send(self, texts: Texts) -> None:
         config, notification = self.config, texts.notification
         url = self.secret_url(config.api_url, config.api_url_file, "api_url_file")
-        told = FallbackTexts(texts)
-        body = message(config, told)
-        for error in told.errors:
+        fallback = FallbackTexts(texts)
+        body = message(config, fallback)
+        for error in fallback.errors:
             self._warn(notification, "A template failed, the rest of the message is sent", error)
         answer = await self._change(notification, body) or await self._post(url, body)
         if config.update_message:
@@ -67,7 +67,7 @@ class Slack(Sender[SlackConfig]):
             notification.kept |= {name: one for name, one in ids.items() if isinstance(one, str)}
 
     async def _change(self, notification: Notification, body: dict[str, Any]) -> Mapping[str, Any] | None:
-        """Change the group's message. None if there is none that can be changed: somebody may have deleted it."""
+        """Update the group's message. Return None if there is none, or if it cannot be changed any more."""
         kept = notification.kept
         if not (self.config.update_message and kept.get("threadTs") and kept.get("channelId")):
             return None
@@ -84,7 +84,7 @@ class Slack(Sender[SlackConfig]):
     async def _post(self, url: str, body: dict[str, Any]) -> Mapping[str, Any]:
         answer = await self.ask(Request(url, json_body(body)))
         try:
-            return taken(answer)
+            return checked_reply(answer)
         except NotifyError as error:
             where = f"channel {body['channel']}: " if "channel" in body else ""
             meaning = next((f" ({why})" for word, why in _MEANINGS.items() if word in str(error)), "")
@@ -101,9 +101,9 @@ class Slack(Sender[SlackConfig]):
         _log.warning(text, extra={"attrs": attrs})
 
 
-def message(config: SlackConfig, told: FallbackTexts) -> dict[str, Any]:
-    """The message as Slack's API takes it."""
-    text, word = told.text, told.word
+def message(config: SlackConfig, fallback: FallbackTexts) -> dict[str, Any]:
+    """Build the message in the format of Slack's API."""
+    text, word = fallback.text, fallback.word
     fields = [
         filled(title=text(one.title), value=text(one.value))
         | {"short": config.short_fields if one.short is None else one.short}
@@ -122,7 +122,7 @@ def message(config: SlackConfig, told: FallbackTexts) -> dict[str, Any]:
         }
         | filled(
             fields=fields,
-            actions=[_action(one, told) for one in config.actions],
+            actions=[_action(one, fallback) for one in config.actions],
             image_url=word(config.image_url),
             thumb_url=word(config.thumb_url),
         )
@@ -140,8 +140,8 @@ def message(config: SlackConfig, told: FallbackTexts) -> dict[str, Any]:
     return head | {"attachments": [attachment]}
 
 
-def _action(action: SlackAction, told: FallbackTexts) -> dict[str, Any]:
-    text, word = told.text, told.word
+def _action(action: SlackAction, fallback: FallbackTexts) -> dict[str, Any]:
+    text, word = fallback.text, fallback.word
     button = filled(
         type=word(action.type),
         text=text(action.text),
@@ -150,35 +150,36 @@ def _action(action: SlackAction, told: FallbackTexts) -> dict[str, Any]:
         name=word(action.name),
         value=word(action.value),
     )
-    return button if action.confirm is None else button | {"confirm": _confirm(action.confirm, told)}
+    return button if action.confirm is None else button | {"confirm": _confirm(action.confirm, fallback)}
 
 
-def _confirm(confirm: SlackConfirm, told: FallbackTexts) -> dict[str, Any]:
+def _confirm(confirm: SlackConfirm, fallback: FallbackTexts) -> dict[str, Any]:
     return filled(
-        text=told.text(confirm.text),
-        title=told.text(confirm.title),
-        ok_text=told.text(confirm.ok_text),
-        dismiss_text=told.text(confirm.dismiss_text),
+        text=fallback.text(confirm.text),
+        title=fallback.text(confirm.title),
+        ok_text=fallback.text(confirm.ok_text),
+        dismiss_text=fallback.text(confirm.dismiss_text),
     )
 
 
-def taken(answer: Answer) -> Mapping[str, Any]:
-    """What is answered to a message that was taken. Raises NotifyError.
+def checked_reply(answer: Answer) -> Mapping[str, Any]:
+    """Return Slack's reply if it accepted the message, and raise NotifyError otherwise.
 
-    A webhook answers ``ok`` and the API in JSON. So does Rocket.Chat, which takes the same messages, with ``success``.
+    A webhook answers ``ok``, and the API answers in JSON. Rocket.Chat accepts the same messages, and its JSON has
+    ``success``.
     """
     check_status(answer)
     if not answer.headers.get("content-type", "").startswith("application/json"):
         if answer.body.strip() == b"ok":
             return {"ok": True}
         raise NotifyError(f"refused: {shown(body_text(answer))}", retry=False, reason="clientError")
-    # The message is repeated at the end of the answer, which may then be too long to be read to its end.
+    # The answer repeats the message at its end, so it may have been truncated.
     head = answer.body.partition(b',"message":')[0] + b"}"
-    said = members(answer) or members(answer._replace(body=head))
-    if not said:
+    reply = members(answer) or members(answer._replace(body=head))
+    if not reply:
         text = f"the answer cannot be read: {shown(body_text(answer))}"
         raise NotifyError(text, retry=True, reason="clientError")
-    if not (said.get("ok") or said.get("success")):
-        why = str(said.get("error"))
-        raise NotifyError(f"refused: {shown(why)}", retry=why in _PASSING, reason="clientError")
-    return said
+    if not (reply.get("ok") or reply.get("success")):
+        why = str(reply.get("error"))
+        raise NotifyError(f"refused: {shown(why)}", retry=why in _TRANSIENT, reason="clientError")
+    return reply

@@ -1,4 +1,4 @@
-"""Messages through AWS's notification service."""
+"""Publishes notifications through Amazon SNS."""
 
 from __future__ import annotations
 
@@ -28,22 +28,22 @@ _SUBJECT: Final = default("sns.default.subject")
 _MESSAGE: Final = default("sns.default.message")
 _BYTES: Final = 256 << 10
 _ATTRIBUTES_BYTES: Final = 16 << 10
-"""Left for attributes, which count too."""
+"""This much of the size limit is reserved for attributes."""
 _SMS_BYTES: Final = 1600
 _SUBJECT_CHARS: Final = 99
 _ERROR: Final = re.compile(rb"<Code>([^<]*)</Code>\s*<Message>([^<]*)</Message>")
-_PASSING: Final = re.compile(rb"Throttl|Expired")
+_TRANSIENT: Final = re.compile(rb"Throttl|Expired")
 
 
 class Message(NamedTuple):
-    """What is published."""
+    """The fields and attributes of a message to publish."""
 
     fields: dict[str, str]
     attributes: dict[str, str]
 
 
 class Sns(Pager[SnsConfig]):
-    """One topic, phone or application."""
+    """Publishes to one topic, phone number or application."""
 
     def __init__(
         self, config: SnsConfig, index: int, http: HttpClient, templates: Renderer, pause: Pause
@@ -53,10 +53,10 @@ class Sns(Pager[SnsConfig]):
         self._http_config = for_aws(self._http_config, os.environ.get("AWS_CA_BUNDLE", ""))
         self._aws = Aws("sns", config.sigv4, self._http_config, lambda: templates.now().ns)
 
-    async def page(self, told: FallbackTexts) -> None:
-        """Publish the message, and one that is more acceptable if it is refused."""
-        url = told.texts.text(self.config.api_url) or await self._aws.address()
-        message = written(self.config, told)
+    async def page(self, fallback: FallbackTexts) -> None:
+        """Publish the message, and a simplified one if it is refused."""
+        url = fallback.texts.text(self.config.api_url) or await self._aws.address()
+        message = configured_message(self.config, fallback)
         try:
             await self._publish(url, message)
         except NotifyError as error:
@@ -64,7 +64,7 @@ class Sns(Pager[SnsConfig]):
             if error.retry or error.reason != "clientError" or other == message:
                 raise
             await self._publish(url, other)
-            told.errors.append(str(error))
+            fallback.errors.append(str(error))
 
     async def _publish(self, url: str, message: Message) -> None:
         answer = await self.ask(Request(url, form(message), headers=_HEADERS, sign=self._aws.sign))
@@ -72,13 +72,13 @@ class Sns(Pager[SnsConfig]):
             check(answer)
         except NotifyError as error:
             if error.reason == "authError" and not self.config.sigv4.access_key:
-                self._aws.forget()  # what was found may have been replaced
+                self._aws.forget()  # The credentials may have been replaced.
                 error.retry = True
             raise
 
 
 def for_aws(http: HttpConfig, authorities: str) -> HttpConfig:
-    """How to ask AWS, where signatures say who we are. ``authorities``: a file with those to trust if none are set."""
+    """Adapt HTTP settings to AWS, where only signatures authenticate. ``authorities`` is the default CA file."""
     tls = http.tls_config
     if authorities and not (tls.ca or tls.ca_file):
         tls = replace(tls, ca_file=authorities)
@@ -87,20 +87,20 @@ def for_aws(http: HttpConfig, authorities: str) -> HttpConfig:
     )
 
 
-def written(config: SnsConfig, told: FallbackTexts) -> Message:
-    """The message as it is configured."""
-    texts = told.texts
+def configured_message(config: SnsConfig, fallback: FallbackTexts) -> Message:
+    """Build the message as the configuration describes it."""
+    texts = fallback.texts
     topic = texts.text(config.topic_arn)
     fields = filled(
         TopicArn=topic,
         PhoneNumber=texts.text(config.phone_number),
         TargetArn=texts.text(config.target_arn),
-        Subject=told.text(config.subject, _SUBJECT),
+        Subject=fallback.text(config.subject, _SUBJECT),
     )
     if topic.endswith(".fifo"):
-        fields |= {"MessageGroupId": texts.group_hash, "MessageDeduplicationId": news_hash(texts)}
-    attributes = {told.word(name): told.word(value) for name, value in config.attributes}
-    text = told.text(config.message, _MESSAGE)
+        fields |= {"MessageGroupId": texts.group_hash, "MessageDeduplicationId": deduplication_id(texts)}
+    attributes = {fallback.word(name): fallback.word(value) for name, value in config.attributes}
+    text = fallback.text(config.message, _MESSAGE)
     cut = cut_to(text, _SMS_BYTES if config.phone_number else _BYTES)
     if cut != text:
         attributes["truncated"] = "true"
@@ -108,19 +108,19 @@ def written(config: SnsConfig, told: FallbackTexts) -> Message:
 
 
 def cut_to(text: str, most: int) -> str:
-    """The text, or its beginning, in at most so many bytes."""
+    """Cut a text to at most ``most`` bytes of UTF-8."""
     encoded = text.encode("utf-8", "replace")
     return text if len(encoded) <= most else encoded[:most].decode("utf-8", "ignore")
 
 
-def news_hash(texts: Texts) -> str:
-    """Another one for all that is news: AWS drops messages whose number it has seen in the last five minutes."""
-    told = [f"{one.fingerprint} {one.status} {one.starts_at.ns}" for one in texts.data.alerts]
-    return hashlib.sha256("\n".join([texts.group_hash, *told]).encode()).hexdigest()
+def deduplication_id(texts: Texts) -> str:
+    """Return an id that changes with the alerts, because AWS drops a message whose id it saw within five minutes."""
+    alerts = [f"{one.fingerprint} {one.status} {one.starts_at.ns}" for one in texts.data.alerts]
+    return hashlib.sha256("\n".join([texts.group_hash, *alerts]).encode()).hexdigest()
 
 
 def acceptable(message: Message) -> Message:
-    """The message without what AWS refuses messages for: odd or long subjects, attributes without a value."""
+    """Return the message without what AWS refuses: unprintable or long subjects, and attributes without a value."""
     fields = dict(message.fields)
     subject = shown(fields.pop("Subject", ""))[:_SUBJECT_CHARS]
     text = cut_to(fields["Message"], _BYTES - _ATTRIBUTES_BYTES)
@@ -129,7 +129,7 @@ def acceptable(message: Message) -> Message:
 
 
 def form(message: Message) -> bytes:
-    """The message as AWS reads it."""
+    """Encode a message as the form that AWS expects."""
     fields = {"Action": "Publish", "Version": "2010-03-31", **message.fields}
     for number, (name, value) in enumerate(sorted(message.attributes.items()), 1):
         entry = f"MessageAttributes.entry.{number}"
@@ -142,9 +142,9 @@ def form(message: Message) -> bytes:
 
 
 def check(answer: Answer) -> None:
-    """Raise NotifyError unless the message was taken."""
+    """Raise NotifyError unless the message was accepted."""
     if error := _ERROR.search(answer.body):
         answer = answer._replace(body=b": ".join(error.groups()))
-    check_status(answer, [answer.status] if error and _PASSING.search(error[1]) else [])
+    check_status(answer, [answer.status] if error and _TRANSIENT.search(error[1]) else [])
     if b"<" in answer.body and b"PublishRes" not in answer.body:
         raise NotifyError("the answer is not that of AWS", retry=True)

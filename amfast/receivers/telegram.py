@@ -1,4 +1,4 @@
-"""Messages of a Telegram bot."""
+"""Sends notifications as a Telegram bot."""
 
 from __future__ import annotations
 
@@ -20,47 +20,48 @@ from amfast.receivers.requests import Request, address, cut_to_chars, filled, js
 _MESSAGE: Final = default("telegram.default.message")
 _CHARS: Final = 4096
 _REQUESTS: Final = 4
-"""Of one attempt: as configured, and without each thing that can be wrong."""
+"""An attempt makes one request as configured, and one more for each setting that Telegram can refuse."""
 _BEGINS_OK: Final = re.compile(rb'\s*{\s*"ok"\s*:\s*true\b')
 _PIECE: Final = re.compile(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,8};|.", re.DOTALL)
-"""Of HTML, what cannot be cut in two."""
+"""This matches the pieces of HTML that must not be cut in two."""
 _WRONG_TOKEN: Final = (401, 404)
 _BITS: Final = 64
-"""Of numbers that mean anything."""
+"""Larger numbers in an answer are ignored."""
 
 
 class Telegram(Pager[TelegramConfig]):
-    """One chat, or one topic of it."""
+    """Posts to one chat, or to one topic of it."""
 
-    async def page(self, told: FallbackTexts) -> None:
+    async def page(self, fallback: FallbackTexts) -> None:
         config = self.config
         token = self.secret(config.bot_token, config.bot_token_file, "bot_token_file")
         url = f"{address(config.api_url).rstrip('/')}/bot{token}/sendMessage"
         if config.chat_id_file:
             config = replace(config, chat_id=_chat_in_file(config.chat_id_file))
         for _ in range(_REQUESTS):
-            answer = await self.ask(Request(url, json_body(message(config, told))))
+            answer = await self.ask(Request(url, json_body(message(config, fallback))))
             if is_delivered(answer):
                 return
             other = accepted(config, members(answer))
             if other == config:
                 break
             config = other
-            told.errors.append(str(refusal(answer)))
+            fallback.errors.append(str(refusal(answer)))
         raise refusal(answer)
 
 
-def message(config: TelegramConfig, told: FallbackTexts) -> dict[str, str]:
-    """What is posted."""
+def message(config: TelegramConfig, fallback: FallbackTexts) -> dict[str, str]:
+    """Build the message to post."""
     if config.parse_mode == "HTML":
         try:
-            text = cut_html(told.texts.html(config.message), _CHARS)
+            text = cut_html(fallback.texts.html(config.message), _CHARS)
         except NotifyError as error:
-            if str(error) not in told.errors:
-                told.errors.append(str(error))
-            return message(replace(config, parse_mode=""), told)  # plain text can say how far it got
+            if str(error) not in fallback.errors:
+                fallback.errors.append(str(error))
+            # Unlike HTML, plain text can show the part that was rendered.
+            return message(replace(config, parse_mode=""), fallback)
     else:
-        text = cut_to_chars(told.text(config.message, _MESSAGE), _CHARS)
+        text = cut_to_chars(fallback.text(config.message, _MESSAGE), _CHARS)
     options = filled(
         disable_notification="true" if config.disable_notifications else "",
         disable_web_page_preview="true",
@@ -71,12 +72,12 @@ def message(config: TelegramConfig, told: FallbackTexts) -> dict[str, str]:
 
 
 def is_delivered(answer: Answer) -> bool:
-    """Whether Telegram says so. It repeats the message, so that the answer may be too long to be read to its end."""
+    """Return whether Telegram confirms the delivery. Its answer repeats the message, and so may be truncated."""
     return members(answer).get("ok") is True or _BEGINS_OK.match(answer.body) is not None
 
 
 def accepted(config: TelegramConfig, refused: Mapping[str, Any]) -> TelegramConfig:
-    """How to send what was refused so that it arrives all the same; the same configuration if there is no way."""
+    """Return settings under which a refused message may be accepted, or the same settings if there are none."""
     why = str(refused.get("description"))
     if "can't parse entities" in why:
         return replace(config, parse_mode="")
@@ -87,19 +88,19 @@ def accepted(config: TelegramConfig, refused: Mapping[str, Any]) -> TelegramConf
 
 
 def refusal(answer: Answer) -> NotifyError:
-    """What to do about it. Somebody may put right whatever it is, so trying again can always help."""
-    said = members(answer)
-    code = said.get("error_code", answer.status)
-    why = shown(str(said.get("description", f"status code {answer.status}, without a reason")))
+    """Return the error for a refusal. It always allows a retry, because an operator may fix the cause meanwhile."""
+    reply = members(answer)
+    code = reply.get("error_code", answer.status)
+    why = shown(str(reply.get("description", f"status code {answer.status}, without a reason")))
     if code in _WRONG_TOKEN:
         why = f"{why} (is the bot's token right?)"
     reason = reason_of(code) if isinstance(code, int) else "other"
-    after_s = _parameter(said, "retry_after")
+    after_s = _parameter(reply, "retry_after")
     return NotifyError(f"Telegram refused the message: {why}", retry=True, reason=reason, after_s=after_s)
 
 
 def _parameter(refused: Mapping[str, Any], name: str) -> int:
-    """A number that comes with a refusal, 0 without."""
+    """Return a numeric parameter of a refusal, or 0 if it is missing."""
     parameters = refused.get("parameters")
     value = parameters.get(name) if isinstance(parameters, dict) else None
     return value if isinstance(value, int) and value.bit_length() < _BITS else 0
@@ -114,7 +115,7 @@ def _chat_in_file(path: str) -> int:
 
 
 def cut_html(text: str, most: int) -> str:
-    """The text, or its beginning and an ellipsis in at most so many characters. Tags that are open there are closed."""
+    """Cut HTML to at most ``most`` characters, including an ellipsis and the end tags of open elements."""
     if len(text) <= most:
         return text
     kept, closing, still_open = 0, "", ""

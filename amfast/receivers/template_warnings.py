@@ -1,4 +1,4 @@
-"""Texts of receivers that can never be rendered: Alertmanager takes them, and then nobody hears of an alert."""
+"""Finds templates of receivers that can never be rendered. Alertmanager accepts them, and then fails to notify."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from amfast.template.rendering import Renderer
 
 
 def typos(receiver: Receiver, templates: Renderer) -> Iterator[str]:
-    """What is wrong with each such text, after the place where it stands."""
+    """Yield the place and the problem of each template of a receiver that cannot be rendered."""
     for integration in receiver.integrations:
         for place, text in _texts(integration, f"{integration.kind}_configs"):
             if problem := templates.problem(text):
@@ -19,7 +19,7 @@ def typos(receiver: Receiver, templates: Renderer) -> Iterator[str]:
 
 
 def _texts(value: Any, place: str) -> Iterator[tuple[str, str]]:  # noqa: ANN401 - whatever a configuration holds
-    """All texts of a part of the configuration that may be shown, each with its place."""
+    """Yield the place and the text of all strings in a part of the configuration, except secrets."""
     if isinstance(value, str):
         yield place, value
     elif isinstance(value, tuple):

@@ -1,4 +1,4 @@
-"""The texts of a configuration, rendered over one notification."""
+"""Renders the templates of a configuration for one notification."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from amfast.template.rendering import Renderer, brief, discreet
 
 
 class Texts:
-    """What an integration says of one notification. A template that fails ends the attempt for good."""
+    """The texts of one notification. A template that fails ends the attempt without a retry."""
 
     def __init__(self, templates: Renderer, data: seen.Data, notification: Notification) -> None:
         self.data = data
@@ -30,29 +30,29 @@ class Texts:
 
     @property
     def group_hash(self) -> str:
-        """What others know the group by."""
+        """The hash of the group key, by which services identify the group."""
         return hashlib.sha256(self.notification.group_key.encode("utf-8", "surrogateescape")).hexdigest()
 
     @property
     def now(self) -> gotime.Time:
-        """The time at this moment, in the node's own zone."""
+        """The current time, in the node's time zone."""
         return self._templates.now()
 
     def of_first(self, count: int) -> Texts:
-        """As if the notification had so many alerts at most: first of all those that fire."""
+        """Return the texts for at most ``count`` of the alerts, with the firing ones first."""
         firing_first = sorted(self.data.alerts, key=lambda alert: alert.status != "firing")
         data = replace(self.data, alerts=seen.Alerts(firing_first[:count]))
         return Texts(self._templates, data, self.notification)
 
     def text(self, template: str) -> str:
-        """Raises NotifyError."""
+        """Render a text template. Raises NotifyError."""
         try:
             return self._templates.text(template, self.data)
         except TemplateError as error:
             raise NotifyError(brief(error), retry=False) from None
 
     def as_far_as_it_goes(self, template: str, *, html: bool = False) -> tuple[str, str]:
-        """As :meth:`text`, but of a template that fails what it had rendered before, and why it failed."""
+        """Render a template. Return its output, which is partial if it failed, and the error or an empty string."""
         render = self._templates.html if html else self._templates.text
         try:
             return render(template, self.data), ""
@@ -60,18 +60,21 @@ class Texts:
             return error.written, brief(error)
 
     def html(self, template: str) -> str:
-        """As :meth:`text`, with what comes from alerts escaped. Raises NotifyError."""
+        """Render an HTML template, which escapes what comes from alerts. Raises NotifyError."""
         try:
             return self._templates.html(template, self.data)
         except TemplateError as error:
             raise NotifyError(brief(error), retry=False) from None
 
-    def deeply(self, value: Any) -> Any:  # noqa: ANN401 - whatever YAML and JSON can say
-        """A value with templates in its texts; what they render is read as YAML. Raises NotifyError."""
+    def deeply(self, value: Any) -> Any:  # noqa: ANN401 - any YAML or JSON value
+        """Render all templates in a nested value, and read their output as YAML. Raises NotifyError."""
         return render_deeply(value, self.text)
 
     def secret(self, template: str, key: str) -> str:
-        """Render what nobody may see, and which ``key`` names. Raises NotifyError, also when nothing is left."""
+        """Render the secret that ``key`` configures, and have errors mask it.
+
+        Raises NotifyError, also if the secret is empty.
+        """
         try:
             text = self._templates.text(template, self.data).strip()
         except TemplateError as error:

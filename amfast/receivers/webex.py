@@ -1,4 +1,4 @@
-"""Messages in a room of Webex."""
+"""Sends notifications to a room of Webex."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ _MARKDOWN_BYTES: Final = 7439
 
 
 class Webex(Messenger[WebexConfig]):
-    """One room, or whom the token belongs to."""
+    """Posts to one room, or to the owner of the token."""
 
     def request(self, texts: Texts) -> Request:
-        """The message. Who sends it stands in ``http_config``."""
+        """Build the request. The credentials come from ``http_config``."""
         config = self.config
         markdown = cut_to_bytes(texts.text(config.message), _MARKDOWN_BYTES)
         message = {"markdown": markdown, **filled(roomId=texts.text(config.room_id))}

@@ -23,7 +23,7 @@ from amfast.template.rendering import Renderer, brief, discreet
 
 _NS_PER_S: Final = 1e9
 _VERSION: Final = "4"
-"""Of the message."""
+"""The version of the message's format."""
 
 
 class Webhook:
@@ -47,13 +47,13 @@ class Webhook:
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
         config = self._config
-        told = notification.alerts.first(config.max_alerts) if config.max_alerts else notification.alerts
+        alerts = notification.alerts.first(config.max_alerts) if config.max_alerts else notification.alerts
         template = self._url_in_file() if self._url is None else self._url
-        data: seen.Data | None = None  # what only templates ask for
+        data: seen.Data | None = None  # Only templates need this, and it is costly to build.
         if config.payload is not None or TEMPLATE_MARK in template:
-            data = await in_steps(seen.data_in_steps(notification.of(told)), self._pause)
+            data = await in_steps(seen.data_in_steps(notification.of(alerts)), self._pause)
         if config.payload is None or data is None:
-            body = await message(notification, told, told.firing, _VERSION, self._pause)
+            body = await message(notification, alerts, alerts.firing, _VERSION, self._pause)
         else:
             body = self._payload(data)
         url = self._checked(template if data is None else self._rendered(template, data), template)

@@ -1,4 +1,4 @@
-"""Messages of an application of WeChat Work."""
+"""Sends notifications as an application of WeChat Work."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from amfast.receivers.texts import Texts
 _MESSAGE: Final = default("wechat.default.message")
 _TOKEN_NS: Final = 2 * 3600 * 10**9
 _BYTES: Final = 2048
-"""Of a message. WeChat cuts longer texts itself, and refuses longer Markdown."""
+"""The size limit of a message. WeChat cuts longer texts itself, but refuses longer Markdown."""
 
 _BUSY: Final = -1
 _TOO_OFTEN: Final = 45009
@@ -28,39 +28,39 @@ _BAD_TOKEN: Final = (40001, 40014, 42001)
 
 
 class Wechat(Pager[WechatConfig]):
-    """One application of a corporation."""
+    """Posts as one application of a corporation."""
 
     _token = ""
     _token_ends_ns = 0
 
-    async def page(self, told: FallbackTexts) -> None:
-        config, notification = self.config, told.texts.notification
+    async def page(self, fallback: FallbackTexts) -> None:
+        config, notification = self.config, fallback.texts.notification
         if notification.now_ns >= self._token_ends_ns:
-            self._token = await self._new_token(told.texts)
+            self._token = await self._new_token(fallback.texts)
             self._token_ends_ns = notification.now_ns + _TOKEN_NS
         notification.secrets.add(self._token)
         url = below(config.api_url, "message/send", access_token=self._token)
-        said = await self._said(Request(url, json_body(message(config, told))))
-        if said.get("errcode") in _TOO_LONG:
-            told.errors.append(str(refusal(said)))
-            said = await self._said(Request(url, json_body(message(config, told, _BYTES))))
-        if said.get("errcode") in _BAD_TOKEN:
+        reply = await self._call(Request(url, json_body(message(config, fallback))))
+        if reply.get("errcode") in _TOO_LONG:
+            fallback.errors.append(str(refusal(reply)))
+            reply = await self._call(Request(url, json_body(message(config, fallback, _BYTES))))
+        if reply.get("errcode") in _BAD_TOKEN:
             self._token_ends_ns = 0
-        if said.get("errcode"):
-            raise refusal(said, retry_also=_BAD_TOKEN)
+        if reply.get("errcode"):
+            raise refusal(reply, retry_also=_BAD_TOKEN)
 
     async def _new_token(self, texts: Texts) -> str:
         config = self.config
         secret = self.secret(config.api_secret, config.api_secret_file, "api_secret_file")
         secret = texts.secret(secret, "api_secret")
         url = below(config.api_url, "gettoken", corpid=texts.text(config.corp_id), corpsecret=secret)
-        said = await self._said(Request(url, method="GET", headers={"User-Agent": USER_AGENT}))
-        if not said.get("access_token"):
-            raise refusal(said)
-        return str(said["access_token"])
+        reply = await self._call(Request(url, method="GET", headers={"User-Agent": USER_AGENT}))
+        if not reply.get("access_token"):
+            raise refusal(reply)
+        return str(reply["access_token"])
 
-    async def _said(self, request: Request) -> Mapping[str, Any]:
-        """What is answered. Raises NotifyError when WeChat itself has said nothing."""
+    async def _call(self, request: Request) -> Mapping[str, Any]:
+        """Make a request and return WeChat's reply. Raises NotifyError if the answer does not come from WeChat."""
         answer = await self.ask(request)
         check_status(answer, range(300, 500), secret_url=request.url)
         if not answer.body.lstrip().startswith(b"{"):
@@ -68,18 +68,18 @@ class Wechat(Pager[WechatConfig]):
         return members(answer)
 
 
-def message(config: WechatConfig, told: FallbackTexts, most: int | None = None) -> dict[str, Any]:
-    """What is posted, with a text of at most so many bytes."""
-    text = told.text(config.message, _MESSAGE)
+def message(config: WechatConfig, fallback: FallbackTexts, most: int | None = None) -> dict[str, Any]:
+    """Build the message to post, with its text cut to ``most`` bytes if that is given."""
+    text = fallback.text(config.message, _MESSAGE)
     content = {"content": text if most is None else cut_to_bytes(text, most)}
     is_markdown = config.message_type == "markdown"
     return {
         "text": {"content": ""} if is_markdown else content,
         **filled(
-            touser=told.word(config.to_user),
-            toparty=told.word(config.to_party),
-            totag=told.word(config.to_tag),
-            agentid=told.word(config.agent_id),
+            touser=fallback.word(config.to_user),
+            toparty=fallback.word(config.to_party),
+            totag=fallback.word(config.to_tag),
+            agentid=fallback.word(config.agent_id),
         ),
         "safe": "0",
         "msgtype": config.message_type,
@@ -87,9 +87,9 @@ def message(config: WechatConfig, told: FallbackTexts, most: int | None = None) 
     }
 
 
-def refusal(said: Mapping[str, Any], retry_also: Collection[int] = ()) -> NotifyError:
-    """What an error of WeChat's means."""
-    code, why = said.get("errcode"), shown(str(said.get("errmsg", "no reason given")))
+def refusal(reply: Mapping[str, Any], retry_also: Collection[int] = ()) -> NotifyError:
+    """Convert an error reply of WeChat to a NotifyError."""
+    code, why = reply.get("errcode"), shown(str(reply.get("errmsg", "no reason given")))
     reason: FailureReason = "authError" if code in _BAD_TOKEN else "clientError"
     if code == _TOO_OFTEN:
         reason = "rateLimited"

@@ -76,4 +76,4 @@ CASES = {
 FILES = {"key": " KEY-{{ .CommonLabels.job }}\n"}
 GLOBAL = "pagerduty_url: http://127.0.0.1:{port}/global\n"
 VARYING = [r'{"error": "([^"]*)"}']
-"""What is said where the details were too long."""
+"""This text replaces details that were too long."""

@@ -19,7 +19,7 @@ from amfast.client.urls import ascii_host, in_parts, proxy_of, target_of
         ("http://b%C3%BCcher.example/", "xn--bcher-kva.example", 80, "xn--bcher-kva.example", "/"),
     ],
 )
-def test_what_a_url_says_is_asked_as_it_stands_there(url, host, port, shown, line):
+def test_a_url_is_requested_as_it_is_written(url, host, port, shown, line):
     place, query = in_parts(url)
     target = target_of(place)
     assert (target.host, target.port, target.host_header, target.path + query) == (host, port, shown, line)

@@ -54,7 +54,7 @@ def test_connections_are_counted_for_who_wants_them_and_by_why_they_failed() -> 
             CALLER.set("jira")
             with pytest.raises(HttpError):
                 await ask(f"https://127.0.0.1:{port}/")
-        while "closed" not in counted(dials, "slack"):  # noqa: ASYNC110 - nobody is told of it
+        while "closed" not in counted(dials, "slack"):  # noqa: ASYNC110 - no callback reports it
             await asyncio.sleep(0.01)
         server.close()
         await client.close()

@@ -36,7 +36,7 @@ HANGS_S = 300.0
 
 
 class Receiver:
-    """Answers what ``replies`` says to each request, and ends the connection where that is nothing."""
+    """Answers each request with the next of ``replies``. An empty reply closes the connection."""
 
     def __init__(self, *replies: bytes) -> None:
         self.replies = list(replies)
@@ -66,7 +66,7 @@ class Receiver:
         writer.close()
 
     def forget(self, number: int) -> None:
-        """Let nothing of a connection through any more, and tell nobody, as a load balancer that has forgotten it."""
+        """Let nothing of a connection through any more, like a load balancer that has forgotten it."""
         nothing = ctypes.create_string_buffer(struct.pack("HBBI", 0x06, 0, 0, 0))
         self.writers[number].get_extra_info("socket").setsockopt(
             socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(nothing))
@@ -108,11 +108,11 @@ async def talking(receiver: Receiver, authority: Authority | None = None) -> Asy
 
 
 def let_pass(client: NetworkClient, seconds: float) -> None:
-    """Set the loop's time ahead. The timers of uvloop go by the real time, so the client is told to look."""
+    """Set the loop's time ahead. The timers of uvloop go by the real time, so the client's is fired by hand."""
     loop = asyncio.get_running_loop()
     before = loop.time
     loop.time = lambda: before() + seconds  # type: ignore[method-assign]
-    client._timeouts._look()
+    client._timeouts._expire()
 
 
 async def post(client: NetworkClient, receiver: Receiver, **more: Any) -> Answer:
@@ -129,7 +129,7 @@ def test_an_idle_connection_ends_when_its_time_is_over(
         receiver = Receiver()
         async with talking(receiver, authority) as client:
             await post(client, receiver)
-            while not receiver.ended:  # noqa: ASYNC110 - the server hears of it
+            while not receiver.ended:  # noqa: ASYNC110 - until the server notices
                 await asyncio.sleep(0.01)
             await post(client, receiver)
             assert [number for number, _ in receiver.requests] == [0, 1]
@@ -137,7 +137,7 @@ def test_an_idle_connection_ends_when_its_time_is_over(
     run(body())
 
 
-def test_what_a_dead_connection_has_swallowed_is_said_again_on_a_new_one(
+def test_a_request_lost_on_a_dead_connection_is_repeated_on_a_new_one(
     authority: Authority | None, run: Run
 ) -> None:
     async def body() -> None:
@@ -150,12 +150,12 @@ def test_what_a_dead_connection_has_swallowed_is_said_again_on_a_new_one(
     run(body())
 
 
-def test_a_server_that_was_tired_of_waiting_is_asked_on_a_new_connection(run: Run) -> None:
+def test_a_408_on_a_kept_connection_is_retried_on_a_new_one(run: Run) -> None:
     """Its 408 and our request may cross on the way."""
-    tired = b"HTTP/1.1 408 X\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+    timed_out = b"HTTP/1.1 408 X\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 
     async def body() -> None:
-        receiver = Receiver(OK, tired, tired)
+        receiver = Receiver(OK, timed_out, timed_out)
         async with talking(receiver) as client:
             await post(client, receiver)
             assert (await post(client, receiver)).status == 408, "and once only"
@@ -165,7 +165,7 @@ def test_a_server_that_was_tired_of_waiting_is_asked_on_a_new_connection(run: Ru
     run(body())
 
 
-def test_it_is_said_again_once_only_and_not_where_an_answer_has_begun(run: Run) -> None:
+def test_a_request_is_repeated_only_once_and_not_after_an_answer_has_begun(run: Run) -> None:
     async def body() -> None:
         for replies, connections in (
             ((OK, b"", b""), [0, 0, 1]),
@@ -178,7 +178,7 @@ def test_it_is_said_again_once_only_and_not_where_an_answer_has_begun(run: Run) 
                     await post(client, receiver)
                 asking = asyncio.ensure_future(post(client, receiver))
                 if replies[-1]:
-                    while len(receiver.requests) < 2:  # noqa: ASYNC110 - the server hears of it
+                    while len(receiver.requests) < 2:  # noqa: ASYNC110 - until the server notices
                         await asyncio.sleep(0.01)
                     receiver.writers[0].close()
                 with pytest.raises(HttpError, match="closed the connection") as caught:
@@ -189,7 +189,7 @@ def test_it_is_said_again_once_only_and_not_where_an_answer_has_begun(run: Run) 
     run(body())
 
 
-def test_what_must_not_be_said_twice_goes_over_a_connection_that_has_just_worked(
+def test_a_request_that_must_not_be_repeated_reuses_only_a_connection_that_just_worked(
     monkeypatch: pytest.MonkeyPatch, run: Run
 ) -> None:
     async def body() -> None:
@@ -212,7 +212,7 @@ def test_what_must_not_be_said_twice_goes_over_a_connection_that_has_just_worked
 def test_a_connection_that_somebody_on_the_way_has_forgotten_costs_seconds(
     monkeypatch: pytest.MonkeyPatch, authority: Authority | None, run: Run
 ) -> None:
-    monkeypatch.setattr(sockets, "UNHEARD_S", 0.3)
+    monkeypatch.setattr(sockets, "UNACKNOWLEDGED_S", 0.3)
 
     async def body() -> None:
         receiver = Receiver()
@@ -228,7 +228,7 @@ def test_a_connection_that_somebody_on_the_way_has_forgotten_costs_seconds(
 def test_where_one_kept_connection_gives_no_answer_the_others_are_not_tried(
     monkeypatch: pytest.MonkeyPatch, authority: Authority | None, run: Run
 ) -> None:
-    monkeypatch.setattr(sockets, "UNHEARD_S", HANGS_S)
+    monkeypatch.setattr(sockets, "UNACKNOWLEDGED_S", HANGS_S)
 
     async def body() -> None:
         receiver = Receiver()
@@ -244,7 +244,7 @@ def test_where_one_kept_connection_gives_no_answer_the_others_are_not_tried(
     run(body())
 
 
-def test_a_connection_is_asked_every_few_seconds_whether_it_is_still_there(run: Run) -> None:
+def test_an_idle_connection_is_probed_every_few_seconds(run: Run) -> None:
     """So a load balancer does not forget it, and one that was forgotten ends before it is needed."""
 
     async def body() -> None:
@@ -261,7 +261,7 @@ def test_a_connection_is_asked_every_few_seconds_whether_it_is_still_there(run: 
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL, 1)
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, 500)
             receiver.forget(0)
-            while not connection.is_closed:  # noqa: ASYNC110 - until the system says so
+            while not connection.is_closed:  # noqa: ASYNC110 - until the system notices
                 await asyncio.sleep(0.01)
 
     run(body())
@@ -273,7 +273,7 @@ def test_a_receiver_that_hangs_does_not_hold_an_attempt_without_a_limit_for_ever
         receiver = Receiver(b"HTTP/1.1 2")
         async with talking(receiver) as client:
             asking = asyncio.ensure_future(post(client, receiver, timeout_s=None))
-            while not receiver.requests:  # noqa: ASYNC110 - the server hears of it
+            while not receiver.requests:  # noqa: ASYNC110 - until the server notices
                 await asyncio.sleep(0.01)
             let_pass(client, LIMIT_S)
             with pytest.raises(HttpError, match=rf"^no answer within {LIMIT_S:g} s$") as caught:
@@ -335,7 +335,7 @@ def test_a_connection_that_is_taken_at_once_has_a_time_limit_of_its_own(run: Run
     run(body())
 
 
-def test_who_gives_up_late_takes_the_connection_from_nobody(run: Run) -> None:
+def test_a_request_cancelled_after_its_answer_leaves_the_connection_to_the_next(run: Run) -> None:
     async def body() -> None:
         receiver = Receiver()
         async with talking(receiver) as client:

@@ -11,7 +11,7 @@ from amfast.client.timeouts import Timeout, Timeouts
 from tests.support.virtual import VirtualClock, run_virtual
 
 
-def test_whoever_takes_too_long_is_interrupted_in_time_and_nobody_else() -> None:
+def test_only_what_takes_too_long_is_interrupted_and_on_time() -> None:
     chances = random.Random(1)
     cases = [(chances.choice((0.0, chances.uniform(0, 20))), chances.uniform(0, 20)) for _ in range(500)]
 
@@ -37,7 +37,7 @@ def test_whoever_takes_too_long_is_interrupted_in_time_and_nobody_else() -> None
     run_virtual(main)
 
 
-def test_who_is_cancelled_by_somebody_else_is_not_late() -> None:
+def test_a_cancellation_from_outside_is_no_timeout() -> None:
     async def main(_clock: VirtualClock) -> None:
         limits = Timeouts()
 

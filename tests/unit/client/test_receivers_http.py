@@ -132,7 +132,7 @@ def test_redirects_are_followed_with_the_right_method(status: int, method: str) 
     assert (b"application/json" in second) is (method == "POST")
 
 
-def test_redirects_are_not_followed_when_told_or_when_they_lead_nowhere() -> None:
+def test_redirects_are_not_followed_when_turned_off_or_without_a_location() -> None:
     assert talk(lambda _: reply(302, b"", "Location: /q"), post(follow=False))[0].status == 302
     assert talk(lambda _: reply(302), post())[0].status == 302
     assert talk(lambda _: reply(300, b"", "Location: /q"), post())[0].status == 300
@@ -181,7 +181,7 @@ def test_a_broken_answer_is_one_error(raw: bytes) -> None:
     assert "127.0.0.1" not in str(caught.value)
 
 
-def test_nobody_listening_is_said_without_the_address() -> None:
+def test_a_refused_connection_is_reported_without_the_address() -> None:
     async def elsewhere(client: NetworkClient, _url: str) -> Answer:
         return await post()(client, "http://127.0.0.1:1")
 
@@ -195,7 +195,7 @@ def test_a_host_that_takes_no_connection_is_given_up_and_nothing_is_lost(
     monkeypatch.setattr("amfast.client.sockets.CONNECT_S", 0.1)
     with socket.create_server(("127.0.0.1", 0), backlog=0) as full, contextlib.ExitStack() as stack:
         place = full.getsockname()
-        for _ in range(3):  # one waits to be accepted, and whoever else knocks is not heard
+        for _ in range(3):  # one waits to be accepted, and further ones are ignored
             knocking = stack.enter_context(socket.socket())
             knocking.setblocking(False)
             knocking.connect_ex(place)
@@ -211,7 +211,7 @@ def test_a_silent_server_runs_into_the_timeout() -> None:
 
 
 @pytest.mark.parametrize("by_proxy", [False, True])
-def test_a_request_whose_answer_is_lost_is_told_from_one_that_never_left(*, by_proxy: bool) -> None:
+def test_an_error_shows_whether_the_request_may_have_arrived(*, by_proxy: bool) -> None:
     async def ask(client: NetworkClient, url: str) -> Answer:
         config = HttpConfig(proxy_url=Url(url)) if by_proxy else HttpConfig()
         return await client.request(
@@ -234,11 +234,11 @@ def test_the_environment_names_no_proxy(monkeypatch: pytest.MonkeyPatch) -> None
     assert talk(lambda _: reply(200), post())[0].status == 200
 
 
-def test_large_libraries_are_not_imported_before_they_are_needed() -> None:
-    large = {"aiosmtplib", "botocore", "yaml"}
-    code = f"import sys, amfast.receivers.factory as t; t.build; print({large} & set(sys.modules))"
+def test_extras_are_not_imported_before_a_configuration_needs_them() -> None:
+    extras = {"botocore", "cryptography"}
+    code = f"import sys, amfast.receivers.factory as t; t.build; print({extras} & set(sys.modules))"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert done.stdout.strip() == "{'yaml'}"
+    assert done.stdout.strip() == "set()"
 
 
 @pytest.mark.parametrize(
@@ -302,7 +302,7 @@ def test_an_answer_that_is_no_http_is_not_asked_for_again(broken: bytes) -> None
     assert not caught.value.retry
 
 
-def test_an_announcement_is_no_answer() -> None:
+def test_an_interim_answer_is_skipped() -> None:
     answer, requests = talk(lambda _: b"HTTP/1.1 100 Continue\r\n\r\n" + reply(201, b"b"), post())
     assert (answer.status, answer.body, len(requests)) == (201, b"b", 1)
 
@@ -381,7 +381,7 @@ CHUNKED = b"HTTP/1.1 500 X\r\nTransfer-Encoding: chunked\r\n\r\n"
         (CHUNKED + b"0" * 10, b"0" * 100, 500),
     ],
 )
-def test_what_a_server_may_say_around_an_answer_is_bounded(
+def test_interim_answers_chunk_sizes_and_trailers_have_a_limit(
     begin: bytes, then: bytes, outcome: str | int
 ) -> None:
     taken = 0

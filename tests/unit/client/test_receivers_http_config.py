@@ -1,4 +1,4 @@
-"""What ``http_config`` makes of requests: who they say they are, how they are protected, and which way they go."""
+"""What ``http_config`` makes of requests: credentials, TLS and proxies."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import os
 import random
 import socket
 import ssl
+import sys
 import threading
 from collections.abc import Callable
 from pathlib import Path
@@ -206,8 +207,8 @@ def test_credentials_go_along_with_a_redirect_but_not_to_another_host() -> None:
 )
 def test_what_an_answer_repeats_of_the_secrets_in_the_request_is_not_shown(how: str) -> None:
     def echo(request: bytes) -> bytes:
-        said = b" ".join(line for line in request.splitlines() if line.startswith((b"Auth", b"X")))
-        return b"HTTP/1.1 400 X\r\nContent-Length: %d\r\n\r\n%s" % (len(said), said)
+        shown = b" ".join(line for line in request.splitlines() if line.startswith((b"Auth", b"X")))
+        return b"HTTP/1.1 400 X\r\nContent-Length: %d\r\n\r\n%s" % (len(shown), shown)
 
     answer = post([Server(echo)], config(how))
     with pytest.raises(NotifyError, match=r"unexpected status code 400: (X|Authorization): <secret>$"):
@@ -412,7 +413,7 @@ def test_a_proxy_of_the_environment_that_cannot_be_used_is_not_passed_by(
 
 
 @pytest.mark.parametrize(
-    ("scheme", "reply", "said"),
+    ("scheme", "reply", "shown"),
     [
         ("socks5", b"", "the proxy closed the connection"),
         ("socks5", b"\x05", "the proxy closed the connection"),
@@ -436,7 +437,7 @@ def test_a_proxy_of_the_environment_that_cannot_be_used_is_not_passed_by(
 )
 @pytest.mark.parametrize("run", [asyncio.run, uvloop.run])
 def test_a_proxy_that_makes_no_connection_is_one_error(
-    scheme: str, reply: bytes, said: str, run: Callable[[Any], None]
+    scheme: str, reply: bytes, shown: str, run: Callable[[Any], None]
 ) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.read(500)
@@ -455,7 +456,7 @@ def test_a_proxy_that_makes_no_connection_is_one_error(
             await client.close()
             server.close()
 
-    with pytest.raises(HttpError, match=f"{said}$") as caught:
+    with pytest.raises(HttpError, match=f"{shown}$") as caught:
         run(ask())
     assert (caught.value.retry, caught.value.lost) == (True, False)
 
@@ -501,7 +502,7 @@ def test_what_can_never_be_sent_is_refused_before_the_first_request(monkeypatch:
         return str(raised.value)
 
     signing = config(f"oauth2: {{client_id: c, token_url: 'http://t', grant_type: '{JWT_GRANT}'}}")
-    monkeypatch.setattr("importlib.util.find_spec", lambda _: None)
+    monkeypatch.setitem(sys.modules, "cryptography.hazmat.primitives.serialization", None)
     assert "pip install 'amfast[jwt]'" in refusal(signing)
     assert "tls_config: cannot read none: No such" in refusal(config("tls_config: {ca_file: none}"))
     by_reference = HttpConfig(tls_config=TlsConfig(cert_file="a", key_ref="b"))
@@ -510,15 +511,15 @@ def test_what_can_never_be_sent_is_refused_before_the_first_request(monkeypatch:
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "shown"),
     [
         ("basic_auth: {username: u, password_ref: p}", "password_ref"),
         ("tls_config: {ca_ref: p}", "ca_ref"),
         ("oauth2: {client_id: c, token_url: 'http://t', client_secret_ref: s}", "oauth2.client_secret_ref"),
     ],
 )
-def test_what_names_a_secret_manager_is_told_with_its_place(text: str, said: str) -> None:
+def test_a_reference_to_a_secret_manager_is_reported_with_its_place(text: str, shown: str) -> None:
     whole = loads(file(text), "am.yml")
     (line,) = whole.unsupported
     where = "receivers[0].webhook_configs[0].http_config"
-    assert line.endswith(f"{where}: {said} names something in a secret manager, and there is none")
+    assert line.endswith(f"{where}: {shown} names something in a secret manager, and there is none")

@@ -124,7 +124,7 @@ def test_a_key_with_a_passphrase_is_an_error_and_asks_nobody(inline, authority):
     )
 
 
-def test_old_servers_are_spoken_to_as_far_as_go_does(authority):
+def test_old_tls_versions_work_as_far_as_they_do_in_go(authority):
     trusted = TlsConfig(ca_file=str(authority.file))
     assert shake_hands(trusted, authority.sign("small", rsa_bits=1024)) == "TLSv1.3"
     old = {"maximum_version": ssl.TLSVersion.TLSv1_2}

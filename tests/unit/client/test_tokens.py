@@ -150,7 +150,7 @@ def test_a_token_is_forgotten_with_its_configuration() -> None:
     run_virtual(scenario)
 
 
-def test_parameters_must_not_replace_what_the_grant_says() -> None:
+def test_endpoint_parameters_must_not_replace_those_of_the_grant() -> None:
     async def scenario(clock: VirtualClock) -> None:
         config = replace(CONFIG, scopes=("a",), endpoint_params=(("scope", "b"),))
         with pytest.raises(HttpError, match="must not set scope"):

@@ -9,14 +9,20 @@ from types import ModuleType
 
 import pytest
 
+from amfast.receivers import prompt_sender, sender
+
 PAGE = Path(__file__).parents[3] / "docs" / "adding-a-receiver.md"
 
 
-def test_the_example_sends_what_its_test_says(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_example_of_the_manual_passes_its_own_test(monkeypatch: pytest.MonkeyPatch) -> None:
     blocks = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
     names = ("amfast.config.receivers.pigeon", "amfast.receivers.pigeon", "test_pigeon")
     for name, block in zip(names, blocks, strict=True):
         module = ModuleType(name)
         monkeypatch.setitem(sys.modules, name, module)
         exec(compile(block, f"{PAGE}: {name}", "exec"), vars(module))
-    module.test_a_message_says_who_gets_it()
+    module.test_a_message_names_its_addressee()
+
+
+def test_the_import_of_messenger_that_the_manual_once_showed_still_works() -> None:
+    assert prompt_sender.Messenger is sender.Messenger

@@ -22,24 +22,24 @@ receivers: [{{name: r, {0}}}]
 
 
 class Guard(People):
-    """Takes only who says the word that is the right one now."""
+    """Accepts only requests with the token that is valid now."""
 
     word = "new"
 
     async def request(self, method: str, url: str, *, body: bytes, **options: object) -> Answer:
         config = options["config"]
         file = config.authorization.credentials_file  # type: ignore[attr-defined]
-        said = Path(file).read_text()
+        token = Path(file).read_text()
         await self._clock.sleep(0.01)
-        if said != self.word:
+        if token != self.word:
             return Answer(401, b"", {})
         return await super().request(method, url, body=body, **options)
 
 
-def told(
+def delivered_at(
     folder: Path, config: str, changes: Mapping[float, Callable[[], object]], people: type[People] = People
 ) -> list[float]:
-    """When people were told of an alert, while something is done with the files at some times."""
+    """Return when an alert was delivered, while the files are changed at given times."""
 
     async def main(clock: VirtualClock) -> list[float]:
         receiver = people(clock)
@@ -66,7 +66,7 @@ def test_a_file_that_is_not_there_for_a_moment_is_read_a_moment_later(tmp_path: 
     file = tmp_path / "file"
     file.write_text("http://h/")
     take_away = (lambda: file.write_text("")) if empty else file.unlink
-    assert told(tmp_path, URL_IN_FILE, {29: take_away, 31: lambda: file.write_text("http://h/")}) == [
+    assert delivered_at(tmp_path, URL_IN_FILE, {29: take_away, 31: lambda: file.write_text("http://h/")}) == [
         pytest.approx(31, abs=1)
     ]
 
@@ -76,7 +76,7 @@ def test_who_is_refused_with_a_token_that_is_being_replaced_tries_again(tmp_path
     file = tmp_path / "file"
     file.write_text(first)
     change = {30.005 if first else 31: lambda: file.write_text("new")}
-    assert told(tmp_path, TOKEN_IN_FILE, change, Guard) == [pytest.approx(31, abs=1)]
+    assert delivered_at(tmp_path, TOKEN_IN_FILE, change, Guard) == [pytest.approx(31, abs=1)]
 
 
 def test_who_is_refused_with_a_token_that_stays_gives_up(
@@ -84,7 +84,7 @@ def test_who_is_refused_with_a_token_that_stays_gives_up(
 ) -> None:
     file = tmp_path / "file"
     file.write_text("old")
-    assert told(tmp_path, TOKEN_IN_FILE, {40: lambda: file.write_text("new")}, Guard) == []
+    assert delivered_at(tmp_path, TOKEN_IN_FILE, {40: lambda: file.write_text("new")}, Guard) == []
     (failed,) = (vars(one)["attrs"]["err"] for one in caplog.records if "next interval" in one.message)
     assert failed == "unexpected status code 401"
 
@@ -92,7 +92,7 @@ def test_who_is_refused_with_a_token_that_stays_gives_up(
 def test_the_log_names_the_file(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     file = tmp_path / "file"
     file.write_text("")
-    told(tmp_path, TOKEN_IN_FILE, {40: lambda: file.write_text("new")}, Guard)
+    delivered_at(tmp_path, TOKEN_IN_FILE, {40: lambda: file.write_text("new")}, Guard)
     (trying,) = (vars(one)["attrs"]["err"] for one in caplog.records if "trying again" in one.message)
     assert trying == f"unexpected status code 401 ({file} is empty)"
 

@@ -1,4 +1,4 @@
-"""incident.io: how much of a large group it is told, by whom, and what its answers mean."""
+"""incident.io: how large groups are truncated, which token is sent, and what its answers mean."""
 
 from __future__ import annotations
 
@@ -40,16 +40,16 @@ def large(count: int, size: int, **more: Any) -> list[Alert]:
     return [alert(n=f"{n:04}", annotations={"text": "x" * size}, **more) for n in range(count)]
 
 
-def test_of_a_large_group_as_much_is_told_as_incident_io_takes() -> None:
+def test_a_large_group_is_truncated_to_the_limit_of_incident_io() -> None:
     request = send(*large(100, 10_000))
-    said = json.loads(request["body"])
+    content = json.loads(request["body"])
     assert MOST * 0.95 < len(request["body"]) <= MOST
-    assert len(said["alerts"]) + said["truncatedAlerts"] == 100
+    assert len(content["alerts"]) + content["truncatedAlerts"] == 100
 
 
-def test_one_alert_is_told_however_large_it_is() -> None:
-    said = json.loads(send(*large(3, MOST))["body"])
-    assert (len(said["alerts"]), said["truncatedAlerts"]) == (1, 2)
+def test_one_alert_is_sent_however_large_it_is() -> None:
+    content = json.loads(send(*large(3, MOST))["body"])
+    assert (len(content["alerts"]), content["truncatedAlerts"]) == (1, 2)
 
 
 def test_what_is_cut_off_can_still_fire() -> None:
@@ -74,9 +74,9 @@ def test_a_time_limit_is_that_of_the_request() -> None:
 
 
 def test_the_reason_for_a_refusal_stands_in_the_error() -> None:
-    said = b'{"type":"validation_error","status":422,"errors":[{"code":"x","message":"no such field"}]}'
+    content = b'{"type":"validation_error","status":422,"errors":[{"code":"x","message":"no such field"}]}'
     with pytest.raises(NotifyError, match=r"^unexpected status code 422: no such field$"):
-        send(alert(a="1"), answer=Answer(422, said, {}))
+        send(alert(a="1"), answer=Answer(422, content, {}))
 
 
 @pytest.mark.parametrize(

@@ -25,8 +25,8 @@ LOST = HttpError("the server closed the connection", lost=True)
 NO_SERVER = HttpError("cannot connect: refused")
 
 
-def answer(said: Any, status: int = 200) -> Answer:
-    return Answer(status, json.dumps(said).encode(), {})
+def answer(content: Any, status: int = 200) -> Answer:
+    return Answer(status, json.dumps(content).encode(), {})
 
 
 def found(*categories: str) -> Answer:
@@ -64,8 +64,8 @@ def error_after(*answers: Answer | HttpError, **config: Any) -> NotifyError:
 
 
 def fields_of(request: dict[str, Any]) -> dict[str, Any]:
-    said: dict[str, Any] = json.loads(request["body"])["fields"]
-    return said
+    content: dict[str, Any] = json.loads(request["body"])["fields"]
+    return content
 
 
 @pytest.mark.parametrize("failure", [LOST, NO_SERVER])
@@ -95,15 +95,15 @@ def test_no_issue_is_opened_when_the_answer_to_the_search_is_not_whole(body: byt
 
 
 def test_what_jira_complains_of_stands_in_the_error() -> None:
-    said = {"errorMessages": ["Something is wrong."], "errors": {"project": "valid project is required"}}
-    error = error_after(NONE, answer(said, 400))
+    content = {"errorMessages": ["Something is wrong."], "errors": {"project": "valid project is required"}}
+    error = error_after(NONE, answer(content, 400))
     assert str(error) == (
         "unexpected status code 400: Something is wrong: project: valid project is required"
     )
     assert (error.retry, error.reason) == (False, "clientError")
 
 
-def test_who_may_not_search_is_told_so_and_not_tried_again() -> None:
+def test_a_forbidden_search_is_reported_and_not_retried() -> None:
     error = error_after(Answer(401, b'{"errorMessages": ["log in"]}', {}))
     assert (str(error), error.retry, error.reason) == (
         "unexpected status code 401: log in",
@@ -113,8 +113,8 @@ def test_who_may_not_search_is_told_so_and_not_tried_again() -> None:
 
 
 def test_a_refusal_that_names_no_field_is_one() -> None:
-    for said in (b"", b"{}", b'{"errors": null}'):
-        assert "unexpected status code 400" in str(error_after(NONE, Answer(400, said, {})))
+    for content in (b"", b"{}", b'{"errors": null}'):
+        assert "unexpected status code 400" in str(error_after(NONE, Answer(400, content, {})))
 
 
 def test_an_issue_is_opened_without_the_fields_that_jira_refuses() -> None:
@@ -146,7 +146,7 @@ def test_a_summary_is_one_line() -> None:
 
 
 @pytest.mark.parametrize("text", ["", " \n", "{{ .Nothing }}"])
-def test_an_issue_whose_summary_says_nothing_has_the_default_one(text: str) -> None:
+def test_an_issue_with_a_blank_summary_gets_the_default_one(text: str) -> None:
     _, opened = send(NONE, DONE, summary=JiraField(text))
     assert fields_of(opened)["summary"].startswith("[FIRING:1] X")
 
@@ -155,8 +155,8 @@ def test_an_issue_is_opened_although_a_template_fails() -> None:
     (_, opened), trouble = send_with_trouble(
         NONE, DONE, description=JiraField("down: {{ .Nothing }}"), fields={"cf": "{{ .Nothing }}"}
     )
-    said = fields_of(opened)
-    assert (said["description"], said["cf"]) == (f"down: {FAILED}", FAILED)
+    content = fields_of(opened)
+    assert (content["description"], content["cf"]) == (f"down: {FAILED}", FAILED)
     assert "can't evaluate field Nothing" in trouble
 
 

@@ -22,7 +22,7 @@ def mattermost(http: GivenHttp) -> Mattermost:
 
 
 @pytest.mark.parametrize("body", [b"ok", b"", b'{"cut o'])
-def test_a_message_was_taken_whatever_is_said_of_it(body: bytes) -> None:
+def test_a_message_counts_as_delivered_whatever_the_body_of_the_answer(body: bytes) -> None:
     http = GivenHttp([Answer(200, body, {})])
     notify(mattermost(http), alert(alertname="X"))
     assert [one["url"] for one in http.asked] == [HOOK.reveal()]

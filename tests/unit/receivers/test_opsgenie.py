@@ -98,7 +98,7 @@ def test_a_template_that_fails_keeps_nobody_from_being_woken() -> None:
     assert "can't evaluate field Nothing" in notification.trouble
 
 
-def test_an_open_alert_whose_text_cannot_be_changed_counts_as_told() -> None:
+def test_an_open_alert_whose_text_cannot_be_changed_counts_as_notified() -> None:
     http = GivenHttp([TAKEN, REFUSED, TAKEN])
     notification = send(http, update_alerts=True)
     assert [one["method"] for one in http.asked] == ["POST", "PUT", "PUT"]

@@ -69,7 +69,7 @@ def test_an_event_that_is_not_taken_fails_as_in_alertmanager(
     assert (str(error), error.retry, error.reason) == (text, retry, reason)
 
 
-def test_api_1_says_403_when_too_much_has_come() -> None:
+def test_a_403_of_api_1_is_a_rate_limit_and_is_retried() -> None:
     assert refused(Answer(403, b"", {}), **V1).retry
 
 
@@ -104,7 +104,7 @@ def test_an_event_of_api_1_without_description_follows_with_one() -> None:
     assert [event["description"] for event in sent(http)] == [" ", "[FIRING:1] X "]
 
 
-def test_what_cannot_be_said_better_is_not_said_twice() -> None:
+def test_a_refused_event_that_cannot_be_simplified_is_not_sent_twice() -> None:
     for config in ({}, V1):
         http = GivenHttp([REFUSED])
         with pytest.raises(NotifyError):

@@ -95,7 +95,7 @@ def test_a_template_that_fails_keeps_nobody_from_being_woken(is_html: bool) -> N
     assert "can't evaluate field Nothing" in notification.trouble
 
 
-def test_a_message_of_which_nothing_is_left_tells_of_the_alerts() -> None:
+def test_a_message_that_fails_entirely_falls_back_to_the_default_text() -> None:
     http = GivenHttp([TAKEN])
     send(http, message="{{ .Nothing }}")
     assert "alertname = X" in sent(http)[0]["message"]

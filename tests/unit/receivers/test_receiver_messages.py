@@ -1,4 +1,4 @@
-"""What each kind of receiver is told, beside what Alertmanager was seen to tell it.
+"""Compares what each kind of receiver gets with what Alertmanager was recorded to send.
 
 The cases are those of ``tests/support/receivers.py``. Here they pass through a node on virtual time, without a network.
 """
@@ -70,10 +70,10 @@ class Outside(People):
         parts, proxy = urlsplit(url), config.proxy_url
         place = self._places[(parts if proxy is None else urlsplit(proxy.reveal())).port or 0]
         asked = url if proxy is not None and parts.scheme == "http" else url.partition(parts.netloc)[2] or "/"
-        said = (*headers.items(), *own_headers(config, is_foreign=False))
+        content = (*headers.items(), *own_headers(config, is_foreign=False))
         event: dict[str, Any] = {
             "request": f"{method} {asked}",
-            "headers": sorted([name.lower(), place.named(value)] for name, value in said),
+            "headers": sorted([name.lower(), place.named(value)] for name, value in content),
         }
         place.seen.append(event)
         status, fields, text = place.reply(event, (body or b"").decode())
@@ -150,7 +150,7 @@ def seen(kind: str, folder: Path) -> Seen:
 
 
 def messages(steps: list[list[dict[str, Any]]]) -> list[list[dict[str, Any]]]:
-    """What the integrations say."""
+    """Return what the integrations send."""
     for event in (event for step in steps for event in step):
         event["headers"] = [one for one in event["headers"] if one.partition(":")[0] not in ELSEWHERE]
         if event["request"] == "a mail":
@@ -159,7 +159,7 @@ def messages(steps: list[list[dict[str, Any]]]) -> list[list[dict[str, Any]]]:
 
 
 @pytest.mark.parametrize("kind", kinds())
-def test_a_receiver_is_told_what_alertmanager_tells_it(
+def test_a_receiver_gets_what_alertmanager_sends_it(
     kind: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name, value in environment(tmp_path).items():

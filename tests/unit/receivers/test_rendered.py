@@ -52,7 +52,7 @@ def rendered(text: str) -> object:
         ("tab\there\x00", "tab\there\x00"),
     ],
 )
-def test_a_rendered_text_is_what_it_says_as_yaml(text, value):
+def test_a_rendered_text_is_read_as_yaml(text, value):
     assert rendered(text) == value
 
 
@@ -86,7 +86,7 @@ def test_a_few_aliases_do_not_become_a_world_of_values():
         ),
     ).filter(lambda value: not isinstance(value, str))
 )
-def test_json_in_a_text_becomes_what_it_says(value):
+def test_json_in_a_text_becomes_its_value(value):
     assert rendered(json.dumps(value)) == value
 
 

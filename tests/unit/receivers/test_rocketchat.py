@@ -1,4 +1,4 @@
-"""What Rocket.Chat's answers mean, and who is told the token."""
+"""What Rocket.Chat's answers mean, and which servers get the token."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def test_a_message_was_not_taken(answer: Answer | HttpError, text: str, retry: b
     assert (str(caught.value), caught.value.retry, caught.value.reason) == (text, retry, reason)
 
 
-def test_only_the_server_itself_is_told_the_token(tmp_path: Path) -> None:
+def test_the_token_does_not_follow_a_redirect_to_another_domain(tmp_path: Path) -> None:
     file, http = tmp_path / "token", GivenHttp([TAKEN])
     file.write_text("T1\n")
     notify(rocketchat(http, token_file=str(file)), alert(alertname="X"))

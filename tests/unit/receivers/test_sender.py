@@ -89,7 +89,7 @@ def test_no_answer_is_a_reason_to_try_again() -> None:
         ({"retry-after": "Wed, 21 Oct 2026 07:28:00 GMT"}, 0),
     ],
 )
-def test_too_many_requests_are_tried_again_when_the_server_says(
+def test_a_rate_limited_request_is_retried_at_the_time_that_the_server_names(
     headers: dict[str, str], after_s: float
 ) -> None:
     error = refused(GivenHttp([Answer(429, b"", headers)]))
@@ -127,7 +127,7 @@ def test_a_file_without_an_address_is_named(content: bytes | None, why: str, tmp
 
 
 @pytest.mark.parametrize("body", [b"", b"<html>", b"[1]", b'{"a": 1', b"\xff", b"[" * 60_000, b"1" * 60_000])
-def test_an_answer_that_is_no_json_object_says_nothing(body: bytes) -> None:
+def test_an_answer_that_is_no_json_object_has_no_members(body: bytes) -> None:
     assert members(Answer(200, body, {})) == {}
 
 
@@ -135,7 +135,7 @@ def test_a_text_from_outside_is_shown_in_short_and_on_one_line() -> None:
     assert shown("no\r\n\x00such\ud800  thing" + " " * 300 + "x") == "no such thing"
 
 
-def test_metrics_tell_failures_apart_by_status() -> None:
+def test_metrics_classify_failures_by_status() -> None:
     reasons = [reason_of(status) for status in (401, 403, 404, 429, 503, 302, 0)]
     assert reasons == [
         "authError",

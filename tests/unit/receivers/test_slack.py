@@ -111,7 +111,7 @@ def test_an_error_names_the_channel_and_no_secret() -> None:
     )
 
 
-def test_a_template_that_fails_says_so_and_everything_else_is_said(caplog: pytest.LogCaptureFixture) -> None:
+def test_a_failing_template_is_marked_and_the_rest_is_sent(caplog: pytest.LogCaptureFixture) -> None:
     http = GivenHttp([OK])
     broken = "{{ .CommonLabels.alertname }} is {{ .Nothing }}"
     config = {"channel": broken, "color": broken, "title": broken, "pretext": "{{ .Nothing }}"}
@@ -129,7 +129,7 @@ def test_a_template_that_fails_says_so_and_everything_else_is_said(caplog: pytes
     assert all("can't evaluate field Nothing" in record.attrs["err"] for record in caplog.records)
 
 
-def test_a_text_without_end_is_cut_before_it_says_that_it_failed() -> None:
+def test_an_endless_text_is_cut_before_the_remark_that_it_failed() -> None:
     http = GivenHttp([OK])
     notify(slack(http, text="x" * 5000 + "{{ .Nothing }}"), alert(alertname="X"))
     text = posted(http)[0][1]["attachments"][0]["text"]

@@ -77,7 +77,7 @@ class Place(RecordingServer):
     role_ends: str = "2999-01-01T00:00:00Z"
 
     def named(self, text: str) -> str:
-        return text  # signatures are over what was said
+        return text  # signatures cover the original text
 
     def reply(self, event: dict[str, Any], body: str) -> Reply:
         event["body"] = body
@@ -134,8 +134,8 @@ def signer(event: Mapping[str, Any], secret: str) -> str:
     def sha256(text: str) -> str:
         return hashlib.sha256(text.encode()).hexdigest()
 
-    said = [f"{name}:{headers[name]}" for name in names.split(";")]
-    request = "\n".join([method, path, "", *said, "", names, sha256(event["body"])])
+    content = [f"{name}:{headers[name]}" for name in names.split(";")]
+    request = "\n".join([method, path, "", *content, "", names, sha256(event["body"])])
     seal = f"AWS4{secret}".encode()
     for part in scope.split("/"):
         seal = hmac.digest(seal, part.encode(), "sha256")
@@ -152,7 +152,7 @@ def test_a_request_is_signed_with_the_keys_of_the_configuration() -> None:
     assert signer(event, "SECRET") == "AKID eu-west-1/sns/aws4_request"
 
 
-def test_what_the_configuration_does_not_say_comes_from_the_environment(
+def test_settings_missing_from_the_configuration_come_from_the_environment(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     names = {"ACCESS_KEY_ID": "ENV", "SECRET_ACCESS_KEY": "S", "SESSION_TOKEN": "T", "REGION": "us-east-2"}
@@ -165,7 +165,7 @@ def test_what_the_configuration_does_not_say_comes_from_the_environment(
     assert dict(event["headers"])["x-amz-security-token"] == "T"
 
 
-def test_a_profile_says_who_we_are(tmp_path: Path) -> None:
+def test_credentials_come_from_a_profile(tmp_path: Path) -> None:
     (tmp_path / "aws-credentials").write_text("[team]\naws_access_key_id=P\naws_secret_access_key=S\n")
     (tmp_path / "aws-config").write_text("[profile team]\nregion=eu-north-1\n")
     place = Place()
@@ -180,8 +180,8 @@ def test_a_role_is_taken_on_once_and_while_others_go_on(monkeypatch: pytest.Monk
     )
     asked, *sent = place.seen
     assert signer(asked, "SECRET") == "AKID eu-west-1/sts/aws4_request"
-    said = parse_qs(asked["body"])
-    assert (said["RoleArn"], said["ExternalId"]) == (["arn:aws:iam::1:role/r"], ["EXT"])
+    content = parse_qs(asked["body"])
+    assert (content["RoleArn"], content["ExternalId"]) == (["arn:aws:iam::1:role/r"], ["EXT"])
     assert [signer(event, "ROLES SECRET") for event in sent] == ["ROLE eu-west-1/sns/aws4_request"] * 2
     assert dict(sent[0]["headers"])["x-amz-security-token"] == "TOKEN"
 
@@ -237,7 +237,7 @@ def test_credentials_that_were_found_are_looked_for_again_when_aws_refuses_them(
         (Sigv4(profile="team"), "AWS: The config profile (team) could not be found"),
     ],
 )
-def test_who_cannot_sign_is_told_why(sigv4: Sigv4, why: str) -> None:
+def test_a_failure_to_sign_is_reported_with_its_cause(sigv4: Sigv4, why: str) -> None:
     place = Place()
     with pytest.raises(NotifyError) as caught:
         publish(place, sigv4=sigv4)
@@ -261,7 +261,7 @@ def test_the_address_follows_from_the_region(region: str, address: str | None) -
         assert asyncio.run(aws.address()) == address
 
 
-def test_who_we_are_is_said_by_the_signature_alone() -> None:
+def test_only_the_signature_authenticates_a_request() -> None:
     http = HttpConfig(basic_auth=BasicAuth(username="u", password=Secret("p")))
     place = Place()
     publish(place, http_config=http)
@@ -277,9 +277,9 @@ def sent(*answers: Answer, **config: Any) -> tuple[list[dict[str, str]], Notific
     """The messages that a notification takes."""
     http = GivenHttp(answers)
     given = {"api_url": "http://sns", "sigv4": KEYS, "topic_arn": "arn:t", "message": "text", "subject": ""}
-    told = notify(Sns(SnsConfig(**(given | config)), 0, http, renderer(), at_once), alert(alertname="X"))
+    attempted = notify(Sns(SnsConfig(**(given | config)), 0, http, renderer(), at_once), alert(alertname="X"))
     bodies = [parse_qs(one["body"].decode(), keep_blank_values=True) for one in http.asked]
-    return [{name: value for name, (value,) in body.items()} for body in bodies], told
+    return [{name: value for name, (value,) in body.items()} for body in bodies], attempted
 
 
 def answer(reply: Reply) -> Answer:
@@ -291,17 +291,17 @@ DONE = Answer(200, PUBLISHED.encode(), {})
 
 def test_a_message_with_a_subject_that_aws_refuses_is_sent_with_another() -> None:
     no = answer(refused("InvalidParameter", "Invalid parameter: Subject"))
-    (first, second), told = sent(no, DONE, subject="a\nb" + "c" * 200)
+    (first, second), attempted = sent(no, DONE, subject="a\nb" + "c" * 200)
     assert (first["Subject"], second["Subject"]) == ("a\nb" + "c" * 200, "a b" + "c" * 96)
     assert first["Message"] == second["Message"] == "text"
-    assert told.trouble == "unexpected status code 400: InvalidParameter: Invalid parameter: Subject"
+    assert attempted.trouble == "unexpected status code 400: InvalidParameter: Invalid parameter: Subject"
 
 
 def test_a_template_that_fails_keeps_no_message_back() -> None:
-    (said,), told = sent(DONE, message="{{ .Status }} {{ .No }}", subject="{{ .No }}")
-    assert said["Message"] == "firing (the template failed, see the log)"
-    assert said["Subject"].startswith("[FIRING:1]")
-    assert "can't evaluate field No" in told.trouble
+    (content,), attempted = sent(DONE, message="{{ .Status }} {{ .No }}", subject="{{ .No }}")
+    assert content["Message"] == "firing (the template failed, see the log)"
+    assert content["Subject"].startswith("[FIRING:1]")
+    assert "can't evaluate field No" in attempted.trouble
 
 
 def test_attributes_without_a_value_are_left_out_when_aws_refuses_them() -> None:
@@ -311,7 +311,7 @@ def test_attributes_without_a_value_are_left_out_when_aws_refuses_them() -> None
     assert second["MessageAttributes.entry.1.Name"] == "b"
 
 
-def test_a_message_without_text_says_its_subject_when_aws_refuses_it() -> None:
+def test_a_refused_message_without_text_is_sent_with_its_subject_as_text() -> None:
     no = answer(refused("InvalidParameter", "Invalid parameter: Empty message"))
     messages, _ = sent(no, DONE, message=" \n", subject="S")
     assert [one["Message"] for one in messages] == [" \n", "S"]
@@ -336,8 +336,8 @@ def test_an_ordered_topic_takes_all_news_of_a_group() -> None:
         http = GivenHttp([DONE])
         config = SnsConfig(api_url="http://sns", sigv4=KEYS, topic_arn="arn:t.fifo")
         notify(Sns(config, 0, http, renderer(), at_once), *alerts)
-        said = parse_qs(http.asked[0]["body"].decode())
-        return said["MessageGroupId"][0], said["MessageDeduplicationId"][0]
+        content = parse_qs(http.asked[0]["body"].decode())
+        return content["MessageGroupId"][0], content["MessageDeduplicationId"][0]
 
     first = numbers(alert(alertname="X"))
     again = numbers(alert(alertname="X"))
@@ -383,7 +383,7 @@ def test_an_answer_without_words_is_enough() -> None:
     assert len(sent(Answer(200, b'{"ok": true}', {}))[0]) == 1
 
 
-def test_without_its_library_a_receiver_says_how_to_install_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_botocore_the_error_explains_how_to_install_it(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "botocore.session", None)
     receiver = Receiver(name="team", integrations=(SnsConfig(topic_arn="t", http_config=HttpConfig()),))
     with pytest.raises(AmfastError) as caught:

@@ -23,8 +23,8 @@ SENT = Answer(200, b'{"ok":true,"result":{}}', {})
 
 
 def refused(code: int, description: str, **parameters: int) -> Answer:
-    said = {"ok": False, "error_code": code, "description": description, "parameters": parameters}
-    return Answer(code, json.dumps(said).encode(), {})
+    content = {"ok": False, "error_code": code, "description": description, "parameters": parameters}
+    return Answer(code, json.dumps(content).encode(), {})
 
 
 def send(*answers: Answer | HttpError, **config: Any) -> list[dict[str, str]]:
@@ -112,7 +112,7 @@ def test_what_is_refused_whatever_we_do_is_not_sent_on_and_on(refusals: list[Ans
         ),
     ],
 )
-def test_a_refusal_is_tried_again_when_telegram_says(
+def test_a_refusal_is_retried_at_the_time_that_telegram_names(
     answer: Answer, reason: str, after_s: float, text: str
 ) -> None:
     error = error_after(answer)
@@ -133,24 +133,26 @@ def test_an_answer_that_repeats_the_token_is_quoted_without_it() -> None:
     assert "ABC" not in str(error_after(refused(400, "no bot 123:ABC")))
 
 
-def test_the_log_is_told_why_a_message_was_sent_otherwise_than_configured() -> None:
+def test_the_log_shows_why_a_message_was_sent_otherwise_than_configured() -> None:
     http = GivenHttp([refused(400, "Bad Request: can't parse entities of 123:ABC"), SENT])
     config = TelegramConfig(api_url=Url("http://t"), bot_token=Secret("123:ABC"), chat_id=5)
-    told = notify(Telegram(config, 0, http, renderer(), at_once), alert(alertname="X"))
-    assert told.trouble == "Telegram refused the message: Bad Request: can't parse entities of <secret>"
+    attempted = notify(Telegram(config, 0, http, renderer(), at_once), alert(alertname="X"))
+    assert attempted.trouble == "Telegram refused the message: Bad Request: can't parse entities of <secret>"
 
 
 @pytest.mark.parametrize("parse_mode", ["HTML", "MarkdownV2"])
 def test_a_message_whose_template_fails_arrives_as_far_as_it_goes(parse_mode: str) -> None:
-    said = send(SENT, parse_mode=parse_mode, message="<b>{{ .Status }}</b> {{ .Alerts.Nothing }}")[0]["text"]
-    assert said == "<b>firing</b> (the template failed, see the log)"
-    said = send(SENT, parse_mode=parse_mode, message="{{ .Nothing }}")[0]["text"]
-    assert said.startswith("Alerts Firing:")
+    content = send(SENT, parse_mode=parse_mode, message="<b>{{ .Status }}</b> {{ .Alerts.Nothing }}")[0][
+        "text"
+    ]
+    assert content == "<b>firing</b> (the template failed, see the log)"
+    content = send(SENT, parse_mode=parse_mode, message="{{ .Nothing }}")[0]["text"]
+    assert content.startswith("Alerts Firing:")
 
 
 def test_html_that_is_left_open_arrives_as_plain_text() -> None:
-    (said,) = send(SENT, message='<a href="{{ .Status }}>')
-    assert ("parse_mode" in said, said["text"]) == (False, '<a href="firing>')
+    (content,) = send(SENT, message='<a href="{{ .Status }}>')
+    assert ("parse_mode" in content, content["text"]) == (False, '<a href="firing>')
 
 
 def test_token_and_chat_may_stand_in_files(tmp_path: Path) -> None:

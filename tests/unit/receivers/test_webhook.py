@@ -187,7 +187,7 @@ def test_the_url_file_is_read_and_trimmed_each_time(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("content", "said"),
+    ("content", "shown"),
     [
         (None, "cannot read url_file"),
         (b" \n", "is empty"),
@@ -200,12 +200,12 @@ def test_the_url_file_is_read_and_trimmed_each_time(tmp_path: Path) -> None:
     ],
 )
 def test_an_unusable_url_file_is_a_permanent_failure(
-    tmp_path: Path, content: bytes | None, said: str
+    tmp_path: Path, content: bytes | None, shown: str
 ) -> None:
     file = tmp_path / "url"
     if content is not None:
         file.write_bytes(content)
-    with pytest.raises(NotifyError, match=said) as caught:
+    with pytest.raises(NotifyError, match=shown) as caught:
         send(FakeHttp(), WebhookConfig(url_file=str(file)))
     assert not caught.value.retry
     assert "SECRET" not in str(caught.value)
@@ -269,7 +269,7 @@ def test_a_payload_may_be_a_single_text() -> None:
     assert http.posts[0]["body"] == b'"firing!"\n'
 
 
-def test_a_payload_is_about_the_alerts_that_are_told() -> None:
+def test_a_payload_sees_only_the_alerts_within_max_alerts() -> None:
     http = FakeHttp()
     config = WebhookConfig(url=Secret("http://h/"), max_alerts=2, payload="{{ len .Alerts }}")
     send(http, config, *(alert(a=str(n)) for n in range(3)))
@@ -277,7 +277,7 @@ def test_a_payload_is_about_the_alerts_that_are_told() -> None:
 
 
 @pytest.mark.parametrize(
-    ("payload", "said"),
+    ("payload", "shown"),
     [
         (
             "{{ .Nothing }}",
@@ -289,12 +289,12 @@ def test_a_payload_is_about_the_alerts_that_are_told() -> None:
     ],
 )
 def test_a_payload_that_cannot_be_rendered_is_a_permanent_failure_and_nothing_is_posted(
-    payload: str, said: str
+    payload: str, shown: str
 ) -> None:
     http = FakeHttp()
     with pytest.raises(NotifyError) as caught:
         send(http, WebhookConfig(url=Secret("http://h/"), payload=payload), alert(nan=".nan"))
-    assert said in str(caught.value)
+    assert shown in str(caught.value)
     assert not caught.value.retry
     assert http.posts == []
 
@@ -362,7 +362,7 @@ def sink() -> Iterator[PostSink]:
 def test_the_body_is_what_a_running_alertmanager_posts(tmp_path: Path, sink: PostSink) -> None:
     # Control characters that have a short escape in one Go release and none in another are left out.
     labels = {"alertname": "X", "job": "a<b>&c", "odd": 'q"\\\n\tü☃😀\u2028\x7f', "host": "h1"}
-    # Alerts that began longer ago than the group wait are told at once, perhaps without those that come next.
+    # Alerts that began longer ago than the group wait are notified at once, perhaps without those that come next.
     begun_s = int(time.time()) + 1
     times = [datetime.fromtimestamp(begun_s + n, timezone(timedelta(hours=2))) for n in range(3)]
     sent = [

@@ -23,15 +23,15 @@ from tests.support.templates import renderer
 HOUR_NS = 3600 * 10**9
 
 
-def said(code: int, why: str = "ok", **more: Any) -> Answer:
+def reply(code: int, why: str = "ok", **more: Any) -> Answer:
     return Answer(200, json.dumps({"errcode": code, "errmsg": why, **more}).encode(), {})
 
 
 def token(name: str) -> Answer:
-    return said(0, access_token=name)
+    return reply(0, access_token=name)
 
 
-SENT = said(0)
+SENT = reply(0)
 
 
 def wechat(http: GivenHttp, **config: Any) -> Wechat:
@@ -59,7 +59,7 @@ def test_a_token_is_asked_for_once_in_two_hours() -> None:
 
 @pytest.mark.parametrize("code", [40001, 40014, 42001])
 def test_a_token_that_is_refused_is_replaced_in_the_next_attempt(code: int) -> None:
-    http = GivenHttp([token("T"), said(code, "access_token expired"), token("U"), SENT])
+    http = GivenHttp([token("T"), reply(code, "access_token expired"), token("U"), SENT])
     integration = wechat(http)
     with pytest.raises(NotifyError) as caught:
         notify(integration, alert(alertname="X"))
@@ -70,17 +70,22 @@ def test_a_token_that_is_refused_is_replaced_in_the_next_attempt(code: int) -> N
 
 def test_a_template_that_fails_keeps_no_message_back() -> None:
     http = GivenHttp([token("T"), SENT])
-    told = notify(wechat(http, message="{{ .Status }} {{ .No }}", to_user="{{ .No }}"), alert(alertname="X"))
-    said = json.loads(http.asked[1]["body"])
-    assert ("touser" in said, said["text"]["content"]) == (False, "firing (the template failed, see the log)")
-    assert "can't evaluate field No" in told.trouble
+    attempted = notify(
+        wechat(http, message="{{ .Status }} {{ .No }}", to_user="{{ .No }}"), alert(alertname="X")
+    )
+    content = json.loads(http.asked[1]["body"])
+    assert ("touser" in content, content["text"]["content"]) == (
+        False,
+        "firing (the template failed, see the log)",
+    )
+    assert "can't evaluate field No" in attempted.trouble
 
 
 @pytest.mark.parametrize("code", [40058, 45002])
 def test_markdown_that_is_too_long_for_wechat_is_cut(code: int) -> None:
-    http = GivenHttp([token("T"), said(code, "markdown.content exceed max length 2048"), SENT])
-    told = notify(wechat(http, message="ä" * 2000, message_type="markdown"), alert(alertname="X"))
-    assert "exceed max length" in told.trouble
+    http = GivenHttp([token("T"), reply(code, "markdown.content exceed max length 2048"), SENT])
+    attempted = notify(wechat(http, message="ä" * 2000, message_type="markdown"), alert(alertname="X"))
+    assert "exceed max length" in attempted.trouble
     whole, cut = (json.loads(one["body"])["markdown"]["content"] for one in http.asked[1:])
     assert (whole, cut) == ("ä" * 2000, "ä" * 1022 + "…")
 
@@ -88,9 +93,9 @@ def test_markdown_that_is_too_long_for_wechat_is_cut(code: int) -> None:
 @pytest.mark.parametrize(
     ("answer", "retry", "reason", "after_s", "text"),
     [
-        (said(-1, "system busy"), True, "clientError", 0, "refused by WeChat: system busy (errcode -1)"),
-        (said(45009, "too often"), True, "rateLimited", 60, "refused by WeChat: too often (errcode 45009)"),
-        (said(81013, "no user"), False, "clientError", 0, "refused by WeChat: no user (errcode 81013)"),
+        (reply(-1, "system busy"), True, "clientError", 0, "refused by WeChat: system busy (errcode -1)"),
+        (reply(45009, "too often"), True, "rateLimited", 60, "refused by WeChat: too often (errcode 45009)"),
+        (reply(81013, "no user"), False, "clientError", 0, "refused by WeChat: no user (errcode 81013)"),
         (Answer(404, b"", {}), True, "clientError", 0, "unexpected status code 404"),
         (Answer(503, b"down", {}), True, "serverError", 0, "unexpected status code 503: down"),
         (Answer(429, b"", {"retry-after": "9"}), True, "rateLimited", 9, "unexpected status code 429"),
@@ -109,7 +114,7 @@ def test_what_a_refusal_means(
 
 
 @pytest.mark.parametrize("body", [b"{}", b'{"errcode":0,"errmsg":"ok","invaliduser":"' + b"x|" * 9000])
-def test_a_message_is_not_sent_again_because_the_answer_says_little(body: bytes) -> None:
+def test_a_message_is_not_sent_again_because_of_a_sparse_answer(body: bytes) -> None:
     http = GivenHttp([token("T"), Answer(200, body, {})])
     notify(wechat(http), alert(alertname="X"))
     assert len(http.asked) == 2
@@ -118,9 +123,9 @@ def test_a_message_is_not_sent_again_because_the_answer_says_little(body: bytes)
 @pytest.mark.parametrize(
     ("answer", "retry", "reason"),
     [
-        (said(40001, "invalid credential"), False, "authError"),
-        (said(40013, "invalid corpid"), False, "clientError"),
-        (said(-1, "system busy"), True, "clientError"),
+        (reply(40001, "invalid credential"), False, "authError"),
+        (reply(40013, "invalid corpid"), False, "clientError"),
+        (reply(-1, "system busy"), True, "clientError"),
         (Answer(502, b"<html>", {}), True, "serverError"),
     ],
 )
@@ -136,7 +141,7 @@ def test_no_error_shows_the_secret_or_the_token(tmp_path: Path) -> None:
     file.write_text("{{ .CommonLabels.alertname }}/SECRET\n")
     config = {"api_secret": None, "api_secret_file": str(file)}
     for before, repeated in (([], "no X/SECRET X%2FSECRET"), ([token("TOKEN")], "no TOKEN")):
-        for answer in (Answer(404, repeated.encode(), {}), said(1, repeated)):
+        for answer in (Answer(404, repeated.encode(), {}), reply(1, repeated)):
             with pytest.raises(NotifyError) as caught:
                 notify(wechat(GivenHttp([*before, answer]), **config), alert(alertname="X"))
             assert "SECRET" not in str(caught.value)

@@ -115,7 +115,7 @@ def test_whether_there_is_no_such_name_or_no_answer_is_told_apart(monkeypatch):
         return why(error.value)
 
     assert asyncio.run(problem("unknown")) == "the host name does not resolve"
-    monkeypatch.setattr(sockets, "FOUND_S", 0.0)
+    monkeypatch.setattr(sockets, "LOOKUP_S", 0.0)
     assert asyncio.run(problem("silent")) == "the name server does not answer"
 
 
