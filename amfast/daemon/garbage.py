@@ -1,4 +1,4 @@
-"""Has Python look for cycles among few objects at a time, as nothing else goes on meanwhile."""
+"""Keeps Python's cycle collector to few objects at a time, because it stops the event loop while it runs."""
 
 from __future__ import annotations
 
@@ -11,22 +11,24 @@ from typing import Final
 from amfast._ext.runtime.allocator import give_back, young_objects
 
 YOUNG_OBJECTS: Final = 1_500
-"""So many new objects are looked through at once, which takes a millisecond. Hardly any is part of a cycle."""
+"""The collector examines this many new objects at once, which takes a millisecond. Hardly any is part of a cycle."""
 LEFT_OBJECTS: Final = 1_000
-"""So few are left for later. To count more again and again would take longer than to look through them once."""
+"""Fewer new objects than this are left for later. Counting more repeatedly would cost more than examining them."""
 YOUNG_ROUNDS: Final = 0 if sys.version_info < (3, 14) else 20
-"""How often that is done before Python looks once more at what was left. After many rounds this would take a twentieth
-of a second. Since Python 3.14 it looks at a part of all objects each time, which is the smaller the higher this is."""
+"""The survivors of young collections are examined again after this many. After many rounds that would take 50 ms.
+
+Since Python 3.14 each such collection examines a share of all objects, which a higher number makes smaller.
+"""
 OLD_ROUNDS: Final = (1 << 31) - 1
-"""How often it does that before it looks at all objects: never, as that may take a second. See :class:`LeakGuard`."""
+"""Python never starts a full collection, which may take a second. :class:`LeakGuard` starts one if it is needed."""
 GUARD_INTERVAL_S: Final = 6 * 3600
 GROWTH: Final = 1.5
 LEAKED_OBJECTS: Final = 1_000
-"""If fewer are found, memory has grown for another reason."""
+"""If a full collection frees fewer objects than this, memory has grown for another reason than cycles."""
 
 
 def settle() -> None:
-    """Have Python never look again for cycles among the objects that exist after the start."""
+    """Exempt the objects that exist after the start from all later collections."""
     gc.collect()
     gc.freeze()
     give_back()
@@ -34,17 +36,17 @@ def settle() -> None:
 
 
 def collect_young() -> None:
-    """Look through the new objects, if there are enough.
+    """Collect the young generation if it is large enough.
 
     Python goes by how many more objects there are than before. While new ones replace old ones, as with each flush, it
-    lets any number of them pile up, and at last looks through all at once.
+    lets any number of them pile up, and at last examines all at once.
     """
     if gc.isenabled() and young_objects() > LEFT_OBJECTS:
         gc.collect(1 if gc.get_count()[1] > YOUNG_ROUNDS else 0)
 
 
 def resident_pages() -> int:
-    """The memory of this process; 0 where the system does not tell."""
+    """The resident memory of this process in pages, or 0 where the system does not report it."""
     try:
         return int(Path("/proc/self/statm").read_bytes().split()[1])
     except OSError:
@@ -52,9 +54,9 @@ def resident_pages() -> int:
 
 
 class LeakGuard:
-    """Has Python look through all objects after all, if memory keeps growing.
+    """Starts a full collection if memory keeps growing.
 
-    What happens often leaves no cycles. But the templates of an earlier configuration do, and rare errors in libraries.
+    Frequent work leaves no cycles, but the templates of an earlier configuration and rare errors in libraries do.
     """
 
     def __init__(self, memory: Callable[[], int] = resident_pages) -> None:
@@ -63,7 +65,7 @@ class LeakGuard:
         """The memory that the node is known to need."""
 
     async def look(self) -> None:
-        """To be called every :data:`GUARD_INTERVAL_S`."""
+        """Collect if memory has grown by half. The node calls this every :data:`GUARD_INTERVAL_S`."""
         taken = self._memory()
         if (
             self._needed is None

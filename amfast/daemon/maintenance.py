@@ -23,9 +23,9 @@ from amfast.runtime.tasks import Tasks
 from amfast.web.settings import Settings
 
 WATCH_INTERVAL_S: Final = 2.0
-"""Seconds between two looks at the clock, at new objects, and at files that may change."""
+"""The node checks the clock, its new objects and the files that may change at this interval."""
 IDLE_INTERVAL_S: Final = 60.0
-"""Seconds between two collections of idle alerts."""
+"""The node removes idle resolved alerts at this interval."""
 
 _log = logging.getLogger("amfast")
 
@@ -80,7 +80,7 @@ class Maintenance:
     async def _watch_clock(self) -> None:
         """When the clock was set, correct the times that depend on it.
 
-        The log says so, to explain odd times around the line.
+        The warning explains the odd times of the log lines around it.
         """
         if step_ns := self._clock_watch.step_ns():
             _log.warning("The system clock was set", extra={"attrs": {"by": f"{step_ns / NS:+.0f}s"}})
@@ -93,5 +93,5 @@ class Maintenance:
             self.reload_soon()
 
     async def _watch_web_settings(self, settings: Settings) -> None:
-        """Look at the file for the connections that are open already. New ones do it themselves."""
+        """Check the web configuration on behalf of open connections. New connections check it themselves."""
         settings.look()

@@ -16,15 +16,15 @@ ALL_MARKS: int
 
 @disjoint_base
 class Router:
-    """Base of whoever puts rows into groups."""
+    """The interface through which the table has rows put into groups."""
 
 @disjoint_base
 class PairTest:
-    """Base of whoever knows which label pairs are asked for."""
+    """The interface through which the table asks whether label pairs are of interest."""
 
 @final
 class Table:
-    """Alerts by label set, merged as they are reported, and the bytes in which they were last said."""
+    """Alerts by label set, merged as they are reported, and the bytes in which they were last posted."""
 
     pool: Pool
     stored: int
@@ -32,11 +32,11 @@ class Table:
     held: int
     """How many alerts are here, listed or not."""
     make_room: Callable[[StoredAlert], bool] | None
-    """Asked before an alert that is not stored comes in; False drops it."""
+    """The table calls this before it stores a new alert, and drops the alert if the answer is False."""
     on_forgotten: Callable[[StoredAlert], None] | None
-    """Told of every alert that is stored no longer."""
+    """The table calls this with every alert that it stops storing."""
     on_shortened: Callable[[StoredAlert], None] | None
-    """Told of every stored alert that ends earlier than before."""
+    """The table calls this with every stored alert whose end has moved back."""
     keeps_told: bool
     """Whether each alert that is stored is kept for :meth:`take_told`."""
     freed: list[int] | None
@@ -45,11 +45,11 @@ class Table:
     """Every alert may be a source of an inhibition rule, not only those with a marked pair."""
 
     silences_want: PairTest | None
-    """Knows of pairs without the mark for silences whether some silence asks for them."""
+    """This test finds the unmarked pairs that some silence asks for."""
     rules_want: PairTest | None
-    """The same of the targets of inhibition rules."""
+    """This test finds the unmarked pairs that the target of some inhibition rule asks for."""
     sources_want: PairTest | None
-    """The same of their sources, for :attr:`StoredAlert.may_inhibit`."""
+    """This test finds the unmarked pairs that the source of some rule asks for (:attr:`StoredAlert.may_inhibit`)."""
 
     def __new__(cls, seed: int = 0) -> Self:
         """``seed`` (64 bit) makes the places of the hash tables unknown to senders."""
@@ -72,13 +72,13 @@ class Table:
         """
 
     def sweep(self, start: int, count: int) -> int:
-        """Let go of those among ``count`` rows from ``start`` that nobody holds any more, as after :meth:`collect`.
+        """Free the rows that nobody holds any more among ``count`` rows from ``start``, as after :meth:`collect`.
 
         Returns where to go on, 0 at the end.
         """
 
     def fit(self) -> Iterator[None]:
-        """Give back room where little is left of what was here, as after a storm, in steps of milliseconds."""
+        """Shrink the arrays and indexes that are mostly empty, as after a storm, in steps of milliseconds."""
 
     def watch(self, mark: int, added: Iterable[tuple[str, str]], removed: Iterable[tuple[str, str]]) -> None:
         """Mark label pairs, or take the mark from pairs that were added under it before."""
@@ -136,7 +136,7 @@ class StoredAlert:
         """Whether it has what the sources of some rule need. It takes longer than the table has for each report."""
 
     def forget(self) -> None:
-        """Take it out of the list."""
+        """Remove the alert from the store. Groups may still hold it."""
 
     def tell_again(self) -> None:
-        """Make it news again for inhibition when it is next said to fire: the rules have forgotten it."""
+        """Report the alert to inhibition again when it is next posted as firing, as the rules have forgotten it."""

@@ -579,7 +579,7 @@ cdef class Table:
         return 0
 
     def fit(self):
-        """See the stub. Only what lies behind the last that is left can be cut off; new ones come before it."""
+        """An array can be cut only behind its last used record, so new records take the lowest free numbers."""
         cdef uint32_t end = numbers_end(&self.row_numbers)
         if is_roomy(self.row_numbers.room, end):
             self.rows_size = end
