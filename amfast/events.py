@@ -1,7 +1,6 @@
-"""What can be recorded: events as values, made by the parts where things happen.
+"""The events that the recorder and the history take, as values that the parts of a node create.
 
-Without a recorder nothing is made. Nothing in a value changes once it is handed over, so a recorder may put it into
-words later.
+No event is created while nothing records. An event never changes, so a recorder may format it later.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ class Stopped:
 
 @dataclass(frozen=True, slots=True)
 class GroupInfo:
-    """Which group something happened in. Only notifications tell the matchers of the route and the group's UUID."""
+    """The group in which an event happened. Only notifications carry the matchers of the route and the group's UUID."""
 
     key: str
     labels: Labels
@@ -60,7 +59,7 @@ class AlertGrouped:
 
 @dataclass(frozen=True, slots=True)
 class AlertResolved:
-    """A group has told, or had nobody to tell, that an alert is resolved."""
+    """A group has notified that an alert is resolved, or had no integration to notify."""
 
     alert: Alert
     group: GroupInfo
@@ -88,7 +87,7 @@ class Delivered(NamedTuple):
     group: GroupInfo
     integration: str
     number: int
-    """Of the integration, among those of its kind."""
+    """The index of the integration among those of its kind."""
     reason: str
     firing: tuple[int, ...]
     resolved: tuple[int, ...]
@@ -96,7 +95,7 @@ class Delivered(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class NotNotified:
-    """An attempt to notify an integration has failed, otherwise than the one before. Only the history hears of it."""
+    """An attempt to notify an integration has failed with a new error. Only the history records this."""
 
     group: GroupInfo
     integration: str
@@ -106,12 +105,12 @@ class NotNotified:
     error: str
     attempts: int
     goes_on: bool
-    """Whether it is tried again before the group's next flush."""
+    """Whether the delivery is retried before the group's next flush."""
 
 
 @dataclass(frozen=True, slots=True)
 class GroupMuted:
-    """Time intervals keep back all that a group has to tell. Only the history hears of it, with each flush."""
+    """Time intervals mute a whole group. Only the history records this, at each flush."""
 
     group: GroupInfo
     intervals: tuple[str, ...]
@@ -119,28 +118,28 @@ class GroupMuted:
 
 @dataclass(frozen=True, slots=True)
 class SilenceCreated:
-    """A silence was made here."""
+    """A silence was created on this node."""
 
     silence: Silence
 
 
 @dataclass(frozen=True, slots=True)
 class SilenceUpdated:
-    """A silence was changed here."""
+    """A silence was updated on this node."""
 
     silence: Silence
 
 
 @dataclass(frozen=True, slots=True)
 class SilenceChanged:
-    """A silence was made, changed or ended, here or by a peer. Only the history hears of it."""
+    """A silence was created, updated or expired, on this node or a peer. Only the history records this."""
 
     silence: Silence
 
 
 @dataclass(frozen=True, slots=True)
 class SilenceMuted:
-    """A silence kept an alert from a notification."""
+    """A silence muted an alert in a flush."""
 
     silence: Silence
     labels: Labels
@@ -149,16 +148,16 @@ class SilenceMuted:
 
 @dataclass(frozen=True, slots=True)
 class Silenced:
-    """The same, of all silences that kept an alert from it: there may be thousands. Only the history hears of it."""
+    """Silences muted an alert. One event names all, as there may be thousands. Only the history records this."""
 
     silences: Iterable[Silence]
-    """Mostly the same object for all alerts that the same ones mute."""
+    """The silences, usually as one object for all alerts that they mute together."""
     labels: Labels
 
 
 @dataclass(frozen=True, slots=True)
 class InhibitionMuted:
-    """An inhibition rule kept an alert from a notification; ``source`` is the fingerprint of the inhibiting one."""
+    """An inhibition rule muted an alert in a flush. ``source`` is the fingerprint of the inhibiting alert."""
 
     rule: str
     source_matchers: tuple[Matcher, ...]
@@ -183,10 +182,10 @@ Event = (
 )
 
 RareEvent = NotNotified | GroupMuted | SilenceChanged | Silenced | InhibitionMuted
-"""What the history hears of, but seldom."""
+"""The events of the history that seldom happen."""
 
 Kept = Delivered | RareEvent
-"""What the history takes, besides the changes of alerts, which it finds by itself."""
+"""The events that the history takes. It finds the changes of alerts by itself."""
 
 
 class Recording:
@@ -201,7 +200,7 @@ class Recording:
         self.new_id = new_id
 
     def tell(self, event: InhibitionMuted, *, is_kept: bool) -> None:
-        """Have both hear of what both take, the history only if that is news to it."""
+        """Pass an event to the recorder, and to the history if ``is_kept``."""
         if self.record is not None:
             self.record(event)
         if is_kept and self.keep is not None:

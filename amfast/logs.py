@@ -1,7 +1,7 @@
-"""Log lines as the reference writes them: logfmt or JSON, one line a record (docs/alertmanager/process.md, Log lines).
+"""Writes log lines as Alertmanager does, in logfmt or JSON (docs/alertmanager/process.md, Log lines).
 
-Callers give attributes as ``extra={"attrs": {...}}``; before them stands the component, which is what follows the
-dot in the logger's name (``amfast.cluster``).
+Callers give attributes as ``extra={"attrs": {...}}``. The component stands before them; it is the part of the logger's
+name after the dot (``amfast.cluster``).
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def setup(level: str, form: str, stream: TextIO) -> None:
     logging.raiseExceptions = False  # an error here, as from a closed standard error, must not end the daemon
 
 
-def log_unheard(_loop: object, context: Mapping[str, object]) -> None:
+def log_unhandled(_loop: object, context: Mapping[str, object]) -> None:
     """Log the errors that no code catches: those of tasks, timers and callbacks of an event loop."""
     attrs: dict[str, object] = {"what": str(context.get("message")).partition("\n")[0]}
     error = context.get("exception")
@@ -56,7 +56,7 @@ def log_unheard(_loop: object, context: Mapping[str, object]) -> None:
 
 
 class RateLimitFilter(logging.Filter):
-    """Lets a message through so many times a minute. The next line says how many were left out."""
+    """Limits how often a message is logged in a minute. The next line reports how many were dropped."""
 
     LINES_MAX = 20
     PERIOD_S = 60.0
@@ -111,7 +111,7 @@ class LogfmtFormatter(_Formatter):
 
 
 class JsonFormatter(_Formatter):
-    """The same keys as one JSON object."""
+    """Formats a record as one JSON object."""
 
     def format(self, record: logging.LogRecord) -> str:
         fields = {"time": format_nano(self._time(record)), **self._fields(record)}

@@ -46,12 +46,12 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 
 def _called(name: str) -> Command:
-    """The daemon under its name in packages, where scripts ask for the version of Alertmanager."""
+    """The daemon's command line. Under a name that ends in ``alertmanager``, ``--version`` shows Alertmanager's."""
     return replace(DAEMON, name=name, version=API_VERSION) if name.endswith("alertmanager") else DAEMON
 
 
 def _for_archive(text: str, name: str) -> str:
-    """A text with the names that the programs have in packages."""
+    """Replace the names of the programs in a text by those that they have in the archive and the Debian package."""
     return text.replace("`amfast-tool ", "`amtool ").replace("`amfast ", f"`{name} ")
 
 
@@ -59,7 +59,7 @@ def _run(options: Options, name: str) -> int:
     try:
         check_options(options)
         if not Path(options.config_file).exists():
-            return _tell_how_to_begin(name, options.config_file)
+            return _log_missing_config(name, options.config_file)
 
         return process.run(options)
     except AmfastError as error:
@@ -73,7 +73,7 @@ def _run(options: Options, name: str) -> int:
     return 1
 
 
-def _tell_how_to_begin(name: str, path: str) -> int:
+def _log_missing_config(name: str, path: str) -> int:
     log.error("There is no configuration file", extra={"attrs": {"file": path}})
     log.error("To write one: %s --config.example > %s", name, shlex.quote(path))
     return 1

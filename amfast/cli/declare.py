@@ -106,7 +106,7 @@ class Command:
     flags: Mapping[str, Flag] = field(default_factory=dict)
     """The flags, by the names of the fields that take their values."""
     words: Mapping[str, Flag] = field(default_factory=dict)
-    """The arguments without a flag, in the same way."""
+    """The positional arguments, by the names of the fields that take their values."""
     commands: Mapping[str, Command] = field(default_factory=dict)
     """The commands below this one, by name."""
     default: str = ""

@@ -1,7 +1,4 @@
-"""What ``docs/flags.md`` holds, from the declarations of the flags.
-
-``python -m amfast.cli.documents`` prints it.
-"""
+"""Generates ``docs/flags.md`` from the declarations of the flags. ``python -m amfast.cli.documents`` prints it."""
 
 from __future__ import annotations
 

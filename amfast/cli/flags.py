@@ -17,7 +17,7 @@ class Feature(NamedTuple):
     """A name that ``--enable-feature`` takes (docs/alertmanager/process.md, Features)."""
 
     help: str
-    """What the log says at the start when it is enabled."""
+    """The line that is logged at the start if the feature is enabled."""
     works: bool
     about: str
 

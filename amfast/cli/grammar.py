@@ -59,11 +59,11 @@ def read(
     width: int = 0,
     defaults: Callable[[], Mapping[str, str]] = dict[str, str],
 ) -> tuple[Command, dict[str, Any]]:
-    """The command that the arguments choose, and the values of its flags by field.
+    """Return the command that the arguments choose, and the values of its flags by field.
 
-    ``width`` is that of the help in columns; 0 means that of the terminal. ``defaults`` gives what files say of flags,
-    by name. They count only for flags of the program and of the command itself. Flags that are not given anywhere are
-    left out. Raises UsageError, and TextAsked for ``--help``, ``--version`` and the like.
+    ``width`` is that of the help in columns; 0 means that of the terminal. ``defaults`` returns values from files, by
+    the names of the flags. They count only for flags of the program and of the command itself. Flags that are not given
+    anywhere are left out. Raises UsageError, and TextAsked for ``--help``, ``--version`` and the like.
     """
     line = _Line(program)
     error = line.read(argv)

@@ -46,7 +46,7 @@ class _Url(Kind["Url | None"]):
 class _SecretUrl(Kind["Secret | None"]):
     """A URL that may contain a token.
 
-    The mask in its place, as a printed configuration has it, does not count as a URL.
+    The mask that a printed configuration shows in its place is refused as a URL.
     """
 
     title = "secret URL"

@@ -28,7 +28,7 @@ from amfast.model.errors import ConfigError
 
 @dataclass(frozen=True, slots=True)
 class ClientTls(Block):
-    """The dialling side."""
+    """TLS settings for the connections that this node opens."""
 
     NOT_BUILT: ClassVar = ("ca_ref", "cert_ref", "key_ref")
 
@@ -74,7 +74,7 @@ class ClientTls(Block):
 
 @dataclass(frozen=True, slots=True)
 class ClusterTls(Block):
-    """The whole file."""
+    """The contents of the file of ``--cluster.tls-config``."""
 
     server: ServerTls = key(BlockOf(lambda: ServerTls), ServerTls(), name="tls_server_config")
     client: ClientTls = key(BlockOf(lambda: ClientTls), ClientTls(), name="tls_client_config")

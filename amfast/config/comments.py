@@ -9,18 +9,18 @@ from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.places import join_path
 
 _WORD = re.compile(r"[ \t]+#[^\s#]\S*\s*\Z")
-"""One word: what people write beside a key that has its value below it mostly has several."""
-_SAID = "nothing is set, as # begins a comment: a text that begins with # needs quotes around it"
+"""Matches a comment of one word. A real comment beside a key whose value follows below usually has several."""
+_WARNING = "nothing is set, as # begins a comment: a text that begins with # needs quotes around it"
 
 
-def swallowed(data: bytes, root: Node) -> Iterator[tuple[Node, str]]:
-    """The empty values behind which a comment of one word stands, and what to say about them."""
+def values_lost_to_comments(data: bytes, root: Node) -> Iterator[tuple[Node, str]]:
+    """Find empty values that are followed by a comment of one word, and give a warning for each."""
     if b" #" not in data:
         return
     lines = data.decode("utf-8", "replace").splitlines()
     for node, path in _empty(root, ""):
         if node.line <= len(lines) and _WORD.match(lines[node.line - 1][node.column - 1 :]):
-            yield node, f"{path}: {_SAID}"
+            yield node, f"{path}: {_WARNING}"
 
 
 def _empty(node: Node, path: str) -> Iterator[tuple[Node, str]]:

@@ -56,18 +56,20 @@ def compose(data: bytes) -> Node | None:
         begun = error.context in syntax_errors.UNFINISHED  # the parser stops far behind these
         mark = (begun and error.context_mark) or error.problem_mark or error.context_mark
         line, column = (mark.line + 1, mark.column + 1) if mark else (1, 1)
-        said, line, column = syntax_errors.unparsable(data, str(error.problem or error.context), line, column)
-        raise YamlError(f"not valid YAML: {said}", line, column) from None
+        message, line, column = syntax_errors.unparsable(
+            data, str(error.problem or error.context), line, column
+        )
+        raise YamlError(f"not valid YAML: {message}", line, column) from None
     except yaml.reader.ReaderError as error:
-        said, line, column = syntax_errors.unreadable(data, error.reason, error.character, error.position)
-        raise YamlError(f"not valid YAML: {said}", line, column) from None
+        message, line, column = syntax_errors.unreadable(data, error.reason, error.character, error.position)
+        raise YamlError(f"not valid YAML: {message}", line, column) from None
     finally:
         parser.dispose()
 
 
 @dataclass(slots=True)
 class _Open:
-    """A list or mapping that is being read. ``size`` and ``depth`` count aliases as if they were written out."""
+    """A list or mapping that is being read. ``size`` and ``depth`` count aliases as if they were expanded."""
 
     node: Sequence | Mapping
     anchor: str | None

@@ -151,7 +151,7 @@ class _RegexpMap(Kind[Pairs]):
 
 
 def _explained(error: MatcherError) -> str:
-    """The error, with advice for people who try to exclude values: other languages have ``(?!`` for that."""
+    """Add advice to the error of a negative lookahead, ``(?!``, with which people try to exclude values."""
     return f"{error} (to leave out values, write matchers with !~)" if "`(?!`" in str(error) else str(error)
 
 
@@ -224,7 +224,7 @@ def _matcher_of(node: Node) -> Matcher | None:
 
 
 class BlockOf(Kind[B]):
-    """A mapping with known keys. A function gives the class, because a block may contain blocks of its own kind.
+    """A mapping with known keys. A function returns its class, because a block may contain blocks of its own kind.
 
     With ``based``, relative file names below it start from the folder of the configuration file.
     """

@@ -26,7 +26,7 @@ class RenewedContext:
     """A context that is made again when one of its files changes."""
 
     def __init__(self, pems: tuple[Pem, ...], build: Callable[[Texts], ssl.SSLContext]) -> None:
-        """Raises AmfastError if a file cannot be used."""
+        """Make the first context. Raises AmfastError if a file cannot be used."""
         self._pems = pems
         self._build = build
         self._texts = self._read()
@@ -83,7 +83,10 @@ def _server_context(server: ServerTls, texts: Texts) -> ssl.SSLContext:
 
 
 def _set_curves(context: ssl.SSLContext, names: tuple[str, ...]) -> bool:
-    """Whether Python could do it. It sets one curve at most, and that of Debian 12 does not know X25519."""
+    """Set the curves if ``ssl`` can, and return whether it could.
+
+    It sets one curve at most, and in Debian 12 it does not know X25519.
+    """
     if len(names) == 1:
         try:
             context.set_ecdh_curve(names[0])

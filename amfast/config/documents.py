@@ -65,7 +65,7 @@ def json_schema() -> JsonSchema:
 
 
 def markdown() -> str:
-    """``docs/configuration.md``."""
+    """Generate ``docs/configuration.md``."""
     return "\n".join([_HEAD, *(line for shape in _all_shapes() for line in _section(shape))])
 
 

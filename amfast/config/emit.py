@@ -15,7 +15,7 @@ T = TypeVar("T")
 
 Key: TypeAlias = "str | float | bool | None"
 Tree: TypeAlias = "Key | list[Tree] | Flow | dict[Key, Tree] | dict[str, Tree]"
-"""What is printed. Texts are quoted if necessary, other values are not."""
+"""A value to print. Texts are quoted if necessary, other values are not."""
 
 _WIDTH: Final = 80
 
@@ -25,13 +25,13 @@ class Flow(list["Tree"]):
 
 
 class FlowText(str):
-    """A text that yaml.v2 is told to print in one line. It does that to the next item of a list instead."""
+    """A text with yaml.v2's ``flow`` option. yaml.v2 applies that option to the next item of a list instead."""
 
     __slots__ = ()
 
 
 class Printed:
-    """A text that is made when somebody asks for it, because that takes as long as reading the file."""
+    """A text that is made at its first use, because printing takes as long as reading the file."""
 
     def __init__(self, tree: Callable[[], Tree]) -> None:
         self._tree = tree
@@ -51,9 +51,9 @@ def emit(tree: Tree) -> str:
 
 
 def _add_events(tree: Tree, events: list[yaml.Event], *, flow: bool) -> bool:
-    """Add the events of a tree.
+    """Add the YAML events of a tree. ``flow`` asks for flow style.
 
-    ``flow`` asks for one line. Gives whether the next value is to be in one line, as nothing in this one could be.
+    Return whether flow style carries over to the next value, because nothing in this one could use it.
     """
     if isinstance(tree, dict):
         events.append(yaml.MappingStartEvent(None, None, implicit=True, flow_style=flow))

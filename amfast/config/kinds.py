@@ -199,7 +199,7 @@ class _Float(Kind[float]):
 
 
 def _unquoted(place: Place) -> str:
-    """What to say after “expected a number”, if there is one in quotes."""
+    """The advice to add to “expected a number” if the value is a number in quotes."""
     node = place.node
     is_number = isinstance(node, Scalar) and isinstance(resolve(node.text), int | float)
     return ", without quotes" if is_number else ""
@@ -269,11 +269,11 @@ TEXT: Final = Text()
 TEMPLATE: Final = Text("template")
 HTML_TEMPLATE: Final = Text("HTML template")
 PATH: Final = Text("file name")
-"""Relative to the working directory of the process."""
+"""A file name that is relative to the working directory of the process."""
 FILE: Final = _File()
-"""Relative to the folder of the configuration file, where the place says so."""
+"""A file name that is relative to the folder of the configuration file if its block is ``based``."""
 FILE_BESIDE: Final = _File(always=True)
-"""Relative to the folder of the configuration file."""
+"""A file name that is always relative to the folder of the configuration file."""
 SECRET: Final = _Secret("secret")
 SECRET_OR_EMPTY: Final = _Secret("secret", empty_is_unset=False)
 SECRET_TEMPLATE: Final = _Secret("secret template")

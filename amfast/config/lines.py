@@ -40,10 +40,10 @@ def lines_of(name: str, found: list[tuple[Node, str]]) -> list[str]:
 def _placed(node: Node, text: str) -> str:
     """Line, column and text of an error.
 
-    If the text contains a character that only looks like a space, the error is that.
+    If the value contains a character that only looks like a space, that character is reported instead.
     """
     slip = syntax_errors.stray(node.text) if isinstance(node, Scalar) else None
     if slip is None:
         return f"{node.line}:{node.column}: {text}"
-    at, said = slip
-    return f"{node.line}:{node.column + at}: {said}"
+    at, message = slip
+    return f"{node.line}:{node.column + at}: {message}"

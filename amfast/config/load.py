@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from amfast.config.comments import swallowed
+from amfast.config.comments import values_lost_to_comments
 from amfast.config.emit import Printed
 from amfast.config.files import read_bytes
 from amfast.config.lines import document, lines_of
@@ -79,7 +79,7 @@ def _loads(data: bytes, name: str, walk: Walk) -> Config:
         inhibit_rules=tuple(rule.rule() for rule in file.inhibit_rules),
         printed=Printed(file.shown),
         hash=int.from_bytes(hashlib.md5(data, usedforsecurity=False).digest()[:_HASH_BYTES], "little"),
-        warnings=tuple(lines_of(name, [*walk.warnings, *swallowed(data, root)])),
+        warnings=tuple(lines_of(name, [*walk.warnings, *values_lost_to_comments(data, root)])),
         intervals=file.intervals,
         templates=file.templates,
         tracing=file.tracing,

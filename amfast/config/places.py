@@ -28,9 +28,9 @@ class Walk:
     directory: str = "."
     """The folder of the file, from which most relative file names in it start."""
     template_problem: TemplateProblem = any_template
-    """Says why a text with ``{{`` is no template, without any secrets in it; None if it is one."""
+    """Returns why a text with ``{{`` is not a valid template, without quoting secrets; None if it is valid."""
     found: dict[str, Any] = field(default_factory=dict)
-    """What one block leaves for blocks that are read later, by name."""
+    """Values that a block passes to blocks that are read later, by name."""
     problems: list[tuple[Node, str]] = field(default_factory=list)
     warnings: list[tuple[Node, str]] = field(default_factory=list)
     unsupported: list[tuple[Node, str]] = field(default_factory=list)
@@ -51,8 +51,8 @@ class Place:
     base: str = ""
     """The folder from which relative file names here start; empty for none."""
     values: dict[str, Node] = field(default_factory=dict)
-    spoilt: Collection[str] = ()
-    """Keys whose values have errors already. No more is reported about these."""
+    invalid_keys: Collection[str] = ()
+    """Keys whose values have errors already. No further error is reported for them."""
 
     @property
     def path(self) -> str:
@@ -63,7 +63,7 @@ class Place:
 
     def refuse(self, text: str, key: str | None = None) -> None:
         """Report an error in this node, or in the value of one of its keys, unless that has an error already."""
-        if key in self.spoilt:
+        if key in self.invalid_keys:
             return
         path = self.path if key is None else join_path(self.path, key)
         node = self.node if key is None else self.values.get(key, self.node)
@@ -86,12 +86,12 @@ class Place:
         return Place(self.walk, node, self, "", index, self.base)
 
     def based(self) -> Place:
-        """The same place, where relative file names start from the folder of the file."""
+        """Copy this place, so that relative file names below it start from the folder of the file."""
         return Place(self.walk, self.node, self.parent, self.key, self.index, self.walk.directory)
 
-    def with_values(self, values: dict[str, Node], spoilt: Collection[str]) -> Place:
-        """The same place with the nodes of its values, and with the keys whose values have errors."""
-        return Place(self.walk, self.node, self.parent, self.key, self.index, self.base, values, spoilt)
+    def with_values(self, values: dict[str, Node], invalid_keys: Collection[str]) -> Place:
+        """Copy this place, with the nodes of its values and the keys whose values have errors."""
+        return Place(self.walk, self.node, self.parent, self.key, self.index, self.base, values, invalid_keys)
 
 
 def join_path(path: str, name: str) -> str:
@@ -119,7 +119,7 @@ def pairs(place: Place, *, once_with_merges: bool) -> Iterable[tuple[Scalar, Nod
 
 
 def _is_simple(mapping: Mapping) -> bool:
-    """Whether a mapping has only scalars as keys, none of them twice, and no merge key. Nearly all are so."""
+    """Whether a mapping has only scalars as keys, none of them twice, and no merge key. Nearly all mappings do."""
     names = set()
     for name, _ in mapping.entries:
         if type(name) is not Scalar or name.text == MERGE or name.text in names:

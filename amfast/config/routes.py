@@ -23,9 +23,9 @@ from amfast.config.types import Route
 from amfast.matching.matcher import Matcher, valid_label_name
 
 USES: Final = "uses of receivers"
-"""The name under which reading collects pairs of a receiver's name and the place of the route that uses it."""
+"""The key in ``Walk.found`` of the receivers that routes name, each with the place of its route."""
 INTERVAL_USES: Final = "uses of time intervals"
-"""The same for routes that use time intervals."""
+"""The key in ``Walk.found`` of the time intervals that routes name, each with the place of its route."""
 
 _ALL: Final = "..."
 

@@ -45,21 +45,21 @@ _ROW: Final = "row"
 
 
 class Kind(Generic[T]):
-    """What a value may be. ``zero`` is what an explicit null means."""
+    """The type of a value, with how it is read and printed. ``zero`` is the value of an explicit null."""
 
     null_is_absent: ClassVar[bool] = False
     """Whether an explicit null counts as a missing key. In a list, it is then an error."""
     is_text: ClassVar[bool] = False
     """Whether a scalar is always taken as text, whatever it looks like."""
     noun: ClassVar[str] = "a mapping"
-    """What an error says is missing when an item of a list is null."""
+    """The word for a missing item, for the error about a null in a list."""
     title: str = ""
 
     def __init__(self, zero: T) -> None:
         self.zero = zero
 
     def read(self, place: Place) -> T:
-        """The value at a place that is not null. After an error, ``zero``."""
+        """Read the value at a place that is not null. After an error, return ``zero``."""
         raise NotImplementedError
 
     def show(self, value: T) -> Tree:
@@ -220,7 +220,7 @@ def read_rows(place: Place, rows: Rows, *, in_order: bool = False) -> tuple[dict
     """
     nodes = _nodes_by_key(place, rows)
     by_name, values = rows.by_name, dict[str, Any]()
-    problems, spoilt = place.walk.problems, set[str]()
+    problems, invalid_keys = place.walk.problems, set[str]()
     for key_name in [row.name for row in rows if row.name in nodes] if in_order else nodes:
         row, node = by_name[key_name], nodes[key_name]
         kind = row.kind
@@ -234,11 +234,11 @@ def read_rows(place: Place, rows: Rows, *, in_order: bool = False) -> tuple[dict
         known = len(problems)
         values[row.field] = kind.value(place.at_key(key_name, node))
         if len(problems) > known:
-            spoilt.add(key_name)
+            invalid_keys.add(key_name)
             if type(node) is Scalar and has_variable(node.text):
                 del problems[known:]
                 place.at_key(key_name, node).refuse(unreplaced(key_name, by_name))
-    return values, place.with_values(nodes, spoilt)
+    return values, place.with_values(nodes, invalid_keys)
 
 
 def _nodes_by_key(place: Place, rows: Rows) -> dict[str, Node]:

@@ -17,7 +17,7 @@ from amfast.model.errors import ConfigError
 
 PEM_BYTES_MAX: Final = 1 << 20
 FILE: Final = "file"
-"""The name under which reading keeps the path of the file."""
+"""The key in ``Walk.found`` of the path of the file."""
 
 ASKED: Final = "asked"
 """A client may send a certificate, which is not verified."""
@@ -151,9 +151,9 @@ class ServerTls(Block):
     """:data:`ASKED`, :data:`ANY`, :data:`IF_GIVEN`, :data:`REQUIRED`, or empty for no client certificates."""
     client_allowed_sans: tuple[str, ...] | None = key(TEXTS_OR_UNSET, None)
     cipher_suites: tuple[str, ...] = key(ListOf(_SUITE), ())
-    """OpenSSL's names. Those of TLS 1.3 suites are empty."""
+    """The suites by OpenSSL's names. A suite of TLS 1.3 has an empty name."""
     curve_preferences: tuple[str, ...] = key(ListOf(_CURVE), ())
-    """OpenSSL's names."""
+    """The curves by OpenSSL's names."""
     min_version: str = key(VERSION, "")
     max_version: str = key(VERSION, "")
     prefer_server_cipher_suites: bool = key(BOOL, True)

@@ -1,4 +1,4 @@
-"""Explains why a file is not valid YAML. It knows the mistakes that people and programs make."""
+"""Explains why a file is not valid YAML, with advice for common mistakes."""
 
 from __future__ import annotations
 
@@ -18,32 +18,32 @@ BRACES: Final = f"a text that begins with {{{{ {_QUOTED}"
 _MISSED: Final = ("expected key", "expected '-' indicator")
 """libyaml's errors for a line whose indentation fits no line above it."""
 UNFINISHED: Final = ("while scanning a simple key", "while scanning a quoted scalar")
-"""What libyaml was doing when it missed the end of something. The error is where that began."""
+"""libyaml's contexts for a construct that was never closed. The error is reported where the construct began."""
 _UTF16: Final = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 _FIRST_BYTES: Final = 4
 """If one of the first bytes is zero, the file is UTF-16 or UTF-32."""
 
-Told = tuple[str, int, int]
+Located = tuple[str, int, int]
 """An error with its line and column, which count from 1."""
 
 
-def unreadable(data: bytes, reason: str, character: int, position: int) -> Told:
+def unreadable(data: bytes, reason: str, character: int, position: int) -> Located:
     """Explain a byte that is not valid in the encoding, or a character that YAML forbids."""
     codec = _codec(data)
     if position < _FIRST_BYTES and not character:
         return "the file is in UTF-16 or UTF-32, save it as UTF-8", 1, 1
-    said = f"U+{character:04X} is a control character, remove it"
+    message = f"U+{character:04X} is a control character, remove it"
     if "control" not in reason:
         try:
             data.decode(codec)
         except UnicodeDecodeError as error:
             position = error.start
-        said = f"the byte 0x{data[position]:02X} is not UTF-8, save the file as UTF-8"
+        message = f"the byte 0x{data[position]:02X} is not UTF-8, save the file as UTF-8"
     lines = (data[:position].decode(codec, "replace").removeprefix("\ufeff") + ".").splitlines()
-    return said, len(lines), len(lines[-1])
+    return message, len(lines), len(lines[-1])
 
 
-def unparsable(data: bytes, reason: str, line: int, column: int) -> Told:
+def unparsable(data: bytes, reason: str, line: int, column: int) -> Located:
     """Explain a place at which the parser stopped. The cause may be in the line before."""
     lines = ["", *data.decode(_codec(data), "replace").removeprefix("\ufeff").splitlines(), ""]
     here = lines[min(line, len(lines) - 1)]
@@ -60,7 +60,7 @@ def unparsable(data: bytes, reason: str, line: int, column: int) -> Told:
 
 
 def _in_words(reason: str, before: str, rest: str) -> str:
-    """The reason in plain words if it is known, else libyaml's."""
+    """Reword libyaml's reason if it is a known mistake."""
     cases = (
         (rest.startswith("\t"), "a tab in the indentation, write spaces"),
         (rest.startswith("```"), "a Markdown fence, remove this line"),
@@ -75,17 +75,17 @@ def _in_words(reason: str, before: str, rest: str) -> str:
         (not before and reason.endswith(_MISSED), "the indentation fits no line above"),
         ("mapping values" in reason and ": " in before, f"a text with a colon and a space in it {_QUOTED}"),
     )
-    return next((said for holds, said in cases if holds), reason)
+    return next((message for holds, message in cases if holds), reason)
 
 
 def stray(text: str) -> tuple[int, str] | None:
-    """Find a character in a key or value that only looks like another one, and say how to mend it."""
+    """Find a look-alike character in a key or value. Return its position, and advice on how to correct it."""
     found = _ODD_IN_TEXT.search(text)
     return (found.start(), odd(found[0])) if found else None
 
 
 def odd(character: str) -> str:
-    """How to mend a character that looks like a space, like nothing, or like a quote."""
+    """Advice for a character that is invisible, or that looks like a space or a quote."""
     name = unicodedata.name(character).lower()
     what = "quote" if "quotation" in name else "space"
     return f"U+{ord(character):04X} ({name}) is no {what} for YAML, replace or remove it"

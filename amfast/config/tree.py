@@ -95,7 +95,7 @@ class File:
     tracing: Tracing | None
     event_recorder: EventRecorder
     shown: Callable[[], Tree]
-    """Makes the printed form."""
+    """Makes the printed form of the configuration."""
 
 
 def rows() -> Rows:

@@ -15,7 +15,7 @@ from amfast.config.places import Place
 _NAME_MAX: Final = 64
 """The most characters of an unknown name that are compared with known ones."""
 _PROBLEMS_MAX: Final = 50
-"""After so many errors there are no more suggestions, because they take long."""
+"""After this many errors no more suggestions are made, because each takes long."""
 
 _HIPCHAT: Final = "HipChat was shut down in 2019, remove this"
 _PROMETHEUS: Final = "this belongs into the configuration of Prometheus"
@@ -76,7 +76,9 @@ def meant(place: Place, name: str, known: Collection[str]) -> str:
     if len(place.walk.problems) >= _PROBLEMS_MAX:
         return ""
     above = place.key or (place.parent.key if place.parent else "")
-    advice = next((said for names, said in _INSTEAD.get(above, {}).items() if name in names.split()), "")
+    advice = next(
+        (message for names, message in _INSTEAD.get(above, {}).items() if name in names.split()), ""
+    )
     if not advice and name in _IN_HTTP_CONFIG and "http_config" in known:
         advice = "write it in http_config"
     if advice and advice not in known:

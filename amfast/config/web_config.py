@@ -32,7 +32,7 @@ _HASH_LENGTH_MIN: Final = 59
 
 @dataclass(frozen=True, slots=True)
 class WebTls(ServerTls):
-    """Without a certificate there is no TLS."""
+    """TLS settings of the web server. Without a certificate it serves plain HTTP."""
 
     def checked(self, place: Place) -> WebTls:
         names = ("cert", "cert_file", "key", "key_file", "client_ca", "client_ca_file", "client_auth_type")
@@ -66,7 +66,7 @@ def _has_cost(text: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class HttpServer(Block):
-    """Settings of all answers."""
+    """The section ``http_server_config``, which applies to all responses."""
 
     http2: bool | None = key(BOOL_OR_UNSET, None)
     headers: Pairs = key(TEXT_MAP, ())
@@ -90,7 +90,7 @@ class RateLimit(Block):
 
 @dataclass(frozen=True, slots=True)
 class WebConfig(Block):
-    """The whole file."""
+    """The contents of the file of ``--web.config.file``."""
 
     tls: WebTls = key(BlockOf(lambda: WebTls), WebTls(), name="tls_server_config")
     http: HttpServer = key(BlockOf(lambda: HttpServer), HttpServer(), name="http_server_config")

@@ -20,7 +20,7 @@ from amfast.daemon import garbage, preload
 from amfast.daemon.app import App
 from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
-from amfast.logs import log_unheard
+from amfast.logs import log_unhandled
 from amfast.matching.regex_threads import searches
 from amfast.runtime.tasks import Tasks
 
@@ -67,7 +67,7 @@ async def _run(options: Options) -> int:
     app = App(options, clock, random.SystemRandom(), flush_clock=FlushClock())
     stopping = asyncio.Event()
     loop = asyncio.get_running_loop()
-    loop.set_exception_handler(log_unheard)
+    loop.set_exception_handler(log_unhandled)
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, stopping.set)
     loop.add_signal_handler(signal.SIGHUP, app.reload_soon)

@@ -1,4 +1,4 @@
-"""What ``amfast-load`` does with its flags."""
+"""Runs ``amfast-load``: one load test, or a comparison of two servers."""
 
 from __future__ import annotations
 
@@ -31,9 +31,9 @@ def run(args: Sequence[str]) -> int:
         _make_folder(asked.report)  # fails now, not after an hour
     if asked.versus is not None:
         return _compare(asked, asked.versus, progress)
-    found = _in_loop(_plain(asked.plan, progress))
+    found = _in_loop(_single_run(asked.plan, progress))
     progress.end()
-    _say(report.markdown(found))
+    _print(report.markdown(found))
     if asked.report is not None:
         report.write(found, asked.report)
     return 1 if found.outcome.tally.problems else 0
@@ -46,7 +46,7 @@ def _make_folder(path: Path) -> None:
         raise AmfastError(f"cannot make the folder --report={path}: {error.strerror}") from None
 
 
-async def _plain(plan: Plan, progress: Progress) -> Measured:
+async def _single_run(plan: Plan, progress: Progress) -> Measured:
     run = Run(plan, progress)
     _on_signals(run.stop)
     pid = pid_of(plan.targets[0]) if len(plan.targets) == 1 else None
@@ -60,7 +60,7 @@ def _compare(asked: Settings, versus: Comparison, progress: Progress) -> int:
     if not found:
         raise AmfastError("stopped before the first pair was done: there is nothing to compare")
     text = pairs.markdown(found, versus)
-    _say(text)
+    _print(text)
     if asked.report is not None:
         plot = pairs.plot(found)
         links = "".join(f"\n![{name}]({name})\n" for name in plot)
@@ -109,6 +109,6 @@ def _in_loop(work: Coroutine[Any, Any, _T]) -> _T:
         return runner.run(work)
 
 
-def _say(text: str) -> None:
+def _print(text: str) -> None:
     sys.stdout.write(text)
     sys.stdout.flush()

@@ -17,7 +17,7 @@ class Cost:
 
     cpu_us: float
     rss_before: int
-    """Bytes."""
+    """The resident memory before the run, in bytes."""
     rss_after: int
 
 

@@ -19,17 +19,17 @@ BUSY: Final = 503
 """The status if too many clients ask at the same time, as all pages do after a change."""
 AGAIN_BUSY_S: Final = 0.1
 """Seconds until the first of these pages asks again. The others follow one by one."""
-_NEWS: Final = re.compile(rb"data: (?:alerts|silences)\n")
+_CHANGE: Final = re.compile(rb"data: (?:alerts|silences)\n")
 _STATUS: Final = re.compile(rb"HTTP/1\.[01] ([0-9]{3})")
 _OK: Final = 200
 
 
 class Listener(asyncio.Protocol):
-    """One stream of events. ``news`` is set when the page should ask, and when the stream ends."""
+    """One stream of events. ``changed`` is set when the page should fetch its data again, and when the stream ends."""
 
     def __init__(self, target: Target, begun: Callable[[Answer], None]) -> None:
         self.target = target
-        self.news = asyncio.Event()
+        self.changed = asyncio.Event()
         self.is_open = False
         self._begun = begun
         self._has_begun = False
@@ -38,7 +38,7 @@ class Listener(asyncio.Protocol):
 
     async def open(self) -> None:
         """Begin to listen. Raises OSError."""
-        self.news.clear()
+        self.changed.clear()
         await asyncio.get_running_loop().create_connection(lambda: self, self.target.host, self.target.port)
 
     def close(self) -> None:
@@ -63,9 +63,9 @@ class Listener(asyncio.Protocol):
             self._begun(Answer(status, len(data), time.perf_counter_ns() - self._asked_ns, problem))
             if status != _OK:
                 self.close()
-        if _NEWS.search(data):
-            self.news.set()
+        if _CHANGE.search(data):
+            self.changed.set()
 
     def connection_lost(self, _exc: Exception | None) -> None:
         self.is_open, self._transport = False, None
-        self.news.set()
+        self.changed.set()

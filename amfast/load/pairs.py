@@ -49,7 +49,7 @@ class Row:
 
     name: str
     first: float
-    """The median."""
+    """The median of the first server."""
     against: float
     ratio: float
     ratio_min: float

@@ -10,7 +10,7 @@ from amfast.load.target import Target
 RESEND_S: Final = 60.0
 """Seconds after which Prometheus sends a firing alert again, at the latest."""
 RESOLVED_S: Final = 900.0
-"""Seconds during which Prometheus repeats that an alert has ended."""
+"""Seconds during which Prometheus repeats a resolved alert."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """In one slot, the alert ``ended``, which had fired since ``start_ns``, and ``begun`` took its place."""
+    """In one slot, the alert ``resolved``, which had fired since ``start_ns``, was replaced by ``begun``."""
 
     place: int
-    ended: int
+    resolved: int
     start_ns: int
     begun: int
 
@@ -31,18 +31,18 @@ class Population:
         return place + self.size * (rounds + (place < rest))
 
     def start_ns(self, place: int) -> int:
-        """When that alert began to fire, nanoseconds since 1970."""
+        """When the alert in a slot began to fire, in nanoseconds since 1970."""
         return self._starts_ns.get(place, self._first_start_ns)
 
     def replace(self, count: int, now_ns: int) -> list[Change]:
-        """End the alerts that have fired longest, and begin others. At most one for each slot."""
+        """Resolve the alerts that have fired longest, and let others fire, at most one for each slot."""
         changes = []
         for _ in range(min(count, self.size)):
             place = self._replaced % self.size
-            ended, start_ns = self.number(place), self.start_ns(place)
+            resolved, start_ns = self.number(place), self.start_ns(place)
             self._replaced += 1
             self._starts_ns[place] = now_ns
-            changes.append(Change(place, ended, start_ns, self.number(place)))
+            changes.append(Change(place, resolved, start_ns, self.number(place)))
         return changes
 
     def churn(self, per_second: float, seconds: float, now_ns: int) -> list[Change]:

@@ -12,7 +12,7 @@ class Progress:
 
     def __init__(self, out: TextIO, *, quiet: bool = False) -> None:
         self.label = ""
-        """Put before the line."""
+        """The text before the line."""
         self._out = out
         self._shown = not quiet and out.isatty()
         self._before_s = 0.0
@@ -24,7 +24,7 @@ class Progress:
             self._out.flush()
 
     def text(self, second: Second, tally: Tally) -> str:
-        """The line."""
+        """Format the line of progress."""
         stretch_s = second.at_s - self._before_s
         self._before_s = second.at_s
         rate = second.alerts / stretch_s if stretch_s > 0 else 0.0
@@ -38,7 +38,7 @@ class Progress:
         )
 
     def begin(self, label: str) -> None:
-        """Another run begins."""
+        """Begin the line of another run."""
         self.label = label
         self._before_s = 0.0
 

@@ -63,7 +63,7 @@ def _rounded(value: float | None) -> float | None:
 
 
 def machine() -> dict[str, str]:
-    """Where this runs."""
+    """Describe the machine on which the load runs."""
     model = ""
     if Path("/proc/cpuinfo").exists():
         lines = Path("/proc/cpuinfo").read_text().splitlines()

@@ -32,7 +32,7 @@ class Outcome:
 
     plan: Plan
     began_ns: int
-    """Nanoseconds since 1970."""
+    """The start of the run, in nanoseconds since 1970."""
     seconds: float
     """The duration, without the time in which the bodies were built."""
     tally: Tally
@@ -68,7 +68,7 @@ class Run:
         for waiter in self._waiting:
             _wake(waiter)
         for listener in self._listeners:
-            listener.news.set()
+            listener.changed.set()
 
     async def go(self) -> Outcome:
         """Run. Raises AmfastError if a target cannot be reached at the start."""
@@ -90,7 +90,7 @@ class Run:
         others += [asyncio.create_task(self._page(i)) for i in range(plan.pages)]
         if plan.churn and self._senders:
             others.append(asyncio.create_task(self._churn(population)))
-        ticker = asyncio.create_task(self._tell(began_s))
+        ticker = asyncio.create_task(self._report_progress(began_s))
         await _all(sending or others)
         self._finish()
         if timer is not None:
@@ -194,20 +194,20 @@ class Run:
             if not listener.is_open:
                 with contextlib.suppress(OSError):
                     await listener.open()
-                    await listener.news.wait()
+                    await listener.changed.wait()
             if not listener.is_open:
                 await self._pause(AGAIN_S)
                 continue
-            await listener.news.wait()
+            await listener.changed.wait()
             if self._stop.is_set():
                 return
-            listener.news.clear()
+            listener.changed.clear()
             await self._open((connection,))
             answer = await connection.ask(request)
             self.tally.add(f"{POLL} {SCREEN}", answer)
             if answer.status == BUSY:
                 await self._pause(AGAIN_BUSY_S * (index % 10 + 1))
-                listener.news.set()
+                listener.changed.set()
 
     async def _churn(self, population: Population) -> None:
         loop = asyncio.get_running_loop()
@@ -221,7 +221,7 @@ class Run:
                 for sender in self._senders:
                     sender.changed(changes, now_ns, now_s)
 
-    async def _tell(self, began_s: float) -> None:
+    async def _report_progress(self, began_s: float) -> None:
         while True:
             await asyncio.sleep(TICK_S)
             self._tick(self.tally.tick(time.monotonic() - began_s), self.tally)

@@ -66,27 +66,27 @@ class Sender:
         ]
 
     def changed(self, changes: Sequence[Change], now_ns: int, now_s: float) -> None:
-        """Send new and ended alerts at once, and build the bodies again that contain them."""
+        """Send new and resolved alerts at once, and rebuild the bodies that contain them."""
         now = stamp(now_ns)
         later = stamp(now_ns + self._plan.validity_ns)
         began = stamp(now_ns - self._late_ns)
         size = self._plan.batch
         for i in range(0, len(changes), size):
             part = changes[i : i + size]
-            ended = Batch(
-                self._json(change.ended, stamp(change.start_ns - self._late_ns), now) for change in part
+            resolved = Batch(
+                self._json(change.resolved, stamp(change.start_ns - self._late_ns), now) for change in part
             )
             begun = Batch(self._json(change.begun, began, later) for change in part)
             self._urgent += (
-                Job(CHURN, ended.body(now), len(part)),
+                Job(CHURN, resolved.body(now), len(part)),
                 Job(CHURN, begun.body(later), len(part)),
             )
-            self._resolved.append(_Resolved(now_s + RESOLVED_S, Job(RESOLVED, ended.body(now), len(part))))
+            self._resolved.append(_Resolved(now_s + RESOLVED_S, Job(RESOLVED, resolved.body(now), len(part))))
         self._dirty.update(change.place // size for change in changes)
         self._wake.set()
 
     def repeat_resolved(self, now_s: float) -> None:
-        """Send again the alerts that have ended in the last quarter of an hour."""
+        """Resend the alerts that were resolved in the last quarter of an hour."""
         while self._resolved and self._resolved[0].until_s < now_s:
             self._resolved.popleft()
         self._urgent += (item.job for item in self._resolved)

@@ -37,7 +37,7 @@ class Kind:
     statuses: Counter[str] = field(default_factory=Counter)
     """The number of answers with each status; ``0`` for no answer."""
     problems: Counter[str] = field(default_factory=Counter)
-    """The number of times of each text. Beyond a limit, other texts are counted together."""
+    """How often each error text occurred. Beyond a limit, further texts are counted together."""
     alerts: int = 0
     """Alerts in requests with the status 200."""
     posted: int = 0

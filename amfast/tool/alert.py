@@ -54,11 +54,11 @@ def query(options: QueryOptions, call: Call) -> None:
         asked.append(("receiver", options.receiver))
     alerts = api.get("/alerts", asked + call.filters(options.matchers))
     if call.common.output == "json":
-        call.say(formats.json_line(alerts))
+        call.write(formats.json_line(alerts))
         return
     with formats.expected():
         alerts.sort(key=lambda alert: times.order(alert["startsAt"]))
-        call.say(formats.table(_columns(call.common), alerts))
+        call.write(formats.table(_columns(call.common), alerts))
 
 
 def _columns(common: Common) -> formats.Columns:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from base64 import b64encode
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
@@ -13,7 +14,9 @@ from typing import Any, Final, Protocol
 from urllib.parse import SplitResult, unquote, urlencode, urljoin, urlsplit
 
 from amfast import __version__
+from amfast.client.errors import why
 from amfast.model.errors import AmfastError
+from amfast.runtime.tls import client_context, trust
 
 REQUESTS_MAX: Final = 10
 """The most requests of one call, redirects included."""
@@ -34,13 +37,13 @@ class ApiError(AmfastError):
 
 
 class Transport(Protocol):
-    """A way by which requests go out."""
+    """Makes the connections and the credentials for requests."""
 
     follows: bool
     """Whether redirects are followed."""
 
-    def headers(self, url: SplitResult, *, strange: bool) -> Iterable[tuple[str, str]]:
-        """The headers with credentials. ``strange`` means a host that the user has not named. Raises AmfastError."""
+    def headers(self, url: SplitResult, *, is_foreign: bool) -> Iterable[tuple[str, str]]:
+        """The headers with credentials. ``is_foreign`` means a host that the user has not named. Raises AmfastError."""
         ...
 
     def connect(self, url: SplitResult, timeout_s: float) -> tuple[HTTPConnection, str]:
@@ -53,16 +56,15 @@ class Direct:
 
     follows = True
 
-    def headers(self, url: SplitResult, *, strange: bool) -> Iterator[tuple[str, str]]:
+    def headers(self, url: SplitResult, *, is_foreign: bool) -> Iterator[tuple[str, str]]:
         """See :class:`Transport`."""
-        if url.username is not None and not strange:
+        if url.username is not None and not is_foreign:
             yield "Authorization", basic(url)
 
     def connect(self, url: SplitResult, timeout_s: float) -> tuple[HTTPConnection, str]:
         """See :class:`Transport`."""
         if url.scheme == "http":
             return HTTPConnection(host_of(url), timeout=timeout_s), ""
-        from amfast.runtime.tls import client_context, trust  # noqa: PLC0415 - only this needs it
 
         context = client_context()
         trust(context, None)
@@ -70,15 +72,15 @@ class Direct:
 
 
 class WithoutCredentials:
-    """Another way, but without credentials for hosts that the user has not named."""
+    """Wraps a transport, and treats every host as one that the user has not named."""
 
     def __init__(self, way: Transport) -> None:
         self._way = way
         self.follows = False
 
-    def headers(self, url: SplitResult, *, strange: bool) -> Iterable[tuple[str, str]]:  # noqa: ARG002
+    def headers(self, url: SplitResult, *, is_foreign: bool) -> Iterable[tuple[str, str]]:  # noqa: ARG002
         """See :class:`Transport`."""
-        return self._way.headers(url, strange=True)
+        return self._way.headers(url, is_foreign=True)
 
     def connect(self, url: SplitResult, timeout_s: float) -> tuple[HTTPConnection, str]:
         """See :class:`Transport`."""
@@ -147,9 +149,10 @@ class Api:
             method, self._url._replace(path=self._url.path.rstrip("/") + _PREFIX), path, body
         )
         if answer.status >= _ERROR_STATUS:
-            said = _readable(answer.content)
+            message = _readable(answer.content)
             raise ApiError(
-                answer.status, said or f"{method} {path.partition('?')[0]}: {answer.status} {answer.reason}"
+                answer.status,
+                message or f"{method} {path.partition('?')[0]}: {answer.status} {answer.reason}",
             )
         try:
             return json.loads(answer.content) if answer.content.strip() else None
@@ -191,7 +194,7 @@ class Api:
         if body is not None:
             yield "Content-Type", "application/json"
             yield "Content-Length", str(len(body))
-        yield from self._way.headers(url, strange=url.hostname != self._url.hostname)
+        yield from self._way.headers(url, is_foreign=url.hostname != self._url.hostname)
 
     def _read(self, connection: HTTPConnection) -> _Answer:
         wire = connection.sock
@@ -222,8 +225,6 @@ def host_of(url: SplitResult) -> str:
 
 def basic(url: SplitResult) -> str:
     """The header for the name and password of a URL."""
-    from base64 import b64encode  # noqa: PLC0415 - seldom needed
-
     pair = f"{unquote(url.username or '')}:{unquote(url.password or '')}"
     return "Basic " + b64encode(pair.encode()).decode()
 
@@ -248,8 +249,6 @@ def _why(error: Exception) -> str:
     if isinstance(error, OSError) and (
         error.errno or type(error) is not OSError
     ):  # a proxy explains its errors in text
-        from amfast.client.errors import why  # noqa: PLC0415 - only this needs it
-
         return why(error)
     return str(error) or type(error).__name__
 
@@ -260,8 +259,8 @@ def _readable(content: bytes) -> str:
     Other answers are for programs.
     """
     try:
-        said = json.loads(content)
+        message = json.loads(content)
     except (ValueError, RecursionError):
         return ""
-    found = said.get("message") if isinstance(said, dict) else said
+    found = message.get("message") if isinstance(message, dict) else message
     return found if isinstance(found, str) else ""

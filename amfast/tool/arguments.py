@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 
+from amfast.cli.flags import FEATURES
 from amfast.matching.matcher import (
     Matcher,
     MatcherError,
@@ -88,7 +89,6 @@ def in_json(matcher: Matcher) -> dict[str, Any]:
 def _mode(features: str) -> MatcherMode:
     if not features:
         return MatcherMode.FALLBACK
-    from amfast.cli.flags import FEATURES  # noqa: PLC0415 - all flags of the daemon, which has the same
 
     names = features.split(",")
     for name in names:

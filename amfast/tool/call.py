@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any, Final
 from amfast.cli.declare import flag
 from amfast.model.errors import AmfastError
 from amfast.model.version import REFERENCE_VERSION
+from amfast.tool.api import Api, Direct, Transport, WithoutCredentials
 
 if TYPE_CHECKING:
-    from amfast.tool.api import Api, Transport
     from amfast.tool.arguments import ArgumentParser
 
 _PROXIES: Final = ("HTTP_PROXY", "http_proxy", "HTTPS_PROXY", "https_proxy")
@@ -49,12 +49,12 @@ class Call:
     """One call of the tool."""
 
     def __init__(
-        self, program: str, common: Common, say: Callable[[str], None], warn: Callable[[str], None]
+        self, program: str, common: Common, write: Callable[[str], None], warn: Callable[[str], None]
     ) -> None:
         self.program = program
         """The name under which the tool was called."""
         self.common = common
-        self.say = say
+        self.write = write
         """Prints a text on standard output."""
         self.warn = warn
         """Prints a text on standard error."""
@@ -70,29 +70,26 @@ class Call:
             raise AmfastError(
                 "required flag --alertmanager.url not provided (a line of ~/.config/amtool/config.yml does as well)"
             )
-        from amfast.tool.api import Api  # noqa: PLC0415 - a quarter of a call, and some do without
 
         look = self._compare if common.version_check else None
         way = self._way(common.alertmanager_url)
         return Api(common.alertmanager_url, common.timeout_s, way, look, self._note)
 
-    def api_at(self, url: str, *, strange: bool) -> Api:
-        """The API of another node. ``strange`` means one that the user has not named, which gets no password.
+    def api_at(self, url: str, *, is_foreign: bool) -> Api:
+        """The API of another node. ``is_foreign`` means one that the user has not named, which gets no password.
 
         Raises AmfastError.
         """
-        from amfast.tool.api import Api, WithoutCredentials  # noqa: PLC0415 - as above
-
         way = self._way(url)
-        return Api(url, self.common.timeout_s, WithoutCredentials(way) if strange else way, note=self._note)
+        return Api(
+            url, self.common.timeout_s, WithoutCredentials(way) if is_foreign else way, note=self._note
+        )
 
     def _way(self, url: str) -> Transport:
         common = self.common
         if not common.http_config_file and not any(os.environ.get(name) for name in _PROXIES):
-            from amfast.tool.api import Direct  # noqa: PLC0415 - as above
-
             return Direct()
-        from amfast.tool.configured import Configured, load  # noqa: PLC0415 - seldom needed, and much
+        from amfast.tool.configured import Configured, load  # noqa: PLC0415 - slow to load
 
         return Configured(load(common.http_config_file), url, common.timeout_s)
 
@@ -113,7 +110,7 @@ class Call:
     @cached_property
     def words(self) -> ArgumentParser:
         """The parser for matchers and labels. Raises AmfastError for unknown features."""
-        from amfast.tool.arguments import ArgumentParser  # noqa: PLC0415 - many calls have none
+        from amfast.tool.arguments import ArgumentParser  # noqa: PLC0415 - slow to load
 
         return ArgumentParser(self.common.enable_feature, lambda text: self.warn(f"Warning: {text}\n"))
 

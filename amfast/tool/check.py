@@ -19,7 +19,7 @@ class CheckOptions:
 
 def run(options: CheckOptions, call: Call) -> None:
     """Check configuration files. Raises AmfastError."""
-    from amfast.tool import config_check  # noqa: PLC0415 - all that is known of configurations
+    from amfast.tool import config_check  # noqa: PLC0415 - slow to load
 
     config_check.run(options.paths, call)
 

@@ -22,14 +22,14 @@ def show(_options: ShowOptions, call: Call) -> None:
     with formats.expected():
         cluster = status["cluster"]
         if call.common.output == "json":
-            call.say(formats.json_line(cluster))
+            call.write(formats.json_line(cluster))
             return
         text = f"Cluster Status:\t{cluster['status']}\nNode Name:\t{cluster.get('name', '')}\n"
         if call.common.output == "extended":
             peers = sorted(cluster.get("peers") or (), key=_order)
             rows = "".join(f"{peer['address']}\t{peer['name']}\t\n" for peer in peers)
             text += f"\nAddress\tName\n{rows}"
-        call.say(formats.aligned(text))
+        call.write(formats.aligned(text))
 
 
 def _order(peer: Any) -> tuple[bytes, int]:  # noqa: ANN401 - JSON

@@ -1,8 +1,8 @@
-"""The commands of ``amfast-tool``, each a module of its own that is loaded when somebody asks for it.
+"""The commands of ``amfast-tool``, each a module of its own that is loaded when it is called.
 
 To add one, write ``amfast/tool/NAME.py``, and give it a line in :data:`MODULES`::
 
-    @dataclass(frozen=True, slots=True, kw_only=True)  # that of amfast.model.dataclass
+    @dataclass(frozen=True, slots=True, kw_only=True)
     class ExplainOptions:
         labels: tuple[str, ...] = words("label", "The alert, as name=value.")
         everywhere: bool = flag("all-nodes", "switch", None, "Ask each node of the cluster.")
@@ -10,15 +10,15 @@ To add one, write ``amfast/tool/NAME.py``, and give it a line in :data:`MODULES`
 
     def run(options: ExplainOptions, call: Call) -> int | None:
         found = call.api.get("/explain", [("filter", label) for label in options.labels])
-        call.say(json.dumps(found) if call.common.output == "json" else ...)
+        call.write(json.dumps(found) if call.common.output == "json" else ...)
 
 
     COMMAND: Final = command("explain", "Say what became of an alert.", ExplainOptions, run)
 
-``run`` raises AmfastError, whose text is shown, or gives an exit status; none is 0. What all commands are told, such as
-``--output``, is in ``call.common`` (:class:`amfast.tool.call.Common`), and the flags of a command must have other names
-unless they mean the same. The module is loaded for each call and for the help, so it imports little; what only the work
-needs, ``run`` imports. A command answers within 0.15 s of processor time: ``asyncio`` alone takes half of that.
+``run`` returns an exit status (None is 0), or raises AmfastError, whose text is printed. The common flags, such as
+``--output``, are in ``call.common`` (:class:`amfast.tool.call.Common`); a command's own flags must have other names
+unless they mean the same. The help loads the modules of all commands, so ``run`` itself imports the large parts that it
+needs, such as the configuration or the templates.
 """
 
 from __future__ import annotations

@@ -20,26 +20,26 @@ Print the receivers that an alert with these labels goes to, in the order of the
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ShowOptions:
-    """What ``config show`` is told."""
+    """The flags of ``config show``."""
 
 
 def show(_options: ShowOptions, call: Call) -> None:
     """Print the configuration of the node. Raises AmfastError."""
     status = call.api.status
     if call.common.output == "json":
-        call.say(formats.json_line(status))
+        call.write(formats.json_line(status))
         return
     with formats.expected():
         text = status["config"]["original"] + "\n"
         if call.common.output == "extended":
             text += "".join(f"{name} {status['versionInfo'][name]}\n" for name in _BUILD)
             text += f"uptime {status['uptime']}\n"
-        call.say(text)
+        call.write(text)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RoutesOptions:
-    """What all of ``config routes`` are told."""
+    """The flags that all commands of ``config routes`` share."""
 
     config_file: str = flag(
         "config.file", "file", None, "A configuration file; goes before that of --alertmanager.url."
@@ -48,21 +48,21 @@ class RoutesOptions:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TreeOptions:
-    """What ``config routes show`` is told."""
+    """The flags of ``config routes show``."""
 
     config_file: str = ""
 
 
 def show_routes(options: TreeOptions, call: Call) -> None:
     """Print the routing tree. Raises AmfastError."""
-    from amfast.tool import routes  # noqa: PLC0415 - all that is known of configurations
+    from amfast.tool import routes  # noqa: PLC0415 - slow to load
 
-    call.say(f"Routing tree:\n{routes.tree(routes.root(options.config_file, call))}\n")
+    call.write(f"Routing tree:\n{routes.tree(routes.root(options.config_file, call))}\n")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TestOptions:
-    """What ``config routes test`` is told."""
+    """The flags of ``config routes test``."""
 
     config_file: str = ""
     receivers: str = flag(
@@ -77,7 +77,7 @@ class TestOptions:
 
 def test_routes(options: TestOptions, call: Call) -> int:
     """Print where an alert goes; fails when that is not as expected. Raises AmfastError."""
-    from amfast.tool import routes  # noqa: PLC0415 - all that is known of configurations
+    from amfast.tool import routes  # noqa: PLC0415 - slow to load
 
     root = routes.root(options.config_file, call)
     try:
@@ -85,11 +85,11 @@ def test_routes(options: TestOptions, call: Call) -> int:
     except AmfastError as error:
         raise AmfastError(f"Failed to parse labels: {error}") from None
     if options.shows_tree:
-        call.say(f"Matching routes:\n{routes.matching_tree(root, labels)}\n\n")
+        call.write(f"Matching routes:\n{routes.matching_tree(root, labels)}\n\n")
     found = ",".join(route.options.receiver for route in root.match(labels))
-    call.say(f"{found}\n")
+    call.write(f"{found}\n")
     if options.receivers and options.receivers != found:
-        call.say("WARNING: Expected receivers did not match resolved receivers.\n")
+        call.write("WARNING: Expected receivers did not match resolved receivers.\n")
         return 1
     return 0
 

@@ -23,7 +23,7 @@ _STDIN: Final = "/dev/stdin"
 
 
 def run(paths: Sequence[str], call: Call) -> None:
-    """Say of each file, or of what comes in, what it holds or what is wrong. Raises AmfastError when something is."""
+    """Check each file, or standard input, and print its summary or its errors. Raises AmfastError if one is invalid."""
     if not paths and sys.stdin.isatty():
         raise AmfastError("no files to check: name them, or send a configuration to this command")
     failed = sum(not _passes(path, call) for path in paths or [_STDIN])
@@ -32,20 +32,20 @@ def run(paths: Sequence[str], call: Call) -> None:
 
 
 def _passes(path: str, call: Call) -> bool:
-    call.say(f"Checking '{path}'")
+    call.write(f"Checking '{path}'")
     try:
         config = _read(path, call.words.mode)
     except AmfastError as error:
-        call.say(f"  FAILED: {error}\n\n")
+        call.write(f"  FAILED: {error}\n\n")
         return False
-    call.say(f"  SUCCESS\nFound:\n{_found(config)}")
+    call.write(f"  SUCCESS\nFound:\n{_found(config)}")
     try:
         templates, fault = load_templates(config.templates, lambda: gotime.Time(0)), ""
     except AmfastError as error:
         templates, fault = None, str(error)
     if config.templates:
-        call.say(f"  FAILED: {fault}\n" if fault else "  SUCCESS\n")
-    call.say("\n")
+        call.write(f"  FAILED: {fault}\n" if fault else "  SUCCESS\n")
+    call.write("\n")
     warnings = [*config.warnings, *_missing_packages(config)]
     if templates is not None:
         warnings += [f"{path}: {typo}" for typo in _typos(config, templates)]
@@ -71,14 +71,17 @@ def _found(config: Config) -> str:
 
 
 def _typos(config: Config, templates: Renderer) -> Iterator[str]:
-    """Texts that can never be rendered. Nobody would hear of the alert that needs them."""
+    """Find texts that can never be rendered, as every notification that needs one would fail."""
     for receiver in config.receivers:
         for typo in typos(receiver, templates):
             yield f"receiver {receiver.name!r}: {typo}"
 
 
 def _missing_packages(config: Config) -> Iterator[str]:
-    """Packages without which a node would not start. It may run elsewhere, so the file is none the worse for it."""
+    """Find the extras that the configuration needs and that are not installed.
+
+    They do not make the file invalid, because the node may run on another machine.
+    """
     integrations = [one for receiver in config.receivers for one in receiver.integrations]
     clients = [one.http_config for one in integrations if isinstance(one, HttpIntegration)]
     needed = {

@@ -24,9 +24,9 @@ _DEFAULT: Final = HttpConfig(proxy_from_environment=True)
 
 
 def load(path: str) -> HttpConfig:
-    """What a file says, whose names of files are relative to its own folder. Raises ConfigError.
+    """Read an ``http_config`` from a file, in which file names are relative to its folder. Raises ConfigError.
 
-    Without a file, all is as usual: a proxy of the environment is used.
+    Without a file the defaults apply, and a proxy is taken from the environment.
     """
     if not path:
         return _DEFAULT
@@ -41,7 +41,7 @@ def load(path: str) -> HttpConfig:
 
 
 class Configured:
-    """Requests as an ``http_config`` says; see :class:`amfast.tool.api.Transport`."""
+    """A :class:`amfast.tool.api.Transport` that follows an ``http_config``."""
 
     def __init__(self, config: HttpConfig, url: str, timeout_s: float) -> None:
         if config is not _DEFAULT and "@" in urlsplit(url).netloc:
@@ -51,17 +51,17 @@ class Configured:
         self._token = ""
         self.follows = config.follow_redirects
 
-    def headers(self, url: SplitResult, *, strange: bool) -> Iterator[tuple[str, str]]:
+    def headers(self, url: SplitResult, *, is_foreign: bool) -> Iterator[tuple[str, str]]:
         """See :class:`amfast.tool.api.Transport`."""
-        yield from Direct().headers(url, strange=strange)
+        yield from Direct().headers(url, is_foreign=is_foreign)
         proxy = self._proxy(url)
         if proxy is not None and proxy.username is not None and url.scheme == "http":
             yield "Proxy-Authorization", basic(proxy)
         try:
-            yield from own_headers(self._config, is_foreign=strange)
+            yield from own_headers(self._config, is_foreign=is_foreign)
         except HttpError as error:
             raise AmfastError(str(error)) from None
-        if self._config.oauth2 is not None and not strange:
+        if self._config.oauth2 is not None and not is_foreign:
             yield "Authorization", self._authorize(self._config.oauth2)
 
     def connect(self, url: SplitResult, timeout_s: float) -> tuple[HTTPConnection, str]:
@@ -77,16 +77,18 @@ class Configured:
         connection = HTTPSConnection(place, timeout=timeout_s, context=context)
         if proxy is not None:
             headers = self._config.proxy_connect_header
-            said = {name: secret.reveal() for name, values in headers for secret in values if secret}
+            tunnel_headers = {
+                name: secret.reveal() for name, values in headers for secret in values if secret
+            }
             if proxy.username is not None:
-                said["Proxy-Authorization"] = basic(proxy)
-            connection.set_tunnel(url.hostname or "", url.port or 443, said)
+                tunnel_headers["Proxy-Authorization"] = basic(proxy)
+            connection.set_tunnel(url.hostname or "", url.port or 443, tunnel_headers)
         return connection, ""
 
     def _proxy(self, url: SplitResult) -> SplitResult | None:
         if self._config.proxy_url is None and not self._config.proxy_from_environment:
             return None
-        from amfast.client.proxies import proxy_for  # noqa: PLC0415 - much, and few have one
+        from amfast.client.proxies import proxy_for  # noqa: PLC0415 - slow to load
 
         try:
             named = proxy_for(self._config, url.geturl(), os.environ)
@@ -102,7 +104,7 @@ class Configured:
     def _authorize(self, oauth2: OAuth2) -> str:
         """The header with the token, which is fetched once."""
         if not self._token:
-            from amfast.tool.token import fetch  # noqa: PLC0415 - a client of its own
+            from amfast.tool.token import fetch  # noqa: PLC0415 - slow to load
 
             self._token = fetch(oauth2, self._timeout_s)
         return self._token

@@ -33,7 +33,7 @@ def read() -> dict[str, str]:
 
 
 def _pairs(path: Path, content: bytes) -> dict[str, str]:
-    import yaml  # noqa: PLC0415 - not everybody has such a file
+    import yaml  # noqa: PLC0415 - slow to load
 
     try:
         value = yaml.load(content, getattr(yaml, "CBaseLoader", yaml.BaseLoader))  # noqa: S506 - makes texts only

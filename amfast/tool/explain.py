@@ -1,4 +1,4 @@
-"""The command ``explain``: says why somebody was notified of an alert, or was not."""
+"""The command ``explain``: shows why a receiver was notified of an alert, or was not."""
 
 from __future__ import annotations
 
@@ -6,18 +6,17 @@ import re
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from ipaddress import ip_address
+from typing import Any, Final
 from urllib.parse import urlsplit
 
 from amfast.cli.declare import flag, words
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 from amfast.tool import formats, times
+from amfast.tool.api import Api, ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import command
-
-if TYPE_CHECKING:
-    from amfast.tool.api import Api
 
 _ABOUT: Final = """\
 Say when the receivers of an alert were notified, when they will be next, and what holds that back.
@@ -68,16 +67,15 @@ def run(options: ExplainOptions, call: Call) -> int:
             has_failed = True
             call.warn(f"{name}: {error}\n")
     if call.common.output == "json":
-        call.say(formats.json_line(answers))
+        call.write(formats.json_line(answers))
         return int(has_failed)
     for name, answer in answers.items():
-        call.say(f"{name}\n\n")
+        call.write(f"{name}\n\n")
         _show(answer, call)
     return int(has_failed)
 
 
 def _ask(api: Api, query: Sequence[tuple[str, str]]) -> Any:  # noqa: ANN401 - JSON
-    from amfast.tool.api import ApiError  # noqa: PLC0415 - the help does without
 
     try:
         return api.get("/explain", query)
@@ -90,7 +88,7 @@ def _ask(api: Api, query: Sequence[tuple[str, str]]) -> Any:  # noqa: ANN401 - J
 def _others(options: ExplainOptions, call: Call) -> Iterator[tuple[str, Api]]:
     """The other nodes to ask, by the names that are printed. Raises AmfastError."""
     for url in options.nodes:
-        yield _without_user(url), call.api_at(url, strange=False)
+        yield _without_user(url), call.api_at(url, is_foreign=False)
     if not options.all_nodes:
         return
     with formats.expected():
@@ -98,7 +96,7 @@ def _others(options: ExplainOptions, call: Call) -> Iterator[tuple[str, Api]]:
         peers = [(one["name"], one["address"]) for one in cluster["peers"] if one["name"] != cluster["name"]]
         urls = [(name, url_of(call.common.alertmanager_url, address)) for name, address in peers]
     for name, url in urls:
-        yield f"{url} ({name})", call.api_at(url, strange=True)
+        yield f"{url} ({name})", call.api_at(url, is_foreign=True)
 
 
 def _without_user(url: str) -> str:
@@ -108,8 +106,6 @@ def _without_user(url: str) -> str:
 
 def url_of(url: str, address: str) -> str:
     """The URL of a peer, from its gossip address and the URL of this node. Raises ValueError."""
-    from ipaddress import ip_address  # noqa: PLC0415 - seldom needed
-
     known = urlsplit(url if "//" in url else f"//{url}", scheme="http")
     host = address.rpartition(":")[0]
     ip_address(host.strip("[]"))  # a node gives only IP addresses
@@ -118,7 +114,7 @@ def url_of(url: str, address: str) -> str:
 
 def _show(answer: Any, call: Call) -> None:  # noqa: ANN401 - JSON
     if call.common.output == "json":
-        call.say(formats.json_line(answer))
+        call.write(formats.json_line(answer))
         return
     with formats.expected():
         layout = call.common.date_format
@@ -129,7 +125,7 @@ def _show(answer: Any, call: Call) -> None:  # noqa: ANN401 - JSON
             lines.append(
                 f"{answer['total'] - len(answer['alerts'])} more match; name more labels, or use --limit."
             )
-        call.say(in_local_time("\n".join(lines), answer["time"], layout) + "\n")
+        call.write(in_local_time("\n".join(lines), answer["time"], layout) + "\n")
 
 
 def _lines(alert: Any, output: str) -> Iterator[str]:  # noqa: ANN401 - JSON

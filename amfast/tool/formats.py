@@ -69,7 +69,7 @@ def labels(pairs: Mapping[str, str]) -> str:
 
 def matchers(found: Iterable[Mapping[str, Any]]) -> list[str]:
     """Matchers of the API, each as one text."""
-    from amfast.matching.matcher import MatchType, written  # noqa: PLC0415 - only silences have some
+    from amfast.matching.matcher import MatchType, written  # noqa: PLC0415 - slow to load
 
     types = {
         (True, False): MatchType.EQUAL,

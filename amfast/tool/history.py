@@ -57,21 +57,21 @@ class Options:
 def run(options: Options, call: Call) -> None:
     """Print what happened. Raises AmfastError."""
     if call.common.output == "json":
-        call.say(formats.json_line({"entries": list(entries(options, call, ALERTS_MAX))}))
+        call.write(formats.json_line({"entries": list(entries(options, call, ALERTS_MAX))}))
         return
     day, count = "", 0
     for entry in entries(options, call, 10):
         with formats.expected():
             at = time.localtime(times.order(entry["at"]) / 1e9)
             if (its_day := time.strftime("%A, %d %B %Y (%Z)", at)) != day:
-                call.say(f"{its_day}\n")
+                call.write(f"{its_day}\n")
                 day = its_day
-            call.say(f"{time.strftime('%H:%M:%S', at)}  {said(entry)}\n")
+            call.write(f"{time.strftime('%H:%M:%S', at)}  {describe(entry)}\n")
         count += 1
     if not count:
-        call.say("Nothing of that kind has happened, as far as this node remembers.\n")
+        call.write("Nothing of that kind has happened, as far as this node remembers.\n")
     elif count == options.limit:
-        call.say(f"There may be more: --limit={options.limit * 10} shows it.\n")
+        call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
 
 
 def entries(options: Options, call: Call, alerts: int) -> Iterator[Any]:
@@ -105,20 +105,20 @@ def entries(options: Options, call: Call, alerts: int) -> Iterator[Any]:
 # The text of an entry
 
 
-def said(entry: Mapping[str, Any]) -> str:
-    """An entry as a sentence."""
+def describe(entry: Mapping[str, Any]) -> str:
+    """Describe an entry of the history in a sentence."""
     kind = entry["event"]
     if kind in ("fired", "ended"):
         return f"{kind:9}  {_alerts(entry)}"
     return _SENTENCES[kind](entry)
 
 
-def _told(entry: Mapping[str, Any]) -> str:
+def _notified(entry: Mapping[str, Any]) -> str:
     counts = ", ".join(f"{entry[state]} {state}" for state in ("firing", "resolved") if entry[state])
     return f"notified   {_whom(entry)}: {counts} ({entry['reason']}): {_alerts(entry)}"
 
 
-def _not_told(entry: Mapping[str, Any]) -> str:
+def _failed(entry: Mapping[str, Any]) -> str:
     then = "tries again" if entry["triesAgain"] else "gave up until the next flush of the group"
     attempts = "1 attempt" if entry["attempts"] == 1 else f"{entry['attempts']} attempts"
     return f"FAILED     {_whom(entry)}: {entry['error']}; {then} after {attempts}: {_alerts(entry)}"
@@ -153,8 +153,8 @@ def _silence(entry: Mapping[str, Any]) -> str:
 
 
 _SENTENCES: Final[Mapping[str, Callable[[Mapping[str, Any]], str]]] = {
-    "notified": _told,
-    "failed": _not_told,
+    "notified": _notified,
+    "failed": _failed,
     "muted": _muted,
     "silenced": _silenced,
     "inhibited": _inhibited,

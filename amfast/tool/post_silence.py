@@ -9,7 +9,7 @@ from amfast.tool import formats
 from amfast.tool.api import Api
 
 _POSTED: Final = ("id", "annotations", "comment", "createdBy", "endsAt", "matchers", "startsAt")
-"""The parts of a silence that are posted. A node makes all other parts of its lists itself."""
+"""The fields of a silence that are posted. The node computes the others."""
 
 
 def post(api: Api, silence: Mapping[str, Any]) -> str:

@@ -15,7 +15,7 @@ from amfast.tool.call import Call, Common
 from amfast.tool.commands import program
 
 _INTERRUPTED: Final = 130
-_STEERING: Final = frozenset((*range(0x20), *range(0x7F, 0xA0))) - {ord("\t"), ord("\n")}
+_CONTROL_CHARACTERS: Final = frozenset((*range(0x20), *range(0x7F, 0xA0))) - {ord("\t"), ord("\n")}
 """Characters that control a terminal: they move its cursor, change its colours, and more."""
 
 
@@ -41,7 +41,7 @@ def run(name: str, argv: Sequence[str]) -> int:
 
 def _print(text: str) -> None:
     if sys.stdout.isatty():  # the texts of alerts must not control the terminal; programs get every byte
-        text = text.translate(dict.fromkeys(_STEERING, "�"))
+        text = text.translate(dict.fromkeys(_CONTROL_CHARACTERS, "�"))
     try:
         sys.stdout.buffer.write(text.encode("utf-8", "surrogateescape"))
         sys.stdout.flush()

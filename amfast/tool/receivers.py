@@ -44,7 +44,7 @@ class TestOptions:
 
 def test(options: TestOptions, call: Call) -> None:
     """Try receivers. Raises AmfastError."""
-    import asyncio  # noqa: PLC0415 - half a node, which other commands do not need
+    import asyncio  # noqa: PLC0415 - slow to load
 
     from amfast import logs  # noqa: PLC0415
     from amfast.daemon.external_url import external_url  # noqa: PLC0415
@@ -63,12 +63,12 @@ def test(options: TestOptions, call: Call) -> None:
     what = receivers_test.Trial(
         options.config_file,
         options.names,
-        sample_alerts.alerts_of(sample_alerts.ended(body, now_ns) if options.resolved else body, now_ns),
+        sample_alerts.alerts_of(sample_alerts.resolved(body, now_ns) if options.resolved else body, now_ns),
         external_url(options.external_url, "", 0),
         options.timeout_s,
         not options.shows,
     )
-    asyncio.run(receivers_test.run(what, call.say))
+    asyncio.run(receivers_test.run(what, call.write))
 
 
 def _pairs(name: str, texts: Sequence[str]) -> dict[str, str]:

@@ -72,7 +72,7 @@ _OUTCOME: ContextVar[_Outcome] = ContextVar("outcome")
 
 
 class _Client:
-    """An HTTP client that notes requests and answers. Without a real client behind it, it sends nothing."""
+    """An HTTP client that records requests and answers. Without a real client behind it, it sends nothing."""
 
     def __init__(self, http: NetworkClient | None) -> None:
         self._http = http
@@ -100,7 +100,7 @@ class _Client:
 
 
 class _Mails:
-    """A mail client that notes mails and sends nothing."""
+    """A mail client that records mails and sends nothing."""
 
     async def send(self, config: EmailConfig, mail: Mail, _pause: Pause) -> Mapping[str, NotifyError]:
         """See :class:`amfast.receivers.mail_client.MailClient`."""
@@ -122,7 +122,7 @@ class _Attempt:
     task: asyncio.Task[_Outcome]
 
 
-async def run(trial: Trial, say: Callable[[str], None]) -> None:
+async def run(trial: Trial, write: Callable[[str], None]) -> None:
     """Test all receivers at the same time, and print the result of each integration.
 
     Raises AmfastError, at the end for those that have failed.
@@ -137,12 +137,12 @@ async def run(trial: Trial, say: Callable[[str], None]) -> None:
         attempts = list(_begin(config, chosen, trial, _Client(http), mail))
         for attempt in attempts:
             outcome = await attempt.task
-            say(_result(attempt, outcome) if trial.sends else _plan(attempt, outcome))
+            write(_result(attempt, outcome) if trial.sends else _plan(attempt, outcome))
     finally:
         if http is not None:
             await http.close()
     if not attempts:
-        say("These receivers have no integrations: they tell nobody.\n")
+        write("These receivers have no integrations: they tell nobody.\n")
     if failed := sum(bool(attempt.task.result().error) for attempt in attempts):
         raise AmfastError(f"{failed} of {len(attempts)} integrations failed")
 
@@ -213,10 +213,10 @@ def _result(attempt: _Attempt, outcome: _Outcome) -> str:
         return f"{attempt.name}: failed after {outcome.took_s:.2f} s: {outcome.error}\n"
     words = [f"{attempt.name}: delivered in {outcome.took_s:.2f} s"]
     if outcome.answer is not None:
-        said = shown(
+        excerpt = shown(
             hidden(outcome.answer.body.decode("utf-8", "replace"), attempt.secrets | outcome.secrets)
         )
-        words.append(f"{outcome.answer.status} {said}".rstrip())
+        words.append(f"{outcome.answer.status} {excerpt}".rstrip())
     if outcome.trouble:
         words.append(f"but not all of it worked: {outcome.trouble}")
     return ": ".join(words) + "\n"

@@ -12,6 +12,8 @@ from amfast.template import gotime
 from amfast.template.data import Data
 from amfast.template.loading import load_templates
 from amfast.template.zones import LOCAL
+from amfast.tool.decode import decode
+from amfast.tool.sample_data import sample
 
 _DATA_BYTES_MAX: Final = 64 << 20
 
@@ -21,7 +23,7 @@ def render(globs: Sequence[str], text: str, data_file: str, *, is_html: bool) ->
     try:
         templates = load_templates(globs, now)
     except ConfigError as error:
-        if error.__cause__ is not None:  # what Alertmanager's tool says, which knows of no configuration
+        if error.__cause__ is not None:  # amtool's error, which does not mention a configuration
             raise AmfastError(str(error.__cause__)) from None
         raise
     data = _data(data_file)
@@ -30,10 +32,7 @@ def render(globs: Sequence[str], text: str, data_file: str, *, is_html: bool) ->
 
 def _data(file: str) -> Data:
     if not file:
-        from amfast.tool.sample_data import sample  # noqa: PLC0415 - only this needs it
-
         return sample(now())
-    from amfast.tool.decode import decode  # noqa: PLC0415 - only this needs it
 
     return decode(read_data(file))
 

@@ -1,8 +1,9 @@
-"""The command ``replay``: says what another configuration would have sent."""
+"""The command ``replay``: shows what another configuration would have sent."""
 
 from __future__ import annotations
 
 import sys
+import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -10,8 +11,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from amfast.cli.declare import flag
+from amfast.model.duration import format_duration, parse_duration
 from amfast.model.errors import AmfastError
-from amfast.tool import formats, times
+from amfast.model.timestamp import Time, format_ms, parse_rfc3339
+from amfast.tool import formats, history, times
 from amfast.tool.call import Call
 from amfast.tool.commands import command
 
@@ -20,7 +23,7 @@ if TYPE_CHECKING:
     from amfast.replay.past import Past
 
 CHANGES: Final = 2
-"""The exit status when somebody would be told otherwise."""
+"""The exit status if the other configuration would have notified differently."""
 _EXAMPLES: Final = 3
 _BAR: Final = 30
 _WORDS: Final = {
@@ -43,7 +46,7 @@ For faults that show without traffic, such as routes that no alert can reach, th
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Options:
-    """What ``replay`` is told."""
+    """The flags of ``replay``."""
 
     config_file: str = flag("config.file", "file", None, "The configuration to try.")
     present: str = flag("present", "file", None, "The one to compare it with; that of the node by default.")
@@ -62,10 +65,10 @@ class Options:
 
 
 def run(options: Options, call: Call) -> int:
-    """Compare, and say what is different. Raises AmfastError."""
+    """Replay with both configurations, and print the differences. Raises AmfastError."""
     if not options.config_file:
         raise AmfastError("required flag --config.file not provided")
-    from amfast.config.load import load, loads  # noqa: PLC0415 - not for the help
+    from amfast.config.load import load, loads  # noqa: PLC0415 - slow to load
     from amfast.replay.compare import compare  # noqa: PLC0415
     from amfast.replay.node import replay  # noqa: PLC0415
 
@@ -78,9 +81,9 @@ def run(options: Options, call: Call) -> int:
     wanted = _pattern(options.receivers)
     differences = [one for one in compare(past, before, after) if wanted(one.whom.rpartition("/")[0])]
     if options.json or call.common.output == "json":
-        call.say(formats.json_line(_in_json(past, differences)))
+        call.write(formats.json_line(_in_json(past, differences)))
     else:
-        call.say(_in_words(past, differences))
+        call.write(_in_words(past, differences))
     return CHANGES if any(one.is_one for one in differences) else 0
 
 
@@ -90,9 +93,8 @@ def _of_node(call: Call) -> str:
 
 
 def _past(options: Options, call: Call) -> Past:
-    """What is replayed. Raises AmfastError."""
-    from amfast.replay import sources  # noqa: PLC0415 - not for the help
-    from amfast.tool import history  # noqa: PLC0415
+    """Read the past alerts to replay. Raises AmfastError."""
+    from amfast.replay import sources  # noqa: PLC0415 - slow to load
 
     if options.events:
         return sources.of_file(Path(options.events).read_text())
@@ -107,10 +109,7 @@ def _past(options: Options, call: Call) -> Past:
 
 
 def _begin_ns(since: str, now_ns: int) -> int:
-    """Raises AmfastError."""
-    from amfast.model.duration import parse_duration  # noqa: PLC0415 - not for the help
-    from amfast.model.timestamp import parse_rfc3339  # noqa: PLC0415
-
+    """The time at which the replay begins. Raises AmfastError."""
     try:
         return parse_rfc3339(since).ns
     except ValueError:
@@ -125,7 +124,7 @@ def _begin_ns(since: str, now_ns: int) -> int:
 
 
 def _pattern(text: str) -> Callable[[str], bool]:
-    from amfast.matching.regex import Pattern, PatternError  # noqa: PLC0415 - not for the help
+    from amfast.matching.regex import Pattern, PatternError  # noqa: PLC0415 - slow to load
 
     if not text:
         return lambda _name: True
@@ -137,7 +136,7 @@ def _pattern(text: str) -> Callable[[str], bool]:
 
 @contextmanager
 def _progress() -> Iterator[Callable[[float], None]]:
-    """Shows which part is done, if somebody looks."""
+    """Show the progress if the output is a terminal."""
     if not sys.stderr.isatty():
         yield lambda _part: None
         return
@@ -153,7 +152,7 @@ def _progress() -> Iterator[Callable[[float], None]]:
         sys.stderr.write("\r\033[K")
 
 
-# What is said
+# The report
 
 
 def _in_words(past: Past, differences: Sequence[Difference]) -> str:
@@ -179,7 +178,7 @@ def _many(count: int, what: str) -> str:
 
 
 def _by(kind: str, cases: Sequence[Any]) -> str:
-    """How much later or earlier, in the middle and at most."""
+    """Describe how much later or earlier notifications come, by median and maximum."""
     if kind not in ("later", "earlier"):
         return ""
     moved = sorted(abs(case.after_ns - case.before_ns) / 1e9 for case in cases)
@@ -188,13 +187,11 @@ def _by(kind: str, cases: Sequence[Any]) -> str:
 
 
 def _span(seconds: float) -> str:
-    from amfast.model.duration import format_duration  # noqa: PLC0415 - not for the help
 
     return format_duration(round(seconds) * 10**9)
 
 
 def _time(ns: int) -> str:
-    import time  # noqa: PLC0415 - likewise
 
     return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(ns / 1e9))
 
@@ -204,7 +201,6 @@ def _labels(labels: Any) -> str:  # noqa: ANN401 - a mapping
 
 
 def _in_json(past: Past, differences: Sequence[Difference]) -> object:
-    from amfast.model.timestamp import Time, format_ms  # noqa: PLC0415 - not for the help
 
     def time(ns: int | None) -> str | None:
         return None if ns is None else format_ms(Time(ns))

@@ -15,7 +15,7 @@ from amfast.tool.call import Call
 from amfast.tool.formats import expected
 
 _BELOW: Final = "│   "
-"""Under a node that has others after it."""
+"""The indentation below a node that has further siblings."""
 
 
 class Node(NamedTuple):

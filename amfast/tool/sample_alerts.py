@@ -35,12 +35,12 @@ def body_of(labels: Mapping[str, str], annotations: Mapping[str, str]) -> bytes:
 
 
 def listed(content: bytes) -> bytes:
-    """The alerts of a file as a list, also if it holds what a webhook got, what Prometheus answered, or one alert."""
+    """The alerts of a file as a list. It may also hold a webhook's body, an answer of Prometheus, or one alert."""
     content = content.removeprefix(BOM_UTF8)
     try:
         found = json.loads(content)
     except (ValueError, RecursionError):
-        return content  # whoever reads it says why
+        return content  # the parser of alerts reports the error
     if not isinstance(found, dict):
         return content
     data = found.get("data")
@@ -50,8 +50,8 @@ def listed(content: bytes) -> bytes:
     return json.dumps([{"startsAt": alert.get("activeAt"), **alert} for alert in alerts]).encode()
 
 
-def ended(body: bytes, now_ns: int) -> bytes:
-    """The same alerts, which end now. Raises AmfastError."""
+def resolved(body: bytes, now_ns: int) -> bytes:
+    """Make the alerts of a body resolved as of ``now_ns``. Raises AmfastError."""
     try:
         alerts = json.loads(body)
         return json.dumps([{**alert, "endsAt": format_nano(Time(now_ns, 0))} for alert in alerts]).encode()
@@ -84,7 +84,7 @@ def alerts_of(body: bytes, now_ns: int) -> Alerts:
     snapshot = Snapshot(members, now_ns, make_alert)
     while not snapshot.look(_MANY, True):
         pass
-    told = snapshot.told()
-    if not told:
+    alerts = snapshot.told()
+    if not alerts:
         raise AmfastError("there is no alert")
-    return told
+    return alerts

@@ -1,4 +1,4 @@
-"""The command ``silence``: lists, adds, changes, ends and imports silences."""
+"""The command ``silence``: lists, adds, updates, expires and imports silences."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from urllib.parse import quote
 from amfast.cli.declare import flag, words
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, parse_rfc3339
-from amfast.tool import formats, times
+from amfast.tool import formats, silence_import, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call, Common
 from amfast.tool.commands import command, group
@@ -82,12 +82,12 @@ def _is_asked_for(silence: Any, options: QueryOptions, now_ns: int) -> bool:  # 
 def _show(silences: list[Any], call: Call, *, quiet: bool) -> None:
     with formats.expected():
         if quiet:
-            call.say("".join(f"{silence['id']}\n" for silence in silences))
+            call.write("".join(f"{silence['id']}\n" for silence in silences))
         elif call.common.output == "json":
-            call.say(formats.json_line(silences))
+            call.write(formats.json_line(silences))
         else:
             silences.sort(key=lambda silence: times.order(silence["endsAt"]))
-            call.say(formats.table(_columns(call.common), silences))
+            call.write(formats.table(_columns(call.common), silences))
 
 
 def _columns(common: Common) -> formats.Columns:
@@ -133,7 +133,7 @@ class AddOptions:
 def add(options: AddOptions, call: Call) -> None:
     """Add a silence, and print its ID. Raises AmfastError."""
     api = call.api
-    from amfast.tool.arguments import in_json  # noqa: PLC0415 - only this needs it
+    from amfast.tool.arguments import in_json  # noqa: PLC0415 - slow to load
 
     matchers = call.words.matchers(options.matchers)
     if not matchers:
@@ -152,7 +152,7 @@ def add(options: AddOptions, call: Call) -> None:
     }
     if options.annotations:
         silence["annotations"] = call.words.pairs(options.annotations, "annotations")
-    call.say(post(api, silence) + "\n")
+    call.write(post(api, silence) + "\n")
 
 
 def _check_order(start: Time, end: Time) -> None:
@@ -177,7 +177,7 @@ class ExpireOptions:
 
 
 def expire(options: ExpireOptions, call: Call) -> None:
-    """End silences, in order. Raises AmfastError."""
+    """Expire silences, in order. Raises AmfastError."""
     api = call.api
     for name in _given(options.ids):
         with _known(name):
@@ -192,7 +192,7 @@ def _given(ids: Sequence[str]) -> Sequence[str]:
 
 @contextmanager
 def _known(name: str) -> Iterator[None]:
-    """Name the silence that the node does not know, in the error."""
+    """Add the ID of the silence to the error if the node does not know it."""
     try:
         yield
     except ApiError as error:
@@ -251,8 +251,6 @@ class ImportOptions:
 
 def add_all(options: ImportOptions, call: Call) -> None:
     """Add the silences of a file. Raises AmfastError."""
-    from amfast.tool import silence_import  # noqa: PLC0415 - only this needs it
-
     silence_import.run(call, next(iter(options.paths), ""), options.workers, is_forced=options.force)
 
 

@@ -29,7 +29,7 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
     def work() -> None:
         for silence in _shared(left, lock):
             try:
-                call.say(_add(api, silence) + "\n")
+                call.write(_add(api, silence) + "\n")
             except AmfastError as error:
                 failed.append(str(error))
                 call.warn(f"Error adding silence id='{silence.get('id', '')}': {error}\n")

@@ -39,9 +39,11 @@ class RenderOptions:
 
 def render(options: RenderOptions, call: Call) -> None:
     """Print the rendered text. Raises AmfastError."""
-    from amfast.tool import render  # noqa: PLC0415 - all of the template language
+    from amfast.tool import render  # noqa: PLC0415 - slow to load
 
-    call.say(render.render(options.globs, options.text, options.data_file, is_html=options.markup == "html"))
+    call.write(
+        render.render(options.globs, options.text, options.data_file, is_html=options.markup == "html")
+    )
 
 
 COMMAND: Final = group(

@@ -6,6 +6,7 @@ import re
 import time
 from typing import Final
 
+from amfast.model.duration import DurationError, parse_duration
 from amfast.model.errors import AmfastError
 from amfast.model.goquote import quote
 from amfast.model.timestamp import NS, Time, format_ms, parse_rfc3339
@@ -20,12 +21,12 @@ def shown(text: str, layout: str) -> str:
     """A time of the API in a layout of Go, in the time zone that the node has sent. Raises ValueError."""
     if layout == DATE_FORMAT and _UTC.fullmatch(text):
         return f"{text[:10]} {text[11:19]} UTC"
-    from amfast.template.gotime import Time as GoTime  # noqa: PLC0415 - seldom needed, and much
+    from amfast.template.gotime import Time as GoTime  # noqa: PLC0415 - slow to load
     from amfast.template.zones import LOCAL  # noqa: PLC0415
 
-    said = parse_rfc3339(text)
-    shown = GoTime.of(said.ns, said.offset_s)
-    if said.offset_s and LOCAL.at(said.ns // NS).offset_s == said.offset_s:
+    parsed = parse_rfc3339(text)
+    shown = GoTime.of(parsed.ns, parsed.offset_s)
+    if parsed.offset_s and LOCAL.at(parsed.ns // NS).offset_s == parsed.offset_s:
         shown = shown.within(LOCAL)  # so that Go knows the name of the zone
     return shown.format(layout)
 
@@ -52,8 +53,6 @@ def given(text: str) -> Time:
 
 def later(start: Time, duration: str) -> Time:
     """The end of a silence, in UTC. Raises AmfastError."""
-    from amfast.model.duration import DurationError, parse_duration  # noqa: PLC0415 - seldom needed
-
     try:
         duration_ns = parse_duration(duration)
     except DurationError as error:

@@ -166,7 +166,7 @@ def test_strangers_cannot_fill_the_disk_with_one_line():
 def test_what_fails_in_the_background_is_one_line_that_says_where():
     async def main():
         loop = asyncio.get_running_loop()
-        loop.set_exception_handler(logs.log_unheard)
+        loop.set_exception_handler(logs.log_unhandled)
         loop.call_soon(lambda: 1 // 0)
         loop.call_exception_handler({"message": "a socket was lost\nfor reasons"})
         await asyncio.sleep(0)

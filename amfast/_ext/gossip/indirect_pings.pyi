@@ -7,4 +7,4 @@ from typing import final
 
 @final
 class IndirectPings:
-    """Used from Cython only; see relays.pxd."""
+    """Used from Cython only; see indirect_pings.pxd."""

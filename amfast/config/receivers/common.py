@@ -19,7 +19,7 @@ OWN_HTTP: Final = "How HTTP requests are made. Replaces the global `http_config`
 
 @dataclass(frozen=True, slots=True)
 class Integration(Block):
-    """One way out of a receiver."""
+    """The configuration of one integration of a receiver."""
 
     kind: ClassVar[str]
     """``webhook``, ``email`` …"""
@@ -33,10 +33,10 @@ class Integration(Block):
 
 @dataclass(frozen=True, slots=True)
 class HttpIntegration(Integration):
-    """One that sends over HTTP."""
+    """The configuration of an integration that delivers over HTTP."""
 
     http_config: HttpConfig | None = key(HTTP_CONFIG, None, OWN_HTTP)
-    """None until the global one is filled in."""
+    """The HTTP settings, which are None until the global ones are filled in."""
 
     def checked(self, place: Place) -> Self:
         return with_http(self, place)
@@ -65,7 +65,7 @@ def inherited(place: Place, own: T | None, name: str) -> T | None:
 
 
 def needed(place: Place, own: T | None, name: str, key: str) -> T | None:
-    """The same as :func:`inherited`. Reports an error if there is neither."""
+    """Look up a value as :func:`inherited` does, and report an error if neither place has one."""
     found = inherited(place, own, name)
     if not found:
         place.refuse(f"must be set here or as global.{name}", key)

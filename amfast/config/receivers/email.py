@@ -86,7 +86,7 @@ class EmailConfig(Integration):
         )
 
     def used(self) -> EmailConfig:
-        """Has the headers that every mail has."""
+        """Fill in the default headers."""
         common = {"Subject": default("email.default.subject"), "To": self.to, "From": self.sender}
         return replace(self, headers=tuple({**common, **dict(self.headers)}.items()))
 

@@ -36,7 +36,7 @@ def test_no_alert_ever_comes_back_and_the_number_of_firing_ones_stays():
         changes = population.replace(3, LATER_NS)
         before = set(seen)
         seen.update(change.begun for change in changes)
-        assert {change.ended for change in changes} <= before
+        assert {change.resolved for change in changes} <= before
         assert len(set(firing(population))) == 7
     assert set(seen.values()) == {1}
 

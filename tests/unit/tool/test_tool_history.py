@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from amfast.tool.history import said
+from amfast.tool.history import describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
@@ -29,7 +29,7 @@ def test_each_entry_is_a_sentence(tmp_path: Path) -> None:
         await node.clock.sleep(70)
         node.app.silences.expire(next(iter(node.app.silences.list())).id)
         await node.clock.sleep(300)
-        lines = [re.sub(r"\d+ attempts", "N attempts", said(entry)) for entry in await node.entries()]
+        lines = [re.sub(r"\d+ attempts", "N attempts", describe(entry)) for entry in await node.entries()]
         lines = [re.sub(r"until (\d+ \w+ )?\d\d:\d\d", "until T", line) for line in lines]
         assert lines == [
             "notified   team by webhook[0]: 1 firing, 2 resolved (new alerts added): 3 alerts, Down",
