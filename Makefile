@@ -1,10 +1,10 @@
 # Every target prepares what it needs: `make test` works in a fresh checkout.
 # Not PYTHON, which is the user's word for the interpreter that makes .venv.
 VENV_PYTHON := .venv/bin/python
-# The wheel that a test builds has the same C as `make build`.
+# Cython keeps the C that it has made, for `make wheel` and for a return to another branch.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
-.PHONY: setup build lint types page lowest test cluster bench soak wheel dist constraints clean
+.PHONY: setup build lint types page lowest bytecode check test cluster bench soak wheel dist constraints clean
 
 setup: .venv/ready
 
@@ -37,13 +37,21 @@ scripts/page/node_modules/ready: scripts/page/package-lock.json
 lowest: build
 	scripts/lowest
 
-# Four at a time, also with two cores: most of what takes long waits for processes. A file's tests stay together, as
-# they share fixtures. They keep the order of tests/conftest.py, in which files that take minutes come first.
-# Python may have been told to keep no bytecode. Then each of the hundreds of processes would compile all modules anew.
-test: lint build
+# The tests start hundreds of processes, and each would compile all modules if Python is set to write no bytecode.
+bytecode: build
 	$(VENV_PYTHON) -m compileall -q amfast
+
+# Four at a time, also with two cores: most of what takes long waits for processes. A file's tests stay together, as
+# they share fixtures. They keep the order of tests/conftest.py, in which the slow files come first.
+PYTEST := $(VENV_PYTHON) -m pytest -n 4 --dist loadfile --no-loadscope-reorder
+
+# Before each commit: lint, types, and the unit tests that are not marked as slow.
+check: lint types bytecode
+	$(PYTEST) -m 'not slow' tests/unit
+
+test: lint bytecode
 	$(MAKE) --jobs=2 --output-sync --no-print-directory --assume-old=build lowest types page
-	$(VENV_PYTHON) -m pytest -n 4 --dist loadfile --no-loadscope-reorder
+	$(PYTEST)
 
 cluster: build
 	$(VENV_PYTHON) examples/cluster/run.py $(ARGS)

@@ -1,7 +1,7 @@
 """The list of compiled extensions; everything else about the package is in pyproject.toml.
 
 AMFAST_BUILD chooses the variant: unset for production, ``debug`` for bounds checks and assertions,
-``asan`` for the address and undefined-behaviour sanitizers, ``quick`` to try the packaging only, ``none`` to
+``asan`` for the address and undefined-behaviour sanitizers, ``quick`` for no optimization, ``none`` to
 compile nothing, for a checkout where ``make build`` does that. With CYTHON_CACHE_DIR, C that was made before is taken
 from there.
 """

@@ -16,10 +16,9 @@ __all__ = ["no_loop_hides_an_error", "pytest_configure", "pytest_report_header",
 settings.register_profile("patient", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("patient")
 
-LONG_FILES = "test_sim_contract.py", "test_sim.py", "test_queries_between_slices.py"
-"""Of ``tests/unit``, which comes last. They would leave one process at work for minutes when the others are done."""
-
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Put the quick unit tests last, so that no process works for minutes after the others are done."""
     unit = Path(__file__).parent / "unit"
-    items.sort(key=lambda item: item.path.is_relative_to(unit) and item.path.name not in LONG_FILES)
+    slow = {item.path for item in items if item.get_closest_marker("slow")}
+    items.sort(key=lambda item: item.path.is_relative_to(unit) and item.path not in slow)

@@ -1,4 +1,8 @@
-"""The source distribution builds, and the wheel that comes out of it runs in an empty environment."""
+"""The source distribution builds, and the wheel that comes out of it runs in an empty environment.
+
+The wheel takes the modules that ``make build`` has compiled. That the source distribution could compile them too
+follows from its having the same sources.
+"""
 
 import os
 import shutil
@@ -13,6 +17,8 @@ import pytest
 from packaging.version import Version
 
 ROOT = Path(__file__).parents[2]
+COMPILED = [path.relative_to(ROOT).with_suffix("") for path in (ROOT / "amfast").rglob("*.pyx")]
+SUFFIX = sysconfig.get_config_var("EXT_SUFFIX")
 NOT_COPIED = shutil.ignore_patterns(
     ".venv",
     ".git",
@@ -25,17 +31,19 @@ NOT_COPIED = shutil.ignore_patterns(
     ".*_cache",
     ".cluster",
     "data",
+    ".hypothesis",
+    "node_modules",
 )
 
 
-def run(*command: str | Path, folder: Path, variant: str = "quick") -> str:
+def run(*command: str | Path, folder: Path, variant: str = "") -> str:
     environment = {
         name: value for name, value in os.environ.items() if not name.startswith(("PYTHON", "COV"))
     }
     result = subprocess.run(
         [str(word) for word in command],
         cwd=folder,
-        env={**environment, "AMFAST_BUILD": variant},
+        env={**environment, "AMFAST_BUILD": variant, "CC": "false"},
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -66,41 +74,48 @@ def checkout(tmp_path_factory) -> Path:
 
 
 @pytest.fixture(scope="module")
-def built(checkout, tmp_path_factory) -> tuple[Path, set[str]]:
-    """The wheel, built from the unpacked source distribution, and the names of its compiled modules."""
-    tree = checkout
-    out = tmp_path_factory.mktemp("dist")
-    build = (sys.executable, "-m", "build", "--no-isolation", "--sdist", "--outdir", out, tree)
+def unpacked(checkout, tmp_path_factory) -> Path:
+    """The folder of the unpacked source distribution."""
+    out = tmp_path_factory.mktemp("sdist")
+    build = (sys.executable, "-m", "build", "--no-isolation", "--sdist", "--outdir", out, checkout)
     run(*build, folder=out, variant="none")
-    (source,) = out.glob("*.tar.gz")
-    pip = (
-        sys.executable,
-        "-m",
-        "pip",
-        "--disable-pip-version-check",
-        "wheel",
-        "--no-deps",
-        "--no-build-isolation",
-    )
-    run(*pip, "--wheel-dir", out, source, folder=out)
-    (wheel,) = out.glob("*.whl")
-    return wheel, {path.stem for path in (tree / "amfast" / "_ext").glob("*.pyx")}
+    (archive,) = out.glob("*.tar.gz")
+    run("tar", "--extract", "--file", archive, folder=out)
+    return out / archive.name.removesuffix(".tar.gz")
 
 
-def test_the_wheel_holds_what_runs_and_nothing_that_was_compiled_from(built):
-    wheel, modules = built
-    names = zipfile.ZipFile(wheel).namelist()
-    assert [Path(name).name.split(".")[0] for name in names if name.endswith(".so")] == ["modules"]
-    assert {
-        Path(name).stem for name in names if name.startswith("amfast/_ext/") and name.endswith(".pyi")
-    } >= modules
-    assert {
-        "amfast/py.typed",
-        "amfast/template/defaults/text.tmpl",
-        "amfast/template/defaults/email.tmpl",
-    } <= set(names)
-    assert any(name.endswith("licenses/LICENSE") for name in names)
-    assert [name for name in names if name.endswith((".c", ".pyx", ".pxd")) or name.startswith("tests")] == []
+@pytest.fixture(scope="module")
+def wheel(unpacked, tmp_path_factory) -> Path:
+    """The wheel of the source distribution. Its build finds all modules up to date; a call of the compiler fails."""
+    out = tmp_path_factory.mktemp("wheel")
+    tree = shutil.copytree(unpacked, out / "tree")
+    library = tree / "build" / f"lib.{sysconfig.get_platform()}-{sys.implementation.cache_tag}"
+    for module in COMPILED:
+        (library / module.parent).mkdir(parents=True, exist_ok=True)
+        shutil.copy(ROOT / f"{module}.c", tree / module.parent)
+        shutil.copy(ROOT / f"{module}{SUFFIX}", library / module.parent)
+    pip = (sys.executable, "-m", "pip", "--disable-pip-version-check")
+    run(*pip, "wheel", "--no-deps", "--no-build-isolation", "--wheel-dir", out, tree, folder=out)
+    (made,) = out.glob("*.whl")
+    return made
+
+
+def package_files(tree: Path) -> set[str]:
+    files = (path for path in (tree / "amfast").rglob("*") if path.is_file())
+    return {str(path.relative_to(tree)) for path in files} | {"amfast/_version.py"}
+
+
+def test_the_source_distribution_holds_every_source_and_nothing_that_was_compiled(checkout, unpacked):
+    assert package_files(unpacked) == package_files(checkout)
+
+
+def test_the_wheel_holds_what_runs_and_nothing_that_was_compiled_from(checkout, wheel):
+    with zipfile.ZipFile(wheel) as archive:
+        names = {name for name in archive.namelist() if ".dist-info/" not in name}
+        assert any(name.endswith("licenses/LICENSE") for name in archive.namelist())
+    sources = {name for name in package_files(checkout) if not name.endswith((".pyx", ".pxd"))}
+    assert COMPILED
+    assert names == sources | {f"{module}{SUFFIX}" for module in COMPILED}
 
 
 def test_the_version_grows_with_every_commit_though_there_is_no_tag(checkout, tmp_path):
@@ -113,32 +128,32 @@ def test_the_version_grows_with_every_commit_though_there_is_no_tag(checkout, tm
     assert versions == sorted(set(versions))
 
 
-def test_the_wheel_runs_in_an_empty_environment_and_folder(built, checkout, tmp_path):
+def test_the_wheel_runs_in_an_empty_environment_and_folder(wheel, checkout, tmp_path):
     home = tmp_path / "venv"
     venv.create(home, with_pip=False, symlinks=True)
-    wheel, modules = built
     python = home / "bin" / "python"
     empty = tmp_path / "empty"
     empty.mkdir()
     pip = (sys.executable, "-m", "pip", "--python", python, "--disable-pip-version-check")
     run(*pip, "install", "--quiet", "--no-index", "--no-deps", wheel, folder=empty)
+    assert list(home.glob("lib/python*/site-packages/amfast/__pycache__/program.*.pyc"))
+    lacking = subprocess.run(
+        [home / "bin" / "amfast-load"], capture_output=True, text=True, check=False, timeout=60
+    )
+    assert lacking.returncode == 2
+    assert lacking.stderr.endswith(" -m pip install 'amfast[load]'\n")
+    lend_dependencies(home)
     first, _, date, *_ = run(home / "bin" / "amfast", "--version", folder=empty).splitlines()
     revision = run("git", "rev-parse", "HEAD", folder=checkout).strip()
     assert first == f"amfast, version {wheel.name.split('-')[1]} (branch: main, revision: {revision})"
     assert (
         date == run("git", "show", "--no-patch", "--format=  build date:       %cs", folder=checkout).rstrip()
     )
-    lacking = subprocess.run(
-        [home / "bin" / "amfast-load"], capture_output=True, text=True, check=False, timeout=60
-    )
-    assert lacking.returncode == 2
-    assert lacking.stderr.endswith(" -m pip install 'amfast[load]'\n")
     assert run(python, "-m", "amfast", "--help", folder=empty).startswith("usage: amfast ")
-    lend_dependencies(home)
     assert run(home / "bin" / "amfast-load", "--version", folder=empty).startswith("amfast-load 0.")
     render = ("template", "render", "--template.glob=x", '--template.text={{ template "__alertmanager" . }}')
     assert run(home / "bin" / "amfast-tool", *render, folder=empty) == "Alertmanager"
-    program = "".join(f"import amfast._ext.{name}\n" for name in modules) + "print(amfast.__file__)"
+    program = "".join(f"import {'.'.join(module.parts)}\n" for module in COMPILED) + "print(amfast.__file__)"
     assert str(home) in run(python, "-c", program, folder=empty)
 
 

@@ -7,9 +7,16 @@ import re
 import shutil
 import subprocess
 import sys
+import sysconfig
+import tomllib
+from importlib.metadata import files
 from pathlib import Path
 
 import pytest
+from packaging.requirements import Requirement
+
+from tests.support.started import started
+from tests.support.web import ask
 
 ROOT = Path(__file__).parents[2]
 MAIN = """
@@ -33,13 +40,10 @@ def main():
     print(json.dumps(said))
     return 7
 """
-TWO_MODULES = """
+MODULE = """
 #include <Python.h>
-#define MODULE(name) \\
-  static struct PyModuleDef name = {PyModuleDef_HEAD_INIT, "amfast._ext." #name, NULL, -1}; \\
-  PyMODINIT_FUNC PyInit_##name(void) { return PyModule_Create(&name); }
-MODULE(first)
-MODULE(second)
+static struct PyModuleDef module = {PyModuleDef_HEAD_INIT, "amfast._ext.NAME", NULL, -1};
+PyMODINIT_FUNC PyInit_NAME(void) { return PyModule_Create(&module); }
 """
 CAN_BE_LINKED = """
 import os, sys, sysconfig
@@ -59,7 +63,48 @@ def python_to_link() -> list[str]:
     pytest.skip("needs a Python of its own folder, with its static library")
 
 
-def test_a_program_of_one_file_needs_nothing_beside_it(tmp_path: Path) -> None:
+@pytest.fixture(scope="module")
+def linked(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The file that keeps the linked interpreter, so that it is linked once."""
+    return tmp_path_factory.mktemp("interpreter") / "linked"
+
+
+def build_program(python: str, linked: Path, folder: Path) -> Path:
+    """Make a program of ``folder/packages``."""
+    command = [python, ROOT / "packaging" / "program" / "build.py", "--packages", folder / "packages"]
+    command += ["--linked", linked, "--out", folder / "program", "--notice", folder / "NOTICE"]
+    subprocess.run([str(word) for word in command], check=True, timeout=300)
+    return folder / "program"
+
+
+def copy_dependencies(packages: Path) -> None:
+    for line in tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]:
+        needed = Requirement(line)
+        if needed.marker is None or needed.marker.evaluate():
+            for file in files(needed.name):
+                if file.suffix != ".pyc" and ".." not in file.parts:
+                    (packages / file).parent.mkdir(parents=True, exist_ok=True)
+                    shutil.copy(file.locate(), packages / file)
+
+
+def test_a_node_in_one_file_serves_its_page_and_has_its_templates(tmp_path: Path, linked: Path) -> None:
+    python, _, suffix = python_to_link()
+    if suffix != sysconfig.get_config_var("EXT_SUFFIX"):
+        pytest.skip("needs a Python with its static library in the version that the modules were built for")
+    unused = shutil.ignore_patterns("*.c", "__pycache__")
+    shutil.copytree(ROOT / "amfast", tmp_path / "packages" / "amfast", ignore=unused)
+    copy_dependencies(tmp_path / "packages")
+    program = build_program(python, linked, tmp_path)
+    shutil.rmtree(tmp_path / "packages")
+    with started(str(program), tmp_path, "route: {receiver: a}\nreceivers: [{name: a}]\n") as node:
+        served = ask(node.port, "GET", "/page/views/alerts.js").body
+    assert served == (ROOT / "amfast/page/views/alerts.js").read_bytes()
+    (tmp_path / "amtool").hardlink_to(program)
+    render = ("template", "render", "--template.glob=x", '--template.text={{ template "__alertmanager" . }}')
+    assert subprocess.check_output([tmp_path / "amtool", *render], text=True, timeout=60) == "Alertmanager"
+
+
+def test_a_program_of_one_file_needs_nothing_beside_it(tmp_path: Path, linked: Path) -> None:
     python, include, suffix = python_to_link()
     package = tmp_path / "packages" / "amfast"
     (package / "_ext").mkdir(parents=True)
@@ -68,18 +113,21 @@ def test_a_program_of_one_file_needs_nothing_beside_it(tmp_path: Path) -> None:
     (package / "__main__.py").write_text(MAIN)
     for init in (package, package / "_ext"):
         (init / "__init__.py").touch()
-    modules = package / "_ext" / f"modules{suffix}"
-    subprocess.run(
-        ["cc", "-shared", "-fPIC", f"-I{include}", "-xc", "-", "-o", modules],
-        input=TWO_MODULES.encode(),
-        check=True,
-    )
-    build = [python, ROOT / "packaging" / "program" / "build.py", "--packages", tmp_path / "packages"]
-    build += ["--linked", tmp_path / "linked", "--out", tmp_path / "program", "--notice", tmp_path / "NOTICE"]
-    subprocess.run([str(word) for word in build], check=True, capture_output=True, timeout=300)
+    for name in ("first", "second"):
+        command = [
+            "cc",
+            "-shared",
+            "-fPIC",
+            f"-I{include}",
+            "-xc",
+            "-",
+            "-o",
+            package / "_ext" / (name + suffix),
+        ]
+        subprocess.run(command, input=MODULE.replace("NAME", name), text=True, check=True)
     alone = tmp_path / "alone"
     alone.mkdir()
-    (tmp_path / "program").rename(alone / "alertmanager")
+    build_program(python, linked, tmp_path).rename(alone / "alertmanager")
     (alone / "json.py").write_text("raise SystemExit('a module of somebody else')")
     environment = {"PYTHONPATH": str(alone), "PYTHONHOME": "/nowhere"}
     run = subprocess.run(

@@ -110,6 +110,7 @@ TEXT_SUFFIXES = {
     ".tsx",
     "",
 }
+EXTRAS = re.compile(r"\w+ (aiokafka|botocore|cryptography|grpc|opentelemetry|requests|urllib3)\b")
 LEFTOVERS = re.compile(
     r"\b(TO[D]O|FIX[M]E|X[X]X)\b"  # the brackets keep this line from finding itself
     r"|(?<![\w.~)}])/(work|root|farm|home)/[\w.]"
@@ -197,6 +198,20 @@ def test_no_modules_import_one_another_in_a_circle():
         name_of(path): {module_of(name) for _, name in imports(path)} - {name_of(path)} for path in modules()
     }
     TopologicalSorter(graph).prepare()  # raises CycleError with the circle
+
+
+def test_a_node_imports_nothing_inside_a_function_but_extras():
+    """An upgrade may have replaced the file of a module by the time the function runs."""
+    late = [
+        f"{path.relative_to(ROOT)}:{node.lineno}"
+        for path in modules()
+        if path.relative_to(PACKAGE).parts[0] not in ("__main__.py", "tool", "load")
+        for function in ast.walk(ast.parse(path.read_text()))
+        if isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef)
+        for node in ast.walk(function)
+        if isinstance(node, ast.Import | ast.ImportFrom) and not EXTRAS.match(ast.unparse(node))
+    ]
+    assert late == []
 
 
 def test_tls_contexts_are_made_in_one_place():

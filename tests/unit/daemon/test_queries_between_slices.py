@@ -16,6 +16,8 @@ from tests.support.alert_side import AlertSide, Nobody, post
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
 
+pytestmark = pytest.mark.slow
+
 CONFIG = """
 route: {receiver: d, group_by: [g], routes: [{receiver: e, matchers: [b=1], continue: true}]}
 receivers: [{name: d}, {name: e}]

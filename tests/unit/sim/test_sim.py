@@ -15,6 +15,8 @@ from amfast.sim.scenarios import SCENARIOS, Scenario, scenario
 from amfast.sim.timing import Timing
 from amfast.sim.world import World, seconds
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 NODES = 30
 SECONDS = 120

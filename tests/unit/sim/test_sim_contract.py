@@ -28,6 +28,8 @@ from amfast.sim.contract.run import run
 from amfast.sim.contract.world import World
 from amfast.storage.alerts import AlertsFile, Restored
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 ONCE_FAILED = {
     "a log entry of a node whose clock was ahead stayed, and hid that an alert was over": (
