@@ -39,6 +39,17 @@ async def dial(
 
     Raises OSError, and ValueError for an invalid host name.
     """
+    await hand_over(
+        await connected_socket(host, port),
+        protocol,
+        tls=tls,
+        name=None if tls is None else name,
+        handshake_s=None if tls is None else HANDSHAKE_S,
+    )
+
+
+async def connected_socket(host: str, port: int | str) -> socket.socket:
+    """Return a socket to the address that answers first. Raises OSError, and ValueError for a malformed name."""
     infos = await addresses(host, port)
     async with asyncio.timeout(CONNECT_S):
         try:
@@ -50,13 +61,7 @@ async def dial(
     except BaseException:
         sock.close()
         raise
-    await hand_over(
-        sock,
-        protocol,
-        tls=tls,
-        name=None if tls is None else name,
-        handshake_s=None if tls is None else HANDSHAKE_S,
-    )
+    return sock
 
 
 async def addresses(host: str, port: int | str) -> Found:

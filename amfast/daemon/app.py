@@ -55,7 +55,8 @@ from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import RestoredAlerts
 from amfast.notify.stages import ActiveIntervals, Inhibit, MuteIntervals, Settle, Silence, Stage
-from amfast.receivers.mail_client import MailClient, NetworkMail
+from amfast.receivers.mail.client import MailClient
+from amfast.receivers.mail.pool import SmtpPool
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import Slices
 from amfast.runtime.tasks import Tasks
@@ -109,7 +110,7 @@ class App:
         self._tracing = Tracing()
         tls_context = partial(parts.tls_context, "tracing")
         self._traces = TracingManager(self._tracing, tls_context, parts.logger("tracing"))
-        self._mail: MailClient = environment.mail or NetworkMail()
+        self._mail: MailClient = environment.mail or SmtpPool()
         self._dials = DialMetrics()
         self._http: Http = environment.http or NetworkClient(
             clock, rng, os.environ, self._tracing, self._dials

@@ -33,7 +33,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.pipeline import build_pipeline
 from amfast.notify.stages import Stage
 from amfast.receivers.factory import build
-from amfast.receivers.mail_client import MailClient
+from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread, in_turns

@@ -16,7 +16,7 @@ from amfast.config.places import TemplateProblem
 from amfast.config.types import Config
 from amfast.history.worker import Worker
 from amfast.matching.matcher import MatcherMode
-from amfast.receivers.mail_client import MailClient
+from amfast.receivers.mail.client import MailClient
 from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import take_folder
 from amfast.storage.disk import Disk

@@ -14,7 +14,7 @@ from amfast.config.types import Receiver
 from amfast.model.errors import AmfastError
 from amfast.model.notification import Integration
 from amfast.receivers.file_retry import FileRetry
-from amfast.receivers.mail_client import MailClient
+from amfast.receivers.mail.client import MailClient
 from amfast.receivers.notifier import files_of
 from amfast.receivers.payload import Pause
 from amfast.template.rendering import Renderer

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import socket
 import ssl
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 
 async def hand_over(
@@ -19,18 +21,36 @@ async def hand_over(
 
     Raises OSError.
     """
-    loop = asyncio.get_running_loop()
-    # uvloop closes the file by its number. Where a connection ends at once, ``sock`` does not hear of it, and would
-    # close the same number again later, which may be another file's by then.
-    closes_by_number = not isinstance(loop, asyncio.BaseEventLoop)
+    with handing_over(sock):
+        try:
+            await asyncio.get_running_loop().create_connection(
+                lambda: protocol, sock=sock, ssl=tls, server_hostname=name, ssl_handshake_timeout=handshake_s
+            )
+        except BaseException:
+            if not _closes_by_number():
+                sock.close()
+            raise
+
+
+@contextmanager
+def handing_over(sock: socket.socket) -> Iterator[None]:
+    """Surround a call that gives ``sock`` to ``loop.create_connection``, so that its file is closed only once."""
+    closes_by_number = _closes_by_number()
     try:
-        await loop.create_connection(
-            lambda: protocol, sock=sock, ssl=tls, server_hostname=name, ssl_handshake_timeout=handshake_s
-        )
-    except BaseException:
+        yield
+    except ValueError:  # The standard loop rejects a malformed TLS name before it has taken the socket.
         if not closes_by_number:
             sock.close()
         raise
     finally:
         if closes_by_number:
             sock.detach()
+
+
+def _closes_by_number() -> bool:
+    """Return whether the event loop is uvloop, which closes a socket's file by its number.
+
+    If a connection ends at once, the socket object does not notice. It would close the same number again later, which
+    may belong to another file by then.
+    """
+    return not isinstance(asyncio.get_running_loop(), asyncio.BaseEventLoop)

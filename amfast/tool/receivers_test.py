@@ -27,10 +27,10 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import format_labels
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.receivers.factory import build
-from amfast.receivers.mail import Mail
-from amfast.receivers.mail_client import MailClient, NetworkMail
+from amfast.receivers.mail.client import Mail, MailClient
+from amfast.receivers.mail.pool import SmtpPool
 from amfast.receivers.notifier import hidden, secrets_of
-from amfast.receivers.payload import Pause, shown
+from amfast.receivers.payload import shown
 from amfast.template.loading import load_templates
 from amfast.template.rendering import problem
 from amfast.tool.render import now
@@ -102,9 +102,9 @@ class _Client:
 class _Mails:
     """A mail client that records mails and sends nothing."""
 
-    async def send(self, config: EmailConfig, mail: Mail, _pause: Pause) -> Mapping[str, NotifyError]:
-        """See :class:`amfast.receivers.mail_client.MailClient`."""
-        message = message_from_bytes(await mail.letter(0), policy=policy.default)
+    async def send(self, config: EmailConfig, mail: Mail) -> Mapping[str, NotifyError]:
+        """Record the mail as readable text, and refuse no recipient."""
+        message = message_from_bytes(await mail.render(0), policy=policy.default)
         lines = [f"{name}: {value}" for name, value in message.items()]
         for part in message.iter_parts():
             lines += ["", f"--- {part.get_content_type()}", part.get_content()]
@@ -132,7 +132,7 @@ async def run(trial: Trial, write: Callable[[str], None]) -> None:
         raise ConfigError("\n".join(config.unsupported))
     chosen = _chosen(config, trial.names)
     http = NetworkClient(LoopClock(), random.Random(), os.environ) if trial.sends else None  # noqa: S311
-    mail = NetworkMail() if trial.sends else _Mails()
+    mail = SmtpPool() if trial.sends else _Mails()
     try:
         attempts = list(_begin(config, chosen, trial, _Client(http), mail))
         for attempt in attempts:

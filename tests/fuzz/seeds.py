@@ -47,8 +47,6 @@ def _known(target: str) -> Iterator[bytes]:
                 size + (head + b"abcde") * 3 + chunked + head.replace(b"5", b"0") + b"GET / HTTP/1.1\r\n\r\n"
             )
         return
-    if target == "mail":
-        yield from _replies()
         return
     if target == "expressions":
         yield from _expressions()
@@ -79,29 +77,6 @@ def _bodies() -> Iterator[bytes]:
         body = poster.body(NOW_NS)
         yield body
         yield spoilt(rng, body)
-
-
-def _replies() -> Iterator[bytes]:
-    """What mail servers say, whole, in pieces and by chance."""
-    usual = b"250-here\r\n250 SIZE 1\r\n250\r\n550 5.1.1 \t nobody\r\n354 go on\n"
-    rng = random.Random(1)
-    pieces = [
-        b"250",
-        b"-",
-        b" ",
-        b"\r\n",
-        b"\n",
-        b"354 go on\r\n",
-        b"250 yes\r\n",
-        b"250-more\r\n",
-        b"x",
-        b"\0",
-        b"99",
-    ]
-    for size in (1, 3, 255):
-        yield bytes((size, 4)) + usual
-        for _ in range(300):
-            yield bytes((size, rng.randrange(5))) + b"".join(rng.choices(pieces, k=rng.randrange(12)))
 
 
 def _expressions() -> Iterator[bytes]:

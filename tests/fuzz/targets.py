@@ -21,7 +21,6 @@ from amfast._ext.matching.finder import Finder
 from amfast._ext.matching.globs import globs_of
 from amfast._ext.matching.regex_search import Regex
 from amfast._ext.matching.regex_set import RegexSet
-from amfast._ext.smtp_replies import SmtpReplies
 from amfast.matching.regex import Pattern, PatternError
 from amfast.model.alert import make_alert
 from amfast.storage.recovery import salvage
@@ -29,12 +28,10 @@ from amfast.template.re2_patterns import compiled
 from amfast.web.connection import Connection
 from amfast.web.message import Request, Response
 from amfast.web.server_context import ServerContext
-from tests.models import mail_replies
 from tests.support.web import LOG, FakeClock, FakeTransport, feed
 
 PACKET_BYTES_MAX = 65_536
 DATAGRAM_BYTES_MAX = 1_500
-REPLIES_BYTES_MAX = 60_000
 IP = bytes([127, 0, 0, 1])
 PORT = 9094
 
@@ -240,32 +237,6 @@ def expressions(data: bytes) -> None:
     assert set(finder.matching(value)) == matching
 
 
-class _Hearing(SmtpReplies):
-    """Notes what a connection would do."""
-
-    is_aborted = is_awake = False
-
-    def abort(self) -> None:
-        self.is_aborted = True
-
-    def wake(self) -> None:
-        self.is_awake = True
-
-
-def mail(data: bytes) -> None:
-    """Replies of a mail server in pieces; the first byte says how long they are, the second how many are waited for."""
-    if len(data) < 2 or len(data) > REPLIES_BYTES_MAX:
-        return
-    size, count, said = data[0] or 1, data[1] % 5 + 1, data[2:]
-    hearing = _Hearing()
-    hearing.expect(count, None)
-    for start in range(0, len(said), size):
-        hearing.data_received(said[start : start + size])
-    replies = [(one.code, one.said) for one in hearing.replies]
-    assert (replies, hearing.is_aborted) == mail_replies.heard(said, count)
-    assert hearing.is_awake == (len(replies) == count or replies[-1:] == [(-1, b"")])
-
-
 SECOND_NS = 1_000_000_000
 NOW_NS = 1_800_000_000 * SECOND_NS
 KNOWN = (
@@ -409,7 +380,6 @@ TARGETS = {
     "damaged": damaged,
     "saved": saved,
     "http": http,
-    "mail": mail,
     "alerts": alerts,
     "expressions": expressions,
 }

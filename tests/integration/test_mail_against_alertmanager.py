@@ -11,8 +11,6 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-import pytest
-
 from tests.support.mail_server import MailServer, mail_server
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
 from tests.support.started import program
@@ -41,10 +39,10 @@ class Partner(ReferenceAlertmanager):
 
 @asynccontextmanager
 async def refusing(
-    kind: type[ReferenceAlertmanager], folder: Path, *, takes_several: bool
+    kind: type[ReferenceAlertmanager], folder: Path
 ) -> AsyncIterator[tuple[ReferenceAlertmanager, MailServer]]:
-    """A program whose groups have all had a first attempt, and the server that refuses Ann."""
-    async with mail_server(refused={ANN: "450 4.2.0 try later"}, takes_several=takes_several) as server:
+    """Yield a node whose groups have all had a first attempt, and the server that refuses Ann."""
+    async with mail_server(refused={ANN: "450 4.2.0 try later"}) as server:
         node = await asyncio.to_thread(kind, folder, CONFIG.replace("PORT", str(server.port)))
         try:
             await asyncio.to_thread(node.post_alerts, [{"labels": {"g": one}} for one in GROUPS])
@@ -68,12 +66,11 @@ def successful_attempts(node: ReferenceAlertmanager) -> float:
     return node.metric('alertmanager_notification_latency_seconds_count{integration="email"}') - failed
 
 
-@pytest.mark.parametrize("takes_several", [True, False], ids=["pipelining", "one by one"])
 def test_the_node_mails_the_other_at_once_and_counts_as_notified_only_when_both_have_the_mail(
-    tmp_path: Path, takes_several: bool
+    tmp_path: Path,
 ) -> None:
     async def main() -> None:
-        async with refusing(OurAlertmanager, tmp_path, takes_several=takes_several) as (node, server):
+        async with refusing(OurAlertmanager, tmp_path) as (node, server):
             await until(lambda: subjects(server, BOB) == GROUPS)
             await until(
                 lambda: groups_in_history(node, "failed") | groups_in_history(node, "notified") == {*GROUPS}
@@ -87,9 +84,9 @@ def test_the_node_mails_the_other_at_once_and_counts_as_notified_only_when_both_
     asyncio.run(main())
 
 
-def test_alertmanager_mails_nobody_until_the_server_takes_both(tmp_path: Path) -> None:
+def test_alertmanager_mails_nobody_until_the_server_accepts_both(tmp_path: Path) -> None:
     async def main() -> None:
-        async with refusing(Partner, tmp_path, takes_several=True) as (_, server):
+        async with refusing(Partner, tmp_path) as (_, server):
             assert server.mails == []
             server.refused = {}
             await until(lambda: subjects(server, ANN) == subjects(server, BOB) == GROUPS)

@@ -25,7 +25,8 @@ from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import RestoredAlerts
 from amfast.notify.stages import Inhibit, one_by_one
-from amfast.receivers.mail_client import MailClient, NetworkMail
+from amfast.receivers.mail.client import MailClient
+from amfast.receivers.mail.pool import SmtpPool
 from amfast.storage.alerts import AlertsFile, Contents
 from amfast.template import gotime
 from amfast.template.loading import load_templates
@@ -90,7 +91,7 @@ class Life:
         self.config = config
         """The text of its configuration file."""
         self.external_url = "http://am:9093"
-        self.mail: MailClient = NetworkMail()
+        self.mail: MailClient = SmtpPool()
         self._running: Coordinator | None = None
         self.file = AlertsFile(
             folder,

@@ -17,13 +17,10 @@ from aiosmtpd.smtp import SMTP, AuthResult, LoginPassword
 
 USER, PASSWORD, CRAM_SECRET = "ops", "pass wörd", "shared-secret"
 
-TAKES_SEVERAL = True
-"""What servers do that are not told."""
-
 
 @dataclass
 class Mail:
-    """One that was taken."""
+    """A mail that the server accepted."""
 
     sender: str
     recipients: list[str]
@@ -32,14 +29,14 @@ class Mail:
     is_tls: bool
     hello: str
     options: list[str]
-    """Of ``MAIL FROM``."""
+    """These are the options of ``MAIL FROM``."""
 
     @property
     def message(self) -> EmailMessage:
         return message_from_bytes(self.content, policy=policy.default)
 
     def part(self, subtype: str) -> str:
-        """What the part ``text/…`` says."""
+        """Return the content of the one part ``text/<subtype>``."""
         found = [part for part in self.message.walk() if part.get_content_type() == f"text/{subtype}"]
         assert len(found) == 1
         return str(found[0].get_content())
@@ -47,37 +44,37 @@ class Mail:
 
 @dataclass
 class MailServer:
-    """``refused`` has answers by address; a list is used up one by one, and then the address is taken."""
+    """The handler of the server. ``refused`` has replies by address; after a list of them, it is accepted."""
 
     refused: Mapping[str, str | list[str]] = field(default_factory=dict)
     mails: list[Mail] = field(default_factory=list)
     recipients_max: int = 100
-    """Of one mail; each further one is answered with ``too_many``."""
+    """Each further recipient of one mail is answered with ``too_many``."""
     too_many: str = "452 4.5.3 too many recipients"
     refusals: int = 0
-    """How often a recipient was refused."""
+    """This counts the refusals of recipients."""
     port: int = 0
     quits: int = 0
     silent: int = 0
-    """So many mails are taken without a word."""
+    """The server stores this many mails without a reply."""
     connections: int = 0
-    takes_several: bool = field(default_factory=lambda: TAKES_SEVERAL)
-    """Whether it takes several commands at once."""
-    is_forgotten: bool = False
-    """Whether nobody answers any more on the first connection."""
+    is_first_connection_stuck: bool = False
+    """If this is set, ``MAIL`` gets no reply on the first connection."""
+    is_stuck: asyncio.Event = field(default_factory=asyncio.Event)
+    """This is set when a ``MAIL`` is left without a reply."""
     _open: set[asyncio.BaseTransport] = field(default_factory=set)
-    is_left: asyncio.Event = field(default_factory=asyncio.Event)
-    """Set when a client has gone."""
+    disconnected: asyncio.Event = field(default_factory=asyncio.Event)
+    """This is set when a client has disconnected."""
 
-    def came(self, transport: asyncio.BaseTransport) -> None:
+    def on_connect(self, transport: asyncio.BaseTransport) -> None:
         self.connections += 1
         self._open.add(transport)
 
-    def went(self, transport: asyncio.BaseTransport) -> None:
+    def on_disconnect(self, transport: asyncio.BaseTransport) -> None:
         self._open.discard(transport)
-        self.is_left.set()
+        self.disconnected.set()
 
-    def forget_all(self) -> None:
+    def close_connections(self) -> None:
         """End all connections."""
         for transport in self._open:
             transport.abort()  # type: ignore[attr-defined]
@@ -86,7 +83,7 @@ class MailServer:
         self, _server: SMTP, session: Any, _envelope: Any, hostname: str, answers: list[str]
     ) -> list[str]:
         session.host_name = hostname
-        return [answers[0], *(["250-PIPELINING"] if self.takes_several else []), *answers[1:]]
+        return [answers[0], "250-PIPELINING", *answers[1:]]
 
     async def handle_QUIT(self, _server: SMTP, _session: Any, _envelope: Any) -> str:  # noqa: N802
         self.quits += 1
@@ -95,8 +92,9 @@ class MailServer:
     async def handle_MAIL(  # noqa: N802
         self, _server: SMTP, _session: Any, envelope: Any, address: str, options: Sequence[str]
     ) -> str:
-        if self.is_forgotten and self.connections == 1:
-            await self.is_left.wait()
+        if self.is_first_connection_stuck and self.connections == 1:
+            self.is_stuck.set()
+            await self.disconnected.wait()
         envelope.mail_from, envelope.mail_options = address, list(options)
         return self._answer(address)
 
@@ -119,17 +117,17 @@ class MailServer:
     async def handle_DATA(self, server: SMTP, session: Any, envelope: Any) -> str:  # noqa: N802
         user = "" if session.auth_data is None else session.auth_data
         is_tls = server.transport.get_extra_info("sslcontext") is not None
-        said = (envelope.mail_from, envelope.rcpt_tos, envelope.content)
-        self.mails.append(Mail(*said, user, is_tls, session.host_name, envelope.mail_options))
+        fields = (envelope.mail_from, envelope.rcpt_tos, envelope.content)
+        self.mails.append(Mail(*fields, user, is_tls, session.host_name, envelope.mail_options))
         if self.silent:
             self.silent -= 1
-            await self.is_left.wait()
+            await self.disconnected.wait()
         return self._answer("")
 
     async def auth_CRAM__MD5(self, server: SMTP, _args: Sequence[str]) -> AuthResult:  # noqa: N802
         challenge = b"<1.2@here>"
-        said = await server.challenge_auth(challenge)
-        user, _, digest = bytes(said).partition(b" ")
+        response = await server.challenge_auth(challenge)
+        user, _, digest = bytes(response).partition(b" ")
         expected = hmac.new(CRAM_SECRET.encode(), challenge, "md5").hexdigest()
         return AuthResult(success=digest.decode() == expected, auth_data=user.decode(), handled=False)
 
@@ -138,11 +136,11 @@ class _Conversation(SMTP):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)
         self._mine = transport
-        self.event_handler.came(transport)
+        self.event_handler.on_connect(transport)
 
     def connection_lost(self, error: Exception | None) -> None:
         super().connection_lost(error)
-        self.event_handler.went(self._mine)
+        self.event_handler.on_disconnect(self._mine)
 
 
 def _check(_server: Any, _session: Any, _envelope: Any, _mechanism: str, data: LoginPassword) -> AuthResult:
@@ -155,17 +153,17 @@ async def mail_server(
     *, tls: ssl.SSLContext | None = None, begins_with_tls: bool = False, users: bool = False,
     without: Sequence[str] = (), size_max: int = 1 << 25, utf8: bool = True, relays: bool = False, **more: Any,
 ) -> AsyncIterator[MailServer]:  # fmt: skip
-    """``tls`` is for STARTTLS, or from the beginning; ``without`` names ways to prove who one is.
+    """Run a server. ``tls`` is for STARTTLS or implicit TLS, and ``without`` excludes authentication mechanisms.
 
-    With ``users`` it wants to know who one is, unless it ``relays`` for anybody.
+    With ``users`` the server requires a login, unless it ``relays`` for anybody.
     """
-    kept = MailServer(**more)
+    handler = MailServer(**more)
     loop = asyncio.get_running_loop()
 
     def conversation() -> SMTP:
-        with warnings.catch_warnings(action="ignore"):  # about users without TLS
+        with warnings.catch_warnings(action="ignore"):  # aiosmtpd warns of logins without TLS.
             return _Conversation(
-                kept,
+                handler,
                 hostname="mail.example",
                 loop=loop,
                 data_size_limit=size_max,
@@ -178,9 +176,9 @@ async def mail_server(
             )
 
     server = await loop.create_server(conversation, "127.0.0.1", 0, ssl=tls if begins_with_tls else None)
-    kept.port = server.sockets[0].getsockname()[1]
+    handler.port = server.sockets[0].getsockname()[1]
     try:
-        yield kept
+        yield handler
     finally:
-        kept.forget_all()
+        handler.close_connections()
         server.close()

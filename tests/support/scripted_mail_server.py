@@ -16,8 +16,8 @@ from typing import Any
 from tests.support.receivers import Case, Place
 from tests.support.templates import Mail
 
-_ASKED = {"LOGIN": ["Username:", "Password:"], "CRAM-MD5": ["<1.2@here>"], "PLAIN": []}
-"""What the server wants to know, one after the other."""
+_CHALLENGES = {"LOGIN": ["Username:", "Password:"], "CRAM-MD5": ["<1.2@here>"], "PLAIN": []}
+"""The server sends these challenges for each mechanism, in order."""
 _KEPT_CHARS = 3000
 
 
@@ -30,7 +30,7 @@ class MailCase(Case):
 
 @dataclass
 class MailPlace(Place):
-    """The mail server of one case. It takes everything."""
+    """The mail server of one case. It accepts everything."""
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         talk: list[str] = []
@@ -53,7 +53,7 @@ class MailPlace(Place):
                 await writer.start_tls(self.tls)
                 is_tls = True
             elif verb == "AUTH":
-                talk[-1:] = await _who(line, reader, writer)
+                talk[-1:] = await _authenticate(line, reader, writer)
             elif verb == "DATA":
                 writer.write(b"354 go on\r\n")
                 mail = await _mail(reader)
@@ -65,23 +65,23 @@ class MailPlace(Place):
 
 
 def _without_options(line: str) -> str:
-    """Which of the extensions offered a client names is its own affair: what we write is ASCII in short lines."""
+    """Drop the options of MAIL and RCPT. Clients may differ in them, as our messages need no extension."""
     return line.partition(">")[0] + ">" if line.startswith(("MAIL", "RCPT")) else line
 
 
-async def _who(line: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> list[str]:
-    """The way to prove who one is, and all that was said in it."""
-    _, way, *first = line.split(" ")
-    said = [base64.b64decode(one).decode() for one in first]
-    for question in _ASKED[way]:
+async def _authenticate(line: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> list[str]:
+    """Run an authentication, and return its mechanism and the client's responses."""
+    _, mechanism, *first = line.split(" ")
+    responses = [base64.b64decode(one).decode() for one in first]
+    for question in _CHALLENGES[mechanism]:
         writer.write(b"334 " + base64.b64encode(question.encode()) + b"\r\n")
-        said.append(base64.b64decode(await reader.readline()).decode())
+        responses.append(base64.b64decode(await reader.readline()).decode())
     writer.write(b"235 welcome\r\n")
-    return [f"AUTH {way}", *said]
+    return [f"AUTH {mechanism}", *responses]
 
 
 async def _mail(reader: asyncio.StreamReader) -> EmailMessage:
-    """Lines up to one with a dot alone; another dot at a line's start was doubled."""
+    """Read a message up to the line with a single dot, and undo the dot stuffing."""
     lines: list[bytes] = []
     while (line := await reader.readline()) not in (b".\r\n", b""):
         lines.append(line.removeprefix(b"."))
@@ -89,17 +89,17 @@ async def _mail(reader: asyncio.StreamReader) -> EmailMessage:
 
 
 def event_of(talk: Sequence[str], mail: EmailMessage, *, is_own_html: bool) -> dict[str, Any]:
-    """What was said about a mail, and what the mail says."""
+    """Return the commands and the content of a mail in a form that can be compared."""
     parts = [part for part in mail.walk() if part.get_content_maintype() == "text" and part.get_content()]
     return {
         "request": "a mail",
-        "headers": sorted([name.lower(), _plain(name, value)] for name, value in mail.raw_items()),
+        "headers": sorted([name.lower(), _decoded(name, value)] for name, value in mail.raw_items()),
         "body": {"talk": list(talk), "parts": [_part(part, is_own_html=is_own_html) for part in parts]},
     }
 
 
-def _plain(name: str, value: str) -> str:
-    """A header decoded, on one line. Addresses may be written in several ways."""
+def _decoded(name: str, value: str) -> str:
+    """Decode a header to one line, and normalize the spelling of its addresses."""
     text = " ".join(str(make_header(decode_header(value.replace("\r\n", "")))).split())
     return (
         re.sub(r"(^|, )<([^<>]+)>", r"\1\2", text.replace('"', "")) if name in ("To", "From", "Cc") else text
@@ -107,7 +107,7 @@ def _plain(name: str, value: str) -> str:
 
 
 def _part(part: EmailMessage, *, is_own_html: bool) -> dict[str, Any]:
-    """What a part says. Our default HTML looks different, and says the same."""
+    """Return the content of a part. Of the default HTML only text and links count, as our markup differs."""
     head = {"type": part["Content-Type"], "encoding": part["Content-Transfer-Encoding"]}
     text = part.get_content().replace("\r\n", "\n")
     if part.get_content_subtype() == "html" and not is_own_html:

@@ -4,7 +4,6 @@
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from cpython.unicode cimport PyUnicode_1BYTE_DATA, PyUnicode_New
 from libc.stdint cimport uint8_t
-from libc.string cimport memchr, memcpy
 
 
 cdef extern from *:
@@ -112,32 +111,3 @@ def quoted_printable(bytes text not None):
         at += 1
         line += 1
     return written[: at - start]
-
-
-def dots_doubled(bytes lines not None):
-    cdef const uint8_t* said = <const uint8_t*>PyBytes_AS_STRING(lines)
-    cdef const uint8_t* end = said + PyBytes_GET_SIZE(lines)
-    cdef const uint8_t* line = said
-    cdef Py_ssize_t dots = 0
-    while line < end:
-        dots += line[0] == c"."
-        line = <const uint8_t*>memchr(line, c"\n", end - line)
-        if line == NULL:
-            break
-        line += 1
-    if not dots:
-        return lines
-    cdef bytes written = PyBytes_FromStringAndSize(NULL, end - said + dots)
-    cdef uint8_t* at = <uint8_t*>PyBytes_AS_STRING(written)
-    cdef const uint8_t* after
-    line = said
-    while line < end:
-        after = <const uint8_t*>memchr(line, c"\n", end - line)
-        after = end if after == NULL else after + 1
-        if line[0] == c".":
-            at[0] = c"."
-            at += 1
-        memcpy(at, line, after - line)
-        at += after - line
-        line = after
-    return written

@@ -6,7 +6,7 @@ import binascii
 import random
 from urllib.parse import quote_plus
 
-from amfast._ext.template.escape import dots_doubled, query_escaped, quoted_printable
+from amfast._ext.template.escape import query_escaped, quoted_printable
 
 
 def test_bytes_are_escaped_as_the_standard_library_escapes_them() -> None:
@@ -25,10 +25,3 @@ def test_lines_of_mails_are_those_of_the_standard_library() -> None:
     ]
     for text in [b"", bytes(set(range(256)) - {13}) * 3, b"x" * 76, b"x" * 77, b"\xff" * 1000, *texts]:
         assert quoted_printable(text) == binascii.b2a_qp(text, istext=True).replace(b"\n", b"\r\n")
-
-
-def test_a_dot_that_begins_a_line_is_doubled() -> None:
-    rng = random.Random(3)
-    for _ in range(2000):
-        text = b"".join(rng.choices([b".", b"\r\n", b"a"], k=rng.randrange(12)))
-        assert dots_doubled(text) == (b"\n" + text).replace(b"\n.", b"\n..")[1:]

@@ -34,7 +34,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.stages import Inhibit, one_by_one
-from amfast.receivers.mail_client import NetworkMail
+from amfast.receivers.mail.pool import SmtpPool
 from amfast.template import gotime
 from amfast.template.loading import load_templates
 from amfast.web.ports import AlertFilter
@@ -141,7 +141,7 @@ class Node:
                 ],
                 context=context,
                 http=self.http,
-                mail=NetworkMail(),
+                mail=SmtpPool(),
                 trace=self._trace,
                 record=self._trace,
                 log=log,

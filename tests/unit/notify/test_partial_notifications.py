@@ -7,16 +7,15 @@ from collections import defaultdict
 from collections.abc import Mapping
 
 import pytest
+from aiosmtplib import SMTPResponseException
 
-from amfast._ext.smtp_replies import Reply
 from amfast.config.receivers.email import EmailConfig
 from amfast.daemon import app
 from amfast.model.notification import NotifyError
 from amfast.notify.nflog import LogKey
 from amfast.notify.pending_resolved import KEPT_US
-from amfast.receivers.mail import Mail
-from amfast.receivers.payload import Pause
-from amfast.receivers.smtp_refusals import refusal
+from amfast.receivers.mail.client import Mail
+from amfast.receivers.mail.errors import refusal
 from tests.support.nodes import Nodes
 
 ANN, BOB = "ann@x.example", "bob@x.example"
@@ -45,19 +44,19 @@ class Mailboxes:
         self.full = {ANN}
         self.subjects: defaultdict[str, list[str]] = defaultdict(list)
 
-    async def send(self, config: EmailConfig, mail: Mail, _pause: Pause) -> Mapping[str, NotifyError]:
+    async def send(self, config: EmailConfig, mail: Mail) -> Mapping[str, NotifyError]:
         assert mail.recipients, "servers refuse a mail to nobody"
-        subject = re.findall("Subject: (.*);", (await mail.letter(0)).decode())[0]
+        subject = re.findall("Subject: (.*);", (await mail.render(0)).decode())[0]
         for one in set(mail.recipients) - self.full:
             self.subjects[one].append(subject)
-        error = refusal(config.smarthost, "the recipient", Reply(450, b"4.2.2 mailbox full"))
+        error = refusal(config.smarthost, "the recipient", SMTPResponseException(450, "4.2.2 mailbox full"))
         return {one: error for one in mail.recipients if one in self.full}
 
 
 @pytest.fixture
 def boxes(monkeypatch: pytest.MonkeyPatch) -> Mailboxes:
     made = Mailboxes()
-    monkeypatch.setattr(app, "NetworkMail", lambda: made)
+    monkeypatch.setattr(app, "SmtpPool", lambda: made)
     return made
 
 
@@ -82,7 +81,7 @@ def test_each_recipient_gets_one_mail_and_the_log_is_written_when_all_have_it(bo
         assert log.peek(KEY) is not None
 
 
-def test_the_others_hear_of_every_change_meanwhile(boxes: Mailboxes) -> None:
+def test_the_others_are_notified_of_every_change_meanwhile(boxes: Mailboxes) -> None:
     with Nodes(CONFIG) as nodes:
         fire(nodes, ONE)
         fire(nodes, TWO)
@@ -101,7 +100,7 @@ def test_the_others_hear_of_every_change_meanwhile(boxes: Mailboxes) -> None:
         assert (boxes.subjects[ANN], len(boxes.subjects[BOB])) == (["1 firing;2 resolved"], 5)
 
 
-def test_who_heard_that_an_alert_is_resolved_hears_that_it_fires_again(boxes: Mailboxes) -> None:
+def test_a_recipient_who_got_the_resolution_is_notified_when_the_alert_fires_again(boxes: Mailboxes) -> None:
     with Nodes(CONFIG) as nodes:
         boxes.full.clear()
         fire(nodes, ONE)
@@ -111,7 +110,7 @@ def test_who_heard_that_an_alert_is_resolved_hears_that_it_fires_again(boxes: Ma
         assert boxes.subjects[BOB] == ["1 firing", "1 resolved", "1 firing"]
 
 
-def test_an_alert_that_fires_again_is_mailed_again_where_its_end_is_not_sent(boxes: Mailboxes) -> None:
+def test_an_alert_that_fires_again_is_mailed_again_without_send_resolved(boxes: Mailboxes) -> None:
     with Nodes(CONFIG.replace("send_resolved: true", "send_resolved: false")) as nodes:
         fire(nodes, ONE, TWO)
         resolve(nodes, TWO)

@@ -21,8 +21,7 @@ from amfast.client.dial_metrics import CALLER
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.email import EmailConfig
 from amfast.model.timestamp import NS
-from amfast.receivers.mail import Mail
-from amfast.receivers.payload import Pause
+from amfast.receivers.mail.client import Mail
 from tests.receivers.alerts import ALERTS
 from tests.support.alert_restarts import Life, People
 from tests.support.aws import environment
@@ -86,10 +85,10 @@ class PostOffice:
     def __init__(self, places: Mapping[int, Place]) -> None:
         self._places = places
 
-    async def send(self, config: EmailConfig, mail: Mail, _pause: Pause) -> Mapping[str, Any]:
+    async def send(self, config: EmailConfig, mail: Mail) -> Mapping[str, Any]:
         assert config.smarthost is not None
         place = self._places[int(config.smarthost.port)]
-        message = message_from_bytes(await mail.letter(0), policy=policy.default)
+        message = message_from_bytes(await mail.render(0), policy=policy.default)
         place.seen.append(event_of((), message, is_own_html="html:" in place.case.config))
         return {}
 

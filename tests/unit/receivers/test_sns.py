@@ -31,7 +31,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.aws import Aws
 from amfast.receivers.factory import build
-from amfast.receivers.mail_client import NetworkMail
+from amfast.receivers.mail.pool import SmtpPool
 from amfast.receivers.sns import Sns, for_aws
 from amfast.runtime.extras import way_to
 from amfast.tool.__main__ import main
@@ -387,7 +387,7 @@ def test_without_botocore_the_error_explains_how_to_install_it(monkeypatch: pyte
     monkeypatch.setitem(sys.modules, "botocore.session", None)
     receiver = Receiver(name="team", integrations=(SnsConfig(topic_arn="t", http_config=HttpConfig()),))
     with pytest.raises(AmfastError) as caught:
-        build(receiver, GivenHttp(), NetworkMail(), renderer(), at_once)
+        build(receiver, GivenHttp(), SmtpPool(), renderer(), at_once)
     assert str(caught.value) == f"receiver 'team', sns[0]: needs the package botocore: {way_to('aws')}"
 
 

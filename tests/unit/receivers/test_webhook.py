@@ -25,7 +25,7 @@ from amfast.model.labels import make_labels
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS, ZERO, Time
 from amfast.receivers.factory import build
-from amfast.receivers.mail_client import NetworkMail
+from amfast.receivers.mail.pool import SmtpPool
 from amfast.receivers.webhook import Webhook
 from amfast.template.data import PAIRS_A_STEP
 from tests.models.flush_alerts import encode_json
@@ -309,12 +309,12 @@ def test_an_error_that_quotes_all_the_data_is_cut() -> None:
 
 def test_integrations_are_built_in_order_with_an_index_of_their_kind() -> None:
     configs = tuple(WebhookConfig(url=Secret(f"http://h/{n}"), send_resolved=n == 0) for n in range(2))
-    built = build(Receiver("r", (), configs), FakeHttp(), NetworkMail(), renderer(), at_once)
+    built = build(Receiver("r", (), configs), FakeHttp(), SmtpPool(), renderer(), at_once)
     assert [(one.kind, one.index, one.send_resolved) for one in built] == [
         ("webhook", 0, True),
         ("webhook", 1, False),
     ]
-    assert build(Receiver("r"), FakeHttp(), NetworkMail(), renderer(), at_once) == ()
+    assert build(Receiver("r"), FakeHttp(), SmtpPool(), renderer(), at_once) == ()
 
 
 @pytest.mark.parametrize("count", [0, 1, 400, 3000])

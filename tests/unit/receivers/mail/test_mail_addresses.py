@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from amfast.receivers.mail_addresses import mailboxes
+from amfast.receivers.mail.addresses import mailboxes
 
 
 @pytest.mark.parametrize(
@@ -37,8 +37,6 @@ def test_addresses_are_found_with_their_names(text: str, boxes: list[tuple[str, 
         (f"a..b@x.org{' ' * 50}", [], f"no address at 'a..b@x.org{' ' * 30}…'"),
     ],
 )
-def test_what_is_no_address_keeps_no_other_from_being_found(
-    text: str, addresses: list[str], problem: str
-) -> None:
+def test_a_malformed_entry_hides_no_other_address(text: str, addresses: list[str], problem: str) -> None:
     boxes, problems = mailboxes(text)
     assert ([box.address for box in boxes], problems) == (addresses, [problem])

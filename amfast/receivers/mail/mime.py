@@ -1,4 +1,4 @@
-"""A mail as it is sent: headers that fit any server, and the parts of the body."""
+"""Encodes the headers and the body of a mail as short lines of ASCII, which every server accepts."""
 
 from __future__ import annotations
 
@@ -8,40 +8,40 @@ from string import ascii_letters, digits
 from typing import Final
 
 from amfast._ext.template.escape import quoted_printable
-from amfast.receivers.mail_addresses import mailboxes
+from amfast.receivers.mail.addresses import ascii_address, mailboxes
 from amfast.receivers.requests import cut_to_chars
 from amfast.template.quoting import bytes_of
 
 _LINE_CHARS: Final = 76
 _WORD_CHARS_MAX: Final = 900
-"""Of what has no blank to break it at; servers need not take lines of more than 998."""
+"""A longer word in a header is encoded so that it can be folded: servers may refuse lines above 998 characters."""
 _VALUE_CHARS_MAX: Final = 10_000
-"""Of a header: encoded this is up to 90 kB, and servers cut or refuse headers of 100."""
+"""An encoded header is cut to this length. It then has up to 90 kB, and servers cut or refuse headers of 100 kB."""
 _ENCODED_CHARS: Final = 45
-"""Between the marks of an encoded word, so that it fits its line behind the name of most headers."""
-_ADDRESSES: Final = frozenset(("From", "To", "Cc", "Bcc", "Reply-To", "Sender"))
+"""An encoded word holds this many characters, so that it fits on one line with the name of most headers."""
+_ADDRESS_HEADERS: Final = frozenset(("From", "To", "Cc", "Bcc", "Reply-To", "Sender"))
 _BOUNDARY: Final = "=_alerts"
-"""No quoted-printable text can have this in it."""
+"""This boundary cannot occur in quoted-printable text."""
 
-_NO_TEXT: Final = re.compile("[\0-\b\n-\x1f\x7f-\x9f\u2028\u2029]+")
-"""Line breaks and other characters that steer something."""
+_CONTROLS: Final = re.compile("[\0-\b\n-\x1f\x7f-\x9f\u2028\u2029]+")
+"""This matches line breaks and other control characters."""
 _PRINTABLE: Final = re.compile(r"[\t -~]*")
 _WORDS: Final = re.compile(r"[\t ]*[^\t ]+")
-_AS_IT_IS: Final = frozenset(f"{ascii_letters}{digits}!*+-/")
+_UNESCAPED: Final = frozenset(f"{ascii_letters}{digits}!*+-/")
 _QUOTES_NEEDED: Final = re.compile(r'[()<>\[\]:;@\\,."]')
 
 
 def header(name: str, value: str) -> bytes:
-    """A header in lines of ASCII, whatever the value says; line breaks in it become blanks."""
-    is_plain = value.isascii() and value.isprintable()
-    text = (value if is_plain else _NO_TEXT.sub(" ", value)).strip()
+    """Return a header as lines of ASCII. Line breaks in the value become spaces, so it cannot inject a header."""
+    is_printable = value.isascii() and value.isprintable()
+    text = (value if is_printable else _CONTROLS.sub(" ", value)).strip()
     if text.isascii() and len(name) + len(text) < _LINE_CHARS - 2:
         return f"{name}: {text}\r\n".encode("ascii")
     if _PRINTABLE.fullmatch(text):
         words = _WORDS.findall(text)
         if max(map(len, words), default=0) > _WORD_CHARS_MAX:
             words = _encoded(text)
-    elif name in _ADDRESSES:
+    elif name in _ADDRESS_HEADERS:
         words = _encoded_addresses(text)
     else:
         words = _encoded(text)
@@ -49,7 +49,7 @@ def header(name: str, value: str) -> bytes:
 
 
 def _folded(words: Iterable[str], used: int) -> str:
-    """The words, in as many lines as they take. All but the first begin with a blank."""
+    """Fold words into lines. Every word but the first must begin with white space."""
     lines = [""]
     for word in words:
         if lines[-1] and used + len(word) > _LINE_CHARS:
@@ -61,10 +61,10 @@ def _folded(words: Iterable[str], used: int) -> str:
 
 
 def _encoded(text: str) -> list[str]:
-    """The text in encoded words (RFC 2047); a character is never in two of them."""
+    """Return the text as encoded words (RFC 2047), without splitting a character between two of them."""
     pieces, length = [""], 0
     for char in cut_to_chars(text, _VALUE_CHARS_MAX):
-        code = "_" if char == " " else char if char in _AS_IT_IS else _hexadecimal(char)
+        code = "_" if char == " " else char if char in _UNESCAPED else _hexadecimal(char)
         if length + len(code) > _ENCODED_CHARS:
             pieces.append("")
             length = 0
@@ -78,7 +78,7 @@ def _hexadecimal(char: str) -> str:
 
 
 def _encoded_addresses(text: str) -> list[str]:
-    """Addresses with their names in encoded words: programs that reply must still find the addresses."""
+    """Encode only the display names of an address list, because mail programs need the addresses to reply."""
     boxes, problems = mailboxes(text)
     if problems:
         return _encoded(text)
@@ -93,7 +93,7 @@ def _encoded_addresses(text: str) -> list[str]:
                 continue
             name = _encoded(box.name) if not _PRINTABLE.fullmatch(box.name) else [_quoted(box.name)]
             words += [f"{start}{name[0]}", *name[1:], f" <{address}>{comma}"]
-    except ValueError:  # an address is not to be had in ASCII
+    except ValueError:  # An address has no ASCII form.
         return _encoded(text)
     return words
 
@@ -104,16 +104,8 @@ def _quoted(name: str) -> str:
     return '"' + re.sub(r'([\\"])', r"\\\1", name) + '"'
 
 
-def ascii_address(address: str) -> str:
-    """The address with its domain as name servers know it. Raises ValueError if it has other letters beyond ASCII."""
-    if address.isascii():
-        return address
-    local, _, domain = address.rpartition("@")
-    return f"{local.encode('ascii').decode()}@{domain.encode('idna').decode()}"
-
-
 def body(parts: Iterable[tuple[str, str]]) -> bytes:
-    """The end of the headers, and the parts: subtypes of ``text`` and what they say."""
+    """Return the MIME headers and the body. Each part is a subtype of ``text`` and its content."""
     pieces = [
         f'MIME-Version: 1.0\r\nContent-Type: multipart/alternative; boundary="{_BOUNDARY}"\r\n\r\n'.encode()
     ]
@@ -128,7 +120,7 @@ def body(parts: Iterable[tuple[str, str]]) -> bytes:
 
 
 def _quoted_printable(text: str) -> bytes:
-    """Lines of at most 76 characters; every kind of line break is one."""
+    """Encode text in lines of at most 76 characters. CR, LF and CRLF each count as one line break."""
     if "\r" in text:
         text = text.replace("\r\n", "\n").replace("\r", "\n")
     return quoted_printable(text.encode() if text.isascii() else bytes_of(text))

@@ -8,13 +8,13 @@ from email.message import EmailMessage
 
 import pytest
 
-from amfast.receivers.mime import body, header
+from amfast.receivers.mail.mime import body, header
 
 LINE_MAX = 78
 
 
 def read(data: bytes) -> EmailMessage:
-    """The message; no line of it is longer than it should be."""
+    """Parse a message, and check that it has only short lines of ASCII."""
     assert data.count(b"\n") == data.count(b"\r") == data.count(b"\r\n")
     assert all(len(line) <= LINE_MAX for line in data.split(b"\r\n"))
     assert data.isascii()
@@ -64,7 +64,7 @@ def test_names_are_encoded_and_their_addresses_are_not() -> None:
         "Zoë <z@x.org>, Ünal",
     ],
 )
-def test_whom_a_mail_is_to_is_whole_whatever_it_says(text: str) -> None:
+def test_a_to_header_keeps_its_whole_text_even_without_valid_addresses(text: str) -> None:
     value = dict(read(header("To", text)).raw_items())["To"]
     assert str(make_header(decode_header(value.replace("\r\n", "")))) == text
 

@@ -1,0 +1,1 @@
+"""The parts of the email receiver: addresses, MIME, and SMTP connections."""
