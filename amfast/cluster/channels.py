@@ -17,7 +17,7 @@ from amfast._ext.codec.pb import (
     full_state_head,
 )
 from amfast.model.metric import Histogram
-from amfast.runtime.slices import Slices, completed, exhaust
+from amfast.runtime.slices import STEP_BYTES, Slices, completed, exhaust
 
 GOSSIP_BYTES_MAX = 700
 """The longest Part that travels by gossip: half of a packet. A longer one goes by TCP and is never passed on."""
@@ -26,9 +26,6 @@ OVERSIZE_QUEUE_MAX = 200
 
 STATE_BYTES_MAX = 20 << 20
 """The longest full state, or Part by TCP, that any receiver takes."""
-
-SLICED_BYTES = 64 << 10
-"""The length from which on each part of a full state is merged in a turn of its own."""
 
 HEADS_BYTES_MAX = 1 << 10
 """So much room is kept for what stands before the parts of a full state."""
@@ -223,7 +220,7 @@ class Channels:
             self._warn("merge remote state", error)
             return
         merging = self._merge_all(parts)
-        if self._slices is not None and len(state) > SLICED_BYTES:
+        if self._slices is not None and len(state) > STEP_BYTES:
             self._merging.append(merging)
             self._slices.do(merging)
         else:
@@ -236,7 +233,7 @@ class Channels:
                 self._warn("unknown state key", ValueError(f"a state of {len(data)} bytes"), key[:64])
                 continue
             try:
-                if channel.merging is not None and len(data) > SLICED_BYTES:
+                if channel.merging is not None and len(data) > STEP_BYTES:
                     yield from channel.merging(data)
                 else:
                     channel.merge(bytes(data))

@@ -17,7 +17,7 @@ from amfast.cluster.log_rate_limit import LogRateLimit
 from amfast.cluster.peers import PeerTable
 from amfast.model.metric import Histogram
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import RunInThread, in_turns
+from amfast.runtime.slices import RunInThread, in_steps
 
 QUEUED_MAX = 4096
 """The number of gossiped updates to which a queue that has grown too long is cut."""
@@ -79,7 +79,7 @@ class Node:
 
     async def _push_pull(self, *, join: bool) -> list[bytes]:
         """This node's half of a push/pull, in pieces."""
-        state = await in_turns(self.channels.gathering(), self._clock)
+        state = await in_steps(self.channels.gathering(), self._clock.pause)
         return [self.core.push_pull_head(join, sum(map(len, state))), *state]
 
     async def _wrapped(self, pieces: list[bytes], label: bytes) -> bytes:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Final, TypeVar, cast
 
-from amfast._ext.alerts.table_version import TableVersion
+from amfast._ext.alerts.table_version import firing_checksum
 from amfast._ext.containers.large import large_list
 from amfast._ext.listing.alert_states import AlertStates, Passing
 from amfast._ext.listing.listing import Listing
@@ -25,6 +25,7 @@ from amfast.matching.regex_threads import LongSearchError
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_ITEMS, batches, completed, in_steps
 from amfast.web.ports import AlertFilter, LabelsAsked, Page
 
 T = TypeVar("T")
@@ -39,8 +40,6 @@ A thousand open pages ask all the time, also without a change.
 """
 MINUTE_NS: Final = 60_000_000_000
 HASH_MAX: Final = (1 << 64) - 1
-GROUPS_A_SLICE: Final = 200
-"""Groups that are counted before the event loop gets its turn."""
 NO_LABELS: Final = b'{"names":[],"labels":[]}\n'
 _EQUALITIES = (MatchType.EQUAL, MatchType.NOT_EQUAL)
 
@@ -67,8 +66,7 @@ class _Summary:
 class AlertQueries:
     """Lists, counts and summarizes alerts and groups. Every reload replaces ``dispatcher``.
 
-    ``loop_fd`` is readable when the event loop has something to do: a long list then lets it. With ``keys_in_metrics``
-    the alerts of each group are counted separately.
+    With ``keys_in_metrics``, the alerts of each group are counted separately.
     """
 
     def __init__(
@@ -76,20 +74,17 @@ class AlertQueries:
         store: AlertStore,
         mutes: Mutes,
         clock: Clock,
-        loop_fd: int = -1,
         *,
         keys_in_metrics: bool = False,
     ) -> None:
         self._store = store
         self._clock = clock
-        self._loop_fd = loop_fd
         self.mutes = mutes
         self._condition = lru_cache(CONDITIONS_REMEMBERED)(_condition)
         self._word = lru_cache(CONDITIONS_REMEMBERED)(TextSearch)
         self.dispatcher: Dispatcher | None = None
         self._keys_in_metrics = keys_in_metrics
         self._counted: Counted | None = None
-        self._census = TableVersion(store.table)
         self._summaries: dict[str, _Summary] = {}
         """The latest answers, by query. The one asked for last is at the end."""
         self._summing = asyncio.Lock()
@@ -100,7 +95,7 @@ class AlertQueries:
         self._states_at_us = 0
         self._last_state: tuple[int, object] = 0, None
         """When the state of alerts and silences was looked at last, and what it was."""
-        self._told_us = 0
+        self._announced_us = 0
 
     @property
     def is_loaded(self) -> bool:
@@ -133,12 +128,10 @@ class AlertQueries:
                 members = yield from _without_text(self.dispatcher.members_in_order())
         if not wanted.muted:
             members, all_members = large_list(()), members
-            for start in range(0, len(all_members), GROUPS_A_SLICE):
-                if start:
+            for number, some in enumerate(batches(all_members)):
+                if number:
                     yield b""
-                members += [
-                    group for group in all_members[start : start + GROUPS_A_SLICE] if not group.muted_by
-                ]
+                members += [group for group in some if not group.muted_by]
         listing.set_groups(members)
         yield from _portions(listing, listing.in_groups)
 
@@ -147,7 +140,7 @@ class AlertQueries:
         for number, group in enumerate(self.dispatcher.groups() if self.dispatcher else (), 1):
             if group.id == group_id:
                 return group
-            if number % GROUPS_A_SLICE == 0:
+            if number % STEP_ITEMS == 0:
                 yield b""
         return None
 
@@ -177,17 +170,13 @@ class AlertQueries:
             yield
         return f"{listing.tag:x}.{hash(before) & HASH_MAX:x}".encode()
 
-    def census(self) -> object | None:
-        """Changes when alerts came or ended, or are inhibited otherwise.
+    def alerts_state(self) -> object:
+        """Return a value that changes when alerts begin to fire, resolve, or are inhibited differently."""
+        return firing_checksum(self._store.table, self._clock.now_ns()), self.mutes.inhibitions
 
-        None if the count is unfinished: call again.
-        """
-        number = self._census.take(self._clock.now_ns())
-        return None if number is None else (number, self.mutes.inhibitions)
-
-    def note_told(self, since_us: int) -> None:
+    def note_announced(self, since_us: int) -> None:
         """Hear that clients are told of what has changed up to this monotonic time."""
-        self._told_us = since_us
+        self._announced_us = since_us
 
     async def summary(
         self, wanted: AlertFilter, page: Page, query: str | None = None, *, is_live: bool = False
@@ -211,18 +200,18 @@ class AlertQueries:
             if (
                 is_live
                 and kept.number
-                and kept.at_us >= self._told_us
+                and kept.at_us >= self._announced_us
                 and now_us - kept.at_us < SUMMARY_KEPT_US
             ):
                 return kept.answer
-            state = await self._state(is_live=is_live)
+            state = self._state(is_live=is_live)
             if kept.state != state or now_us - kept.at_us >= SUMMARY_KEPT_US:
                 kept.begun = number = kept.begun + 1
                 answer = await self._summarized(wanted, page, kept.passing, state)
                 kept.number, kept.state, kept.at_us, kept.answer = number, state, now_us, answer
             return kept.answer
 
-    async def _state(self, *, is_live: bool) -> object:
+    def _state(self, *, is_live: bool) -> object:
         """Changes when a summary may. New annotations and time intervals do not count.
 
         Who ``is_live`` gets what was found for another one after the last change that clients were told of.
@@ -232,14 +221,12 @@ class AlertQueries:
         if (
             is_live
             and state is not None
-            and found_us >= self._told_us
+            and found_us >= self._announced_us
             and now_us - found_us < SUMMARY_KEPT_US
         ):
             return state
-        while (alerts := self.census()) is None:
-            await self._clock.sleep(0)
         state = (
-            alerts,
+            self.alerts_state(),
             self.mutes.silences_version,
             self.mutes.silences_steady_until_ns(),
             self._store.places.epoch,
@@ -300,7 +287,7 @@ class AlertQueries:
                     next(steps)
                 except StopIteration as end:
                     return bytes(end.value)
-                await self._clock.sleep(0)
+                await self._clock.pause()
 
     def _unless_reloaded(self, portions: Iterator[bytes]) -> Iterator[bytes]:
         """End the list with an error when a reload replaces the groups, so that a part does not look like the whole."""
@@ -312,14 +299,7 @@ class AlertQueries:
 
     async def count(self) -> None:
         """Count the alerts for the next :meth:`metrics`, a slice at a time."""
-        counting = self._count()
-        while self._counted is None:
-            try:
-                next(counting)
-            except StopIteration as end:
-                self._counted = end.value
-            else:
-                await self._clock.sleep(0)
+        self._counted = await in_steps(self._count(), self._clock.pause)
 
     def _count(self) -> Generator[None, None, Counted]:
         """Count active and suppressed alerts, in all or for each group.
@@ -338,19 +318,15 @@ class AlertQueries:
                 yield
             before = counted.get((key,), (0, 0))  # groups on routes with the same matchers share a key
             counted[key,] = (before[0] + found[0], before[1] + found[1])
-            if number % GROUPS_A_SLICE == 0:
+            if number % STEP_ITEMS == 0:
                 yield
         return counted
 
     def metrics(self) -> Iterator[Family]:
         """The numbers of alerts by state."""
         counted, self._counted = self._counted, None
-        counting = self._count()
-        while counted is None:
-            try:
-                next(counting)
-            except StopIteration as end:
-                counted = end.value
+        if counted is None:
+            counted = completed(self._count())
         samples = (  # a generator, as there may be three samples for each of many groups
             ((state, *key), count)
             for key, (active, suppressed) in counted.items()
@@ -376,7 +352,6 @@ class AlertQueries:
             inhibited=wanted.inhibited,
             takes_receivers=wanted.takes_receivers,
             now_ns=self._clock.now_ns(),
-            loop_fd=self._loop_fd,
             words=[self._word(word) for word in wanted.words],
         )
 

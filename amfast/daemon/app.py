@@ -31,7 +31,7 @@ from amfast.daemon.config_file import ConfigFile, matcher_mode
 from amfast.daemon.coordinator import Coordinator, Parts
 from amfast.daemon.environment import MACHINE, Environment, Http
 from amfast.daemon.external_url import external_url, route_prefix
-from amfast.daemon.loop_clock import local_offset_s, loop_fd
+from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.mutes import Mutes
 from amfast.daemon.status import StatusQueries
@@ -103,7 +103,6 @@ class App:
             self._store,
             Mutes(self._store.table, self._silences, clock),
             clock,
-            loop_fd(),
             keys_in_metrics="group-key-in-metrics" in options.features,
         )
         self._counts = Counts(by_receiver="receiver-name-in-metrics" in options.features)

@@ -15,6 +15,7 @@ from amfast._ext.listing.worst_alerts import WorstAlerts
 from amfast._ext.messages.message import json_labels, json_text
 from amfast.dispatch.group import Group
 from amfast.model.json_text import encode_for_html
+from amfast.runtime.slices import STEP_ITEMS
 from amfast.web.ports import AlertFilter, GroupPlace, Page
 
 _RANKS: Final = {
@@ -34,7 +35,6 @@ _RANKS: Final = {
 _OTHER_RANK: Final = 2
 _HELD: Final = 1000
 """Groups that are kept beyond the size of a page before only the worst of them are."""
-GROUPS_A_SLICE: Final = 100
 MUTES_SHOWN: Final = 10
 """How many silences are named with a group, and how many alerts that inhibit others: those that mute the most."""
 _NOTHING_SHARED: Final = (b"{}",) * 4
@@ -80,7 +80,7 @@ def summarize(
     lines: list[_Line] = []
     count = 0
     for looked_at, group in enumerate(groups, 1):
-        if looked_at % GROUPS_A_SLICE == 0:
+        if looked_at % STEP_ITEMS == 0:
             yield
         found = summary.of_group(group.members)
         if not found:

@@ -41,14 +41,6 @@ class FlushClock(LoopClock):
         await self.pause()
 
 
-def loop_fd() -> int:
-    """A file descriptor that is readable when the event loop has something to do; -1 if the loop has none."""
-    backend_id = getattr(
-        asyncio.get_running_loop(), "_get_backend_id", None
-    )  # uvloop has no public name for it
-    return -1 if backend_id is None else int(backend_id())
-
-
 def local_offset_s(wall_ns: int) -> int:
     """How many seconds the time zone of this machine is ahead of UTC at a wall time."""
     return time.localtime(wall_ns // 1_000_000_000).tm_gmtoff

@@ -20,7 +20,6 @@ from amfast.history.batch import Row
 from amfast.model.goquote import quote
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.json_text import encode
-from amfast.model.labels import Labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import Time, format_ms
 
@@ -62,19 +61,19 @@ class EventFormatter:
             yield Row(at_ns, kind, None, said, hashes)
         yield from self._rows
 
-    def add(self, at_ns: int, event: RareEvent, write: Callable[[object], str] = encode) -> int:
-        """Put an event into words; returns how many letters it took, which may be much for a silence."""
+    def add(self, at_ns: int, event: RareEvent, write: Callable[[object], str] = encode) -> None:
+        """Format an event, with ``write`` as the JSON encoder."""
         if isinstance(event, Silenced):
             same = self._silenced.setdefault(id(event.silences), (at_ns, event.silences, array("Q")))
             same[2].append(alert_hash(event.labels))
-            return _letters(event.labels)
-        if isinstance(event, InhibitionMuted):
-            return self._add_inhibited(at_ns, event)
-        return self._add_other(at_ns, event, write)
+        elif isinstance(event, InhibitionMuted):
+            self._add_inhibited(at_ns, event)
+        else:
+            self._add_other(at_ns, event, write)
 
     def _add_other(
         self, at_ns: int, event: NotNotified | GroupMuted | SilenceChanged, write: Callable[[object], str]
-    ) -> int:
+    ) -> None:
         group: GroupInfo | None = None
         firing: Sequence[int] = ()
         resolved: Sequence[int] = ()
@@ -93,19 +92,13 @@ class EventFormatter:
             }
         said = f",{write(members)[1:-1]}"
         self._rows.append(Row(at_ns, kind, group, said, firing, resolved))
-        return len(said)
 
-    def _add_inhibited(self, at_ns: int, event: InhibitionMuted) -> int:
+    def _add_inhibited(self, at_ns: int, event: InhibitionMuted) -> None:
         by_whom = "inhibited", (event.rule, event.source)
         if by_whom not in self._muted:
             members = {"rule": event.rule, "fingerprint": f"{event.source:016x}"}
             self._muted[by_whom] = at_ns, f',"by":{encode(members)}', array("Q")
         self._muted[by_whom][2].append(alert_hash(event.labels))
-        return _letters(event.labels)
-
-
-def _letters(labels: Labels) -> int:
-    return sum(map(len, labels.values()))
 
 
 def _silenced_by(silence: Silence) -> dict[str, object]:

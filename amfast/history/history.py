@@ -11,7 +11,6 @@ from functools import partial
 from operator import itemgetter
 from typing import Final, TypeVar
 
-from amfast._ext.containers.event_queue import EventQueue
 from amfast._ext.messages.changes import Changes as Finder
 from amfast.events import (
     Delivered,
@@ -25,11 +24,12 @@ from amfast.history.event_format import EventFormatter, number_of
 from amfast.history.files import ASIDE
 from amfast.history.query import HistoryQuery, NoHistory
 from amfast.history.store import Store, Written
+from amfast.model.flush import GroupName
 from amfast.model.json_text import encode_in_parts
 from amfast.model.metric import Family, Kind, single
 from amfast.model.silence import Silence
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import RunInThread, emptying, in_turns
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, RunInThread, emptying, in_steps, portions
 
 T = TypeVar("T")
 
@@ -48,11 +48,6 @@ ROOM_S: Final = 10.0
 """So many seconds pass between two looks at the room on the disk, which others may take while nothing happens."""
 WAITING_MAX: Final = 50_000
 """While so many events wait, others are lost."""
-EVENTS_A_SLICE: Final = 50
-CHARS_A_SLICE: Final = 64 << 10
-"""So many events are put into words before the event loop may go on, or so much text. They take a few milliseconds."""
-ROWS_A_SLICE: Final = 500
-"""So many rows are made of that, or put into their order, before the event loop may go on."""
 BATCH_BYTES: Final = 2 << 20
 """The database gets no more of what alerts say at one time, or little more."""
 MUCH_BYTES: Final = 256 << 10
@@ -66,7 +61,7 @@ END_S: Final = 5.0
 """A stop waits no longer for the disk."""
 
 
-class History(EventQueue):
+class History:
     """Begins with :meth:`run`, once the data folder is this process's own; events wait until then.
 
     ``find`` makes who looks for changes of alerts, ``make_run`` where the database is worked on.
@@ -83,7 +78,6 @@ class History(EventQueue):
         clock: Clock,
         log: logging.Logger,
     ) -> None:
-        super().__init__(Delivered, clock.now_ns, WAITING_MAX)
         self._store = store
         self._recording = recording
         self._find = find
@@ -92,8 +86,10 @@ class History(EventQueue):
         self._clock = clock
         self._now_ns = clock.now_ns
         self._log = log
-        self._notified: Notifications
-        self._waiting: list[tuple[int, RareEvent]]
+        self._notified: Notifications = []
+        self._waiting: list[tuple[int, RareEvent]] = []
+        self._muted: dict[GroupName, tuple[tuple[str, ...], int]] = {}
+        """For each muted group, this has the time intervals that mute it and when a flush last reported them."""
         self._found: list[Changes] = []
         """What became of alerts. It waits, too."""
         self._looking = asyncio.Lock()
@@ -106,11 +102,22 @@ class History(EventQueue):
         """The time at which all alerts had been looked at last."""
         self._may_be_known = True
         """Whether the history may know already of alerts that come to fire."""
-        self._kept = self._set_aside = self._size = 0
+        self._kept = self._lost = self._set_aside = self._size = 0
         self._handed_over = 0
         """Bytes of what alerts say, written since memory was last given back."""
         self._is_failing = False
         recording.keep = self.keep
+
+    def keep(self, event: Delivered | RareEvent) -> None:
+        """Queue an event for the database. It is lost if too many are waiting."""
+        if len(self._notified) >= WAITING_MAX or len(self._waiting) >= WAITING_MAX:
+            self._lost += 1
+        elif isinstance(event, Delivered):
+            self._notified.append((self._now_ns(), event))
+            if self._muted:
+                self._muted.pop(event.group.name, None)
+        elif self._is_news(event):
+            self._waiting.append((self._now_ns(), event))
 
     def _is_news(self, event: RareEvent) -> bool:
         """Whether an event says something new. Each flush of a muted group says again that it is muted."""
@@ -217,7 +224,7 @@ class History(EventQueue):
         notified, self._notified = self._notified, []
         found, self._found = self._found, []
         rare: list[Row | Changes] = [*found, *await self._rows(events, run)]
-        batch = await in_turns(in_order(rare, notified), self._clock)
+        batch = await in_steps(in_order(rare, notified), self._clock.pause)
         self._handed_over += sum([len(one.said) for one in found])
         if not batch and not self._is_failing:
             return is_all
@@ -244,8 +251,7 @@ class History(EventQueue):
             self._is_failing = False
             self._log.warning("The history is written again", extra={"attrs": {"lost": self._lost}})
         for some in (events, batch, rare, notified):
-            if len(some) > ROWS_A_SLICE:
-                await in_turns(emptying(some), self._clock)
+            await in_steps(emptying(some), self._clock.pause)
         return is_all
 
     async def _patiently(self, writing: Awaitable[T]) -> T:
@@ -261,13 +267,15 @@ class History(EventQueue):
         found: list[Changes] = []
         size, is_all = 0, not finder.has_news(self._now_ns())
         while not is_all and size < BATCH_BYTES:
-            is_all, first_ns, said, began, since, ended, ended_at = finder.take(self._now_ns(), number_of)
+            is_all, first_ns, said, began, since, ended, ended_at = finder.take(
+                self._now_ns(), number_of, STEP_BYTES
+            )
             if began or ended:
                 size += len(said)
                 at_ns = max(first_ns, self._looked_ns)
                 found.append(Changes(at_ns, said, began, since, ended, ended_at, self._may_be_known))
             if not is_all:
-                await self._clock.sleep(0)
+                await self._clock.pause()
         if is_all:
             self._looked_ns = self._now_ns()
             self._may_be_known = False
@@ -282,23 +290,18 @@ class History(EventQueue):
         if not events:
             return []
         event_format = EventFormatter()
-        chars = 0
-        for number, (at_ns, event) in enumerate(events, 1):
-            if isinstance(event, SilenceChanged) and _letters(event.silence) > CHARS_A_SLICE:
+        for at_ns, event in events:
+            if isinstance(event, SilenceChanged) and _letters(event.silence) > STEP_BYTES:
                 await run(partial(event_format.add, at_ns, event, encode_in_parts))
-                continue
-            chars += event_format.add(at_ns, event)
-            if number % EVENTS_A_SLICE == 0 or chars >= CHARS_A_SLICE:
-                chars = 0
-                await self._clock.sleep(0)
-        for number, _ in enumerate(event_format.silenced(), 1):
-            if number % EVENTS_A_SLICE == 0:
-                await self._clock.sleep(0)
+            else:
+                event_format.add(at_ns, event)
+                await self._clock.pause()
+        for _ in portions(event_format.silenced()):
+            await self._clock.pause()
         rows = []
-        for number, row in enumerate(event_format.rows(), 1):
-            rows.append(row)
-            if number % ROWS_A_SLICE == 0:
-                await self._clock.sleep(0)
+        for some in portions(event_format.rows()):
+            rows += some
+            await self._clock.pause()
         return rows
 
     def _fail(self, error: Exception, lost: int) -> None:
@@ -343,7 +346,7 @@ def in_order(rare: list[Row | Changes], notified: Notifications) -> Generator[No
             batch.append(notified[start:end])
             start = end
         batch.append(item)
-        if number % ROWS_A_SLICE == 0:
+        if number % STEP_ITEMS == 0:
             yield
     if start < len(notified):
         batch.append(notified[start:])

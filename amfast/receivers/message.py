@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
 
 from amfast._ext.messages.webhook import webhook_message
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.payload import Pause
-
-_BYTES_A_STEP: Final = 128 << 10
-"""Writing this many bytes takes a fraction of a millisecond, after which other tasks may run."""
+from amfast.runtime.slices import STEP_BYTES
 
 
 async def message(
@@ -19,7 +16,7 @@ async def message(
 ) -> bytes:
     """Return the message and a newline. It lists the ``included`` alerts, and is firing unless ``firing`` is empty."""
     writer = included.json()
-    while not writer.go_on(_BYTES_A_STEP):
+    while not writer.go_on(STEP_BYTES):
         await pause()
     receiver = receiver_seen(notification.receiver)
     return webhook_message(writer, notification, receiver, len(included), bool(firing), version)

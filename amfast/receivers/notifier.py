@@ -15,8 +15,9 @@ from amfast.config.headers import Header
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import Integration
 from amfast.model.notification import Notification, NotifyError
-from amfast.receivers.payload import Pause, in_steps
+from amfast.receivers.payload import Pause
 from amfast.receivers.texts import Texts
+from amfast.runtime.slices import in_steps
 from amfast.template import data as seen
 from amfast.template.rendering import Renderer
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Awaitable, Callable, Collection, Generator, Mapping
+from collections.abc import Awaitable, Callable, Collection, Mapping
 from email.utils import parsedate_to_datetime
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast.client.answers import Answer
 from amfast.client.redaction import without, without_url
@@ -18,7 +18,6 @@ JSON_HEADERS: Final = {
     "Content-Type": "application/json",
 }
 
-T = TypeVar("T")
 Pause = Callable[[], Awaitable[None]]
 """Awaiting a pause lets other tasks run."""
 
@@ -29,17 +28,6 @@ _HALF_A_WORD: Final = re.compile(r"""[^\s"'<>(){}\[\],;]*\Z""")
 
 _REASONS: Final[dict[int, FailureReason]] = {401: "authError", 403: "authError", 429: "rateLimited"}
 _BY_CLASS: Final[dict[int, FailureReason]] = {4: "clientError", 5: "serverError"}
-
-
-async def in_steps(work: Generator[None, None, T], pause: Pause) -> T:
-    """Run a generator to its end, with a pause wherever it yields, and return its result."""
-    while True:
-        try:
-            next(work)
-        except StopIteration as end:
-            result: T = end.value
-            return result
-        await pause()
 
 
 def check_status(answer: Answer, retry_also: Collection[int] = (), *, secret_url: str = "") -> None:

@@ -14,8 +14,9 @@ from amfast.config.url import url_problem
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.message import message
 from amfast.receivers.notifier import text_in_file
-from amfast.receivers.payload import JSON_HEADERS, Pause, check_status, in_steps
+from amfast.receivers.payload import JSON_HEADERS, Pause, check_status
 from amfast.receivers.rendered import render_deeply
+from amfast.runtime.slices import in_steps
 from amfast.template import data as seen
 from amfast.template import gojson, values
 from amfast.template.errors import TemplateError

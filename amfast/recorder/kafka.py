@@ -145,7 +145,7 @@ class KafkaOutput(Queued):
                 await self._came.wait()
             elif self._on_the_way:
                 await asyncio.wait(self._on_the_way)
-                await self._clock.sleep(0)  # lets the callbacks of sent events run
+                await self._clock.pause()
             else:
                 return False
         return True

@@ -25,14 +25,13 @@ from amfast.recorder.outputs import CLOSE_S, END_S, PATIENCE_S, Entry, Output, f
 from amfast.recorder.protobuf_json import Tree
 from amfast.recorder.webhook import Post, WebhookOutput
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_ITEMS
 from amfast.runtime.tasks import Tasks
 
 QUEUE_MAX: Final = 8192
 """The most events that wait. Further ones are dropped."""
 CHANGE_S: Final = 1.0
 """Seconds that a reload waits for events recorded before it."""
-EVENTS_A_SLICE: Final = 30
-"""Events that are written before the event loop gets its turn: a millisecond or two."""
 
 
 def check_can_record(config: RecorderConfig) -> None:
@@ -183,11 +182,11 @@ class Recorder:
                 self._came.clear()
                 await self._came.wait()
             await self._drain_some()
-            await self._clock.sleep(0)
+            await self._clock.pause()
 
     async def _drain_some(self) -> None:
         async with self._giving:
-            count = min(len(self._waiting), EVENTS_A_SLICE)
+            count = min(len(self._waiting), STEP_ITEMS)
             position = self.position()
             entries = [self._entry(*self._waiting.popleft(), position) for _ in range(count)]
             await asyncio.gather(*(self._give(output, entries) for output in self._outputs))

@@ -11,7 +11,6 @@ from amfast.runtime.slices import batches, emptying
 
 SURE_AFTER_US: Final = 3600 * 1_000_000
 """A clock that begins with a wrong time is put right within this."""
-A_SLICE: Final = 500
 
 K = TypeVar("K", bound=Hashable)
 
@@ -31,7 +30,7 @@ class Expiry(Generic[K]):
         now_us = self._clock.monotonic_us()
         before, self._since_us = self._since_us, LargeDict()
         gone: list[K] = large_list(())
-        for some in batches(over, A_SLICE):
+        for some in batches(over):
             for key in some:
                 since_us = before.pop(key)
                 if since_us is not None and now_us - since_us >= SURE_AFTER_US:

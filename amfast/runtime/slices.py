@@ -12,7 +12,7 @@ from typing import Any, Final, Protocol, TypeVar, cast
 from amfast._ext.containers.large import LargeDict
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import Gate
-from amfast.runtime.tasks import attempt, tell
+from amfast.runtime.tasks import attempt, report_failure
 
 T = TypeVar("T")
 
@@ -69,7 +69,7 @@ class Slices:
                 for _ in self._work[0]:
                     await self._clock.pause()
             except Exception as error:  # noqa: BLE001 - it is told, and the other work goes on
-                tell(error)
+                report_failure(error)
             self._work.popleft()
         self._is_done.set()
 
@@ -89,14 +89,19 @@ def completed(work: Generator[None, None, T]) -> T:
             return cast("T", end.value)
 
 
-async def in_turns(work: Generator[None, None, T], clock: Clock) -> T:
-    """What comes of the work. Others go on after each slice."""
+async def in_steps(work: Generator[None, None, T], pause: Callable[[], Awaitable[None]]) -> T:
+    """Run the work with a pause after each step, and return its result."""
     while True:
         try:
             next(work)
         except StopIteration as end:
             return cast("T", end.value)
-        await clock.pause()
+        await pause()
+
+
+async def in_turns(work: Generator[None, None, T], clock: Clock) -> T:
+    """Run the work with the pauses of a clock."""
+    return await in_steps(work, clock.pause)
 
 
 def batches(items: Sequence[T], size: int = STEP_ITEMS) -> Iterator[Sequence[T]]:
@@ -120,10 +125,10 @@ def emptying(
             yield from emptying(part)
         return
     while things and isinstance(things, list):
-        del things[-LET_GO_AT_ONCE:]
+        del things[-STEP_ITEMS:]
         yield
     take = things.popitem if isinstance(things, dict) else things.pop
     while things:
-        for _ in range(min(len(things), LET_GO_AT_ONCE)):
+        for _ in range(min(len(things), STEP_ITEMS)):
             take()
         yield

@@ -28,7 +28,7 @@ class Tasks:
     def begin(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         """Do something once."""
         task = self._hold(work)
-        task.add_done_callback(_hear)
+        task.add_done_callback(_report_if_failed)
         return task
 
     def keep(self, work: Callable[[], Coroutine[Any, Any, None]]) -> asyncio.Task[None]:
@@ -56,7 +56,7 @@ class Tasks:
         try:
             return await asyncio.shield(task)
         except asyncio.CancelledError:
-            task.add_done_callback(_hear)
+            task.add_done_callback(_report_if_failed)
             raise
 
     async def cancel(self) -> None:
@@ -82,18 +82,21 @@ class Tasks:
             task = asyncio.current_task()
             if task is None or task.cancelling():
                 raise
-            tell(error)  # something that it waited for was cancelled, not it
+            report_failure(error)  # something that it waited for was cancelled, not it
         except Exception as error:  # noqa: BLE001 - it is told
-            tell(error)
+            report_failure(error)
         else:
             return True
         return False
 
 
-def tell(error: BaseException) -> None:
+def report_failure(error: BaseException) -> None:
     """Have the log say what went wrong where nobody else would hear of it."""
     context = {"message": "work in the background failed", "exception": error}
     asyncio.get_running_loop().call_exception_handler(context)
+
+
+tell = report_failure
 
 
 def attempt(action: Callable[[], object]) -> bool:
@@ -101,14 +104,14 @@ def attempt(action: Callable[[], object]) -> bool:
     try:
         action()
     except Exception as error:  # noqa: BLE001 - it is told
-        tell(error)
+        report_failure(error)
         return False
     return True
 
 
-def _hear(task: asyncio.Task[Any]) -> None:
+def _report_if_failed(task: asyncio.Task[Any]) -> None:
     if task.cancelled():
         if not task.cancelling():
-            tell(asyncio.CancelledError("something that it waited for was cancelled"))
+            report_failure(asyncio.CancelledError("something that it waited for was cancelled"))
     elif (error := task.exception()) is not None:
-        tell(error)
+        report_failure(error)

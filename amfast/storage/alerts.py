@@ -26,7 +26,6 @@ from amfast.storage.disk import MACHINE, Disk, in_time
 from amfast.storage.frames import CONTENT_BYTES_MAX, frame, frames_of
 
 HEADER: Final = b"amfast alerts 2\n"
-GROUPS_A_SLICE: Final = 200
 TIMES_END_NS: Final = 1 << 63
 APART_S: Final = 60.0
 """Seconds between two writes: about the time in which Prometheus repeats every alert."""
@@ -139,7 +138,7 @@ class AlertsFile:
                 self._take(content, restored)
             except ValueError as error:
                 damage = damage or str(error)
-            await self._clock.sleep(0)
+            await self._clock.pause()
         if reader.damages or reader.end != reader.size or not restored.is_complete:
             first = reader.damages[0] if reader.damages else reader.end
             damage = damage or f"the first damage is at {first} of {reader.size} bytes"
@@ -241,7 +240,7 @@ class AlertsFile:
         size = len(HEADER)
         for content in self._frames():
             size += len(frame(content))
-            await self._clock.sleep(0)
+            await self._clock.pause()
         return size
 
     def _make_room(self, new: NewFile, size: int) -> None:
@@ -332,7 +331,7 @@ def _pause_of(item: object) -> tuple[int, int]:
 
 
 def _list_frames(kind: bytes, rows: Iterator[object]) -> Iterator[bytes]:
-    for some in portions(rows, GROUPS_A_SLICE):
+    for some in portions(rows):
         yield from _frames_of(kind, some)
 
 

@@ -22,7 +22,7 @@ MARK: Final = b"\xffamfast\xfe"
 
 _LENGTH = struct.Struct("<I")
 _HEAD_BYTES: Final = len(MARK) + 2 * _LENGTH.size
-_PORTION_BYTES: Final = 1 << 20
+_READ_BYTES: Final = 1 << 20
 """How much is read at once if nothing else says how much."""
 _READS_MAX: Final = 4
 """The most that is read of a damaged file, in multiples of its size. A crafted file could otherwise take far more."""
@@ -59,7 +59,7 @@ class FrameReader:
         self.damages: list[int] = []
         self.lost_bytes = 0
         """The number of damaged bytes."""
-        self._bytes_left = _READS_MAX * (self.size + _PORTION_BYTES)
+        self._bytes_left = _READS_MAX * (self.size + _READ_BYTES)
 
     def __iter__(self) -> Iterator[bytes]:
         at: int | None = self.end
@@ -97,7 +97,7 @@ class FrameReader:
 
     def _next_mark(self, start: int) -> int | None:
         while start < self.size and self._bytes_left > 0:
-            portion = self._read(start, _PORTION_BYTES)
+            portion = self._read(start, _READ_BYTES)
             if (found := portion.find(MARK)) >= 0:
                 return start + found
             start += max(len(portion) - len(MARK) + 1, 1)
@@ -117,7 +117,7 @@ class FrameReader:
         if length <= self.size - start:
             return False
         found = zlib.crc32(_LENGTH.pack(self.size - start))
-        for at in range(start, self.size, _PORTION_BYTES):
-            found = zlib.crc32(self._read(at, _PORTION_BYTES), found)
+        for at in range(start, self.size, _READ_BYTES):
+            found = zlib.crc32(self._read(at, _READ_BYTES), found)
         is_whole = found == checksum  # the frame is whole, only its length is damaged
         return not is_whole

@@ -23,7 +23,7 @@ from amfast.storage.disk import MACHINE, WAIT_MAX_S, Disk
 from amfast.storage.frames import frame, frames_of
 
 HEADER: Final = b"amfast journal 2\n"
-PORTION_BYTES: Final = 16 << 20
+FRAME_BYTES_MAX: Final = 16 << 20
 """The most bytes of records in one frame."""
 PENDING_BYTES_MAX: Final = 64 << 20
 """The most bytes of records that wait for the disk. Further ones are left to the next snapshot."""
@@ -271,7 +271,7 @@ def _portions(records: list[bytes]) -> Iterator[bytes]:
     """Join the records to contents of frames."""
     start = size = 0
     for place, record in enumerate(records):
-        if size and size + len(record) > PORTION_BYTES:
+        if size and size + len(record) > FRAME_BYTES_MAX:
             yield b"".join(records[start:place])
             start, size = place, 0
         size += len(record)

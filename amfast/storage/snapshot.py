@@ -14,7 +14,7 @@ from typing import BinaryIO, Final, Protocol
 from amfast.model.metric import Family, Kind, Summary, Value, single
 from amfast.runtime.clock import Clock
 from amfast.runtime.persistence import Persistence
-from amfast.runtime.slices import RunInThread, completed, in_turns
+from amfast.runtime.slices import RunInThread, completed, in_steps
 from amfast.storage.atomic_files import open_if_there, remove_leftovers, set_aside, size_of, write_atomically
 from amfast.storage.disk import MACHINE, Disk, in_time
 from amfast.storage.frames import frames_of
@@ -123,7 +123,7 @@ class SnapshotFile:
     async def take_over(self) -> None:
         """Begin to write, as the other process has ended: what it has left, and what this node knows."""
         self._load(self._state.merge)
-        await self._run(partial(self._write, *await in_turns(self._preparing(), self._clock)))
+        await self._run(partial(self._write, *await in_steps(self._preparing(), self._clock.pause)))
 
     def load(self) -> None:
         """Read snapshot and journal, and write all changes from now on.
@@ -221,7 +221,7 @@ class SnapshotFile:
                 await self._run(self._look)
                 if self._failed_at is not None or self.journal.size > JOURNAL_BYTES_MAX:
                     break
-            await self._run(partial(self._write, *await in_turns(self._preparing(), self._clock)))
+            await self._run(partial(self._write, *await in_steps(self._preparing(), self._clock.pause)))
 
     def _look(self) -> None:
         """See whether the files are still there. Called in a thread."""
@@ -257,7 +257,7 @@ class SnapshotFile:
         if settled is not None:
             await settled
         await self._run(self._wait)
-        await self._run(partial(self._end, *await in_turns(self._preparing(), self._clock)))
+        await self._run(partial(self._end, *await in_steps(self._preparing(), self._clock.pause)))
 
     def _wait(self) -> None:
         """Wait for a run that was given up and may still be writing. Called in a thread."""

@@ -10,6 +10,7 @@ from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sor
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels
 from amfast.model.notification import Notification, receiver_seen
+from amfast.runtime.slices import STEP_ITEMS
 from amfast.template import gotime
 from amfast.template.values import BOOL, STRING, STRINGS, TYPES, Field, Function, Kind, Type
 
@@ -191,10 +192,6 @@ POINTER: Final = Type("*template.Data", Kind.POINTER, elem=DATA, is_exact=True)
 Data.go_type, DataItself.go_type = POINTER, DATA
 
 
-PAIRS_A_STEP: Final = 3_000
-"""Labels and annotations that are gone through before others may go on: about a millisecond."""
-
-
 def data_in_steps(
     notification: Notification, *, route_labels_rendered: bool = True
 ) -> Generator[None, None, Data]:
@@ -203,7 +200,7 @@ def data_in_steps(
     The caller may do other things wherever it yields.
     """
     seen = notification.alerts.made(_alert)
-    while not seen.go_on(PAIRS_A_STEP):
+    while not seen.go_on(STEP_ITEMS):
         yield
     alerts = Alerts(seen.made)
     return Data(

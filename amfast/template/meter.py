@@ -21,7 +21,7 @@ OUTPUT_MAX: Final = 16_000_000
 DEPTH_MAX: Final = 400
 """Templates that are executed in each other."""
 
-_SLICE: Final = 20_000
+_CHECK_INTERVAL: Final = 20_000
 """Steps between two looks at the output."""
 
 
@@ -31,7 +31,7 @@ class Meter(RenderBudget):
     __slots__ = ()
 
     def __init__(self) -> None:
-        super().__init__(STEPS_MAX, _SLICE)
+        super().__init__(STEPS_MAX, _CHECK_INTERVAL)
 
     def look(self, tree: Tree, node: Node) -> None:
         """Take steps from the rest. Raises TemplateError at ``node`` when there are none, or too much was put out."""
@@ -42,6 +42,6 @@ class Meter(RenderBudget):
             raise at(tree, node, f"the text is longer than {OUTPUT_MAX} characters")
         if self.rest + self.left < 0:
             raise at(tree, node, f"the template takes too long (more than {STEPS_MAX} steps)")
-        taken = min(self.rest, _SLICE - self.left)
+        taken = min(self.rest, _CHECK_INTERVAL - self.left)
         self.rest -= taken
         self.left += taken

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from functools import partial
-from itertools import islice
 from typing import Final
 
 from amfast.model.timestamp import Time, format_ms
@@ -21,8 +18,6 @@ SAVED_LOOKS_MAX: Final = 3 * BUSY_LOOKS
 """After a while without changes, so many looks at alerts may follow one another without a pause."""
 ALIVE_LOOKS: Final = 5
 """After so many looks without a change, a sign of life: a client that misses it knows that the connection is lost."""
-TOLD_A_TURN: Final = 100
-"""Clients written to before the event loop may go on: a millisecond or two."""
 _HEADERS: Final = (("Content-Type", "text/event-stream"), ("X-Accel-Buffering", "no"))
 _ALERTS, _SILENCES, _CLUSTER = "alerts", "silences", "cluster"
 
@@ -52,7 +47,7 @@ class EventsApi:
         if self._timer is None:
             self._known = {}
             self._look()  # what changes from now on is news
-        feed = Feed(_told((_ALERTS, _SILENCES, _CLUSTER)), self._feeds.discard)
+        feed = Feed(_events((_ALERTS, _SILENCES, _CLUSTER)), self._feeds.discard)
         self._feeds.add(feed)
         return Response(200, b"", _HEADERS, parts=feed)
 
@@ -67,11 +62,7 @@ class EventsApi:
         began_us = self._clock.monotonic_us()
         alerts: object = self._known.get(_ALERTS)
         if alerts is None or self._saved_looks >= BUSY_LOOKS:
-            alerts = self._reader.census()
-            if alerts is None:
-                self._timer.cancel()
-                self._timer = self._clock.call_later(0, self._look_again)
-                return
+            alerts = self._reader.alerts_state()
             if alerts != self._known.get(_ALERTS):
                 self._saved_looks -= BUSY_LOOKS
         self._saved_looks = min(self._saved_looks + 1, SAVED_LOOKS_MAX)
@@ -80,18 +71,16 @@ class EventsApi:
         self._known = seen
         self._quiet_looks = 0 if changed else self._quiet_looks + 1
         if changed:
-            self._reader.note_told(began_us)
-            self._tell(_told(changed), iter(tuple(self._feeds)))
+            self._reader.note_announced(began_us)
+            self._broadcast(_events(changed))
         elif self._quiet_looks % ALIVE_LOOKS == 0:
             text = b"event: alive\ndata: %b\n\n" % format_ms(Time(self._clock.now_ns())).encode()
-            self._tell(text, iter(tuple(self._feeds)))
+            self._broadcast(text)
 
-    def _tell(self, text: bytes, feeds: Iterator[Feed]) -> None:
-        some = list(islice(feeds, TOLD_A_TURN))
-        for feed in some:
+    def _broadcast(self, text: bytes) -> None:
+        """Queue an event for every client. Their streams pause before they write it."""
+        for feed in self._feeds:
             feed.put(text)
-        if some:
-            self._clock.call_later(0, partial(self._tell, text, feeds))
 
     def _silences_state(self) -> int:
         """Another number when a silence changed, or has begun or ended by itself."""
@@ -103,5 +92,5 @@ class EventsApi:
         return self._silences_changes
 
 
-def _told(names: tuple[str, ...]) -> bytes:
+def _events(names: tuple[str, ...]) -> bytes:
     return b"".join(b"data: %b\n\n" % name.encode() for name in names)

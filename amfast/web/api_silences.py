@@ -16,6 +16,7 @@ from amfast.matching.matcher import MatcherMode, valid_label_name
 from amfast.matching.regex import Pattern
 from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from amfast.web.apart import apart, is_large
 from amfast.web.errors import wrong_format
 from amfast.web.filters import BadParameter, parse_filter
@@ -27,9 +28,6 @@ from amfast.web.ports import SilenceStore
 from amfast.web.uri import is_uuid
 
 _STATES: Final = ("active", "pending", "expired")
-LOOKED_AT: Final = 500
-"""Silences gone through before the event loop may go on: a millisecond, or some where each is decoded first."""
-PORTION_BYTES: Final = 64 * 1024
 
 
 class SilencesApi:
@@ -52,34 +50,36 @@ class SilencesApi:
         wanted = {state for state in _STATES if params.flag(state)}
         now_ns = self._clock.now_ns()
         silences = iter(self._store.list())
-        said = None if request.header(b"if-none-match") is None else xxh3_64()
+        digest = None if request.header(b"if-none-match") is None else xxh3_64()
 
         def choose() -> list[Silence] | None:
             """Of the next silences those to list, in order; None at the end."""
-            some = list(islice(silences, LOOKED_AT))
+            some = list(islice(silences, STEP_ITEMS))
             chosen = [one for one in some if one.state(now_ns) in wanted and _has(one, specs)]
-            if said is not None:
-                said.update(repr([(one.id, one.updated_at_ns, one.state(now_ns)) for one in chosen]).encode())
+            if digest is not None:
+                digest.update(
+                    repr([(one.id, one.updated_at_ns, one.state(now_ns)) for one in chosen]).encode()
+                )
             chosen.sort(key=partial(_order, now_ns=now_ns))
             return chosen if some else None
 
         first = choose()
         second = choose()
         if first is None or second is None:
-            return _tagged(_listing([first or []], now_ns), said)
-        return self._choose_on([first, second], choose, now_ns, said)
+            return _tagged(_listing([first or []], now_ns), digest)
+        return self._choose_on([first, second], choose, now_ns, digest)
 
     async def _choose_on(
         self,
         chosen: list[list[Silence]],
         choose: Callable[[], list[Silence] | None],
         now_ns: int,
-        said: xxh3_64 | None,
+        digest: xxh3_64 | None,
     ) -> Response:
         while (more := choose()) is not None:
             chosen.append(more)
-            await self._clock.sleep(0)
-        return _tagged(_listing(chosen, now_ns), said)
+            await self._clock.pause()
+        return _tagged(_listing(chosen, now_ns), digest)
 
     def post(self, request: Request) -> Response | Awaitable[Response]:
         """Create or update a silence. Raises RequestRefused."""
@@ -134,10 +134,10 @@ class SilencesApi:
         return response if settled is None else _after(settled, response)
 
 
-def _tagged(response: Response, said: xxh3_64 | None) -> Response:
+def _tagged(response: Response, digest: xxh3_64 | None) -> Response:
     """A list in parts with an ``ETag`` of what it is to say: the first is sent before the last is there."""
-    if said is not None and response.parts is not None:
-        response.headers = (*response.headers, ("ETag", f'W/"{said.hexdigest()}"'))
+    if digest is not None and response.parts is not None:
+        response.headers = (*response.headers, ("ETag", f'W/"{digest.hexdigest()}"'))
     return response
 
 
@@ -188,7 +188,7 @@ def _portions(silences: Iterable[Silence], now_ns: int) -> Iterator[bytes]:
     for silence in silences:
         written += comma + _shown(silence, now_ns)
         comma = b","
-        if len(written) >= PORTION_BYTES:
+        if len(written) >= STEP_BYTES:
             yield bytes(written)
             written.clear()
     yield bytes(written) + b"]\n"

@@ -9,6 +9,7 @@ from functools import lru_cache
 from importlib import import_module
 from typing import Final, Protocol
 
+from amfast.runtime.slices import STEP_BYTES
 from amfast.web.message import Handler, Request, Response
 
 GZIP: Final = 31
@@ -19,8 +20,8 @@ _ZSTD_LEVEL: Final = 1
 """Lists shrink to less than with gzip, in a quarter of its time. Up to level 5, higher ones make them no smaller."""
 WORTH_BYTES: Final = 1000
 """What is shorter goes into one packet anyway."""
-SLICE_BYTES: Final = 256 * 1024
-"""Compressed before the event loop may go on."""
+CACHED_BYTES_MAX: Final = 256 * 1024
+"""A longer body is not cached, and is compressed in steps while it is sent."""
 PACKED_KEPT: Final = 16
 """Answers that were compressed last: all who have the page open get the same."""
 
@@ -82,7 +83,7 @@ def _compressed(response: Response, coding: str) -> Response:
     response.headers = (*response.headers, ("Content-Encoding", coding), ("Vary", "Accept-Encoding"))
     if response.parts is not None:
         response.parts = _packed(response.parts, coding)
-    elif len(response.body) > SLICE_BYTES:
+    elif len(response.body) > CACHED_BYTES_MAX:
         response.parts, response.body = _packed(_slices(response.body), coding), b""
     else:
         response.body = _pack(response.body, coding)
@@ -102,7 +103,7 @@ def _packed(parts: Iterator[bytes], coding: str) -> Iterator[bytes]:
 
 
 def _slices(body: bytes) -> Iterator[bytes]:
-    return (body[at : at + SLICE_BYTES] for at in range(0, len(body), SLICE_BYTES))
+    return (body[at : at + STEP_BYTES] for at in range(0, len(body), STEP_BYTES))
 
 
 def _gzip() -> _Packer:

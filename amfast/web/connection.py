@@ -95,13 +95,13 @@ class Connection(RequestReader):
         self._since_us = self._context.clock.monotonic_us()
         self._unsent_bytes = self._transport.get_write_buffer_size()
         if self._stream is not None:
-            self._stream.pause()
+            self._stream.pause_writing()
 
     def resume_writing(self) -> None:
         self._write_paused = False
         self._since_us = self._context.clock.monotonic_us()
         if self._stream is not None:
-            self._stream.resume()
+            self._stream.resume_writing()
             return
         self._sent()
         self._advance()

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Iterable, Iterator
-from itertools import accumulate, islice
+from itertools import accumulate
 from typing import Final
 
 from amfast.model.metric import Family, Histogram, Summary, Value
+from amfast.runtime.slices import portions
 
-SERIES_A_SLICE: Final = 500
-"""Written before the event loop may go on: some milliseconds."""
 _TYPES: Final = {"counter": 0, "gauge": 1, "summary": 2, "histogram": 4}
 _VALUES: Final = {"counter": 3, "gauge": 2}
 """The fields of a ``Metric`` that hold a number."""
@@ -25,17 +24,11 @@ def as_text(families: Iterable[Family]) -> Iterator[bytes]:
     """The text format in pieces, between which other things can go on. A family without series is left out."""
     for family in families:
         lines = [f"# HELP {family.name} {_escaped(family.help)}", f"# TYPE {family.name} {family.kind}"]
-        for samples in _slices(family):
+        for samples in portions(family.samples):
             for values, value in samples:
                 lines += _lines(family, values, value)
             yield "".join(f"{line}\n" for line in lines).encode("utf-8", "replace")
             lines = []
-
-
-def _slices(family: Family) -> Iterator[list[tuple[tuple[str, ...], Value]]]:
-    samples = iter(family.samples)
-    while taken := list(islice(samples, SERIES_A_SLICE)):
-        yield taken
 
 
 def _lines(family: Family, values: tuple[str, ...], value: Value) -> Iterator[str]:
@@ -84,7 +77,7 @@ def as_protobuf(families: Iterable[Family], since_ns: int) -> Iterator[bytes]:
     since = _uint(1, seconds) + _uint(2, ns)
     for family in families:
         slices: list[bytes] = []
-        for samples in _slices(family):
+        for samples in portions(family.samples):
             metrics = (_part(4, _metric(family, values, value, since)) for values, value in samples)
             slices.append(b"".join(metrics))
             yield b""

@@ -113,11 +113,11 @@ class AlertReader(Protocol):
         """Another text when the list of alerts, or of groups, says something else."""
         ...
 
-    def census(self) -> object | None:
-        """Another value when alerts came or ended, or are inhibited otherwise; None when it has to be asked again."""
+    def alerts_state(self) -> object:
+        """Return a value that changes when alerts begin to fire, resolve, or are inhibited differently."""
         ...
 
-    def note_told(self, since_us: int) -> None:
+    def note_announced(self, since_us: int) -> None:
         """Hear that clients are told of what has changed up to this monotonic time."""
         ...
 

@@ -27,7 +27,7 @@ class Feed:
         self._waiting = [first]
         self._closed = closed
         self._has_ended = False
-        self._wake: Callable[[], None] | None = None
+        self._has_news = asyncio.Event()
 
     def __iter__(self) -> Feed:
         return self
@@ -38,31 +38,26 @@ class Feed:
             raise StopIteration
         taken = b"".join(self._waiting)
         self._waiting.clear()
+        self._has_news.clear()
         return taken
 
     def put(self, part: bytes) -> None:
         """Add a part. A client that does not read gets each only once, when it reads on."""
         if part not in self._waiting:
             self._waiting.append(part)
-        self._call()
+        self._has_news.set()
 
     def end(self) -> None:
         """Let this be all, so that the answer has an end."""
         self._has_ended = True
-        self._call()
+        self._has_news.set()
 
-    def wait(self, wake: Callable[[], None]) -> None:
-        """Have ``wake`` called once when there is more."""
-        self._wake = wake
+    async def wait(self) -> None:
+        """Return when there is another part, or the feed has ended."""
+        await self._has_news.wait()
 
     def close(self) -> None:
-        self._wake = None
         self._closed(self)
-
-    def _call(self) -> None:
-        wake, self._wake = self._wake, None
-        if wake is not None:
-            wake()
 
 
 class Stream:
@@ -88,9 +83,10 @@ class Stream:
         self._is_chunked = is_chunked
         self._done = done
         self._broken = broken
-        self._paused = False
+        self._is_writable = asyncio.Event()
+        self._is_writable.set()
         self._timer: Timer | None = None
-        self._turn: asyncio.Handle | None = None
+        self._task: asyncio.Task[None] | None = None
         self._pieces: list[bytes] = []
         self._held_bytes = 0
 
@@ -102,14 +98,13 @@ class Stream:
         self._pieces.append(head)
         if part:
             self._hold(part)
-        self._wait()
+        self._task = asyncio.get_running_loop().create_task(self._run(clock))
 
-    def pause(self) -> None:
-        self._paused = True
+    def pause_writing(self) -> None:
+        self._is_writable.clear()
 
-    def resume(self) -> None:
-        self._paused = False
-        self._wait()
+    def resume_writing(self) -> None:
+        self._is_writable.set()
 
     def drain(self) -> None:
         """Come to an end, if there would be none otherwise."""
@@ -120,42 +115,37 @@ class Stream:
         """Make no more parts."""
         if self._timer is not None:
             self._timer.cancel()
-        if self._turn is not None:
-            self._turn.cancel()
+        task, self._task = self._task, None  # The traceback of a cancelled task refers back to this stream.
+        if task is not None:
+            task.cancel()
         close_parts(self._parts)
 
-    def _wait(self) -> None:
-        if self._turn is None and not self._paused and not self._transport.is_closing():
-            self._turn = asyncio.get_running_loop().call_soon(self._next)
-
-    def _next(self) -> None:
-        self._turn = None
-        if self._paused or self._transport.is_closing():
-            return
-        # Only now: the part before may have been cut short for somebody else.
-        if self._held_bytes >= SENT_BYTES and not self._flush():
-            return
-        try:
-            part = next(self._parts, None)
-        except Exception as error:  # noqa: BLE001 - told by whoever is called
-            self._broken(error)
-            return
-        if part is None:
-            if self._is_chunked:
-                self._pieces.append(b"0\r\n\r\n")
-            if self._pieces:  # asyncio's own transport would wait for ever to be rid of nothing
+    async def _run(self, clock: Clock) -> None:
+        while True:
+            if self._held_bytes >= SENT_BYTES:
                 self._flush()
-            self.close()
-            self._done()
-            return
-        if part:  # an empty chunk would be the last
-            self._hold(part)
-        elif isinstance(self._parts, Feed):
-            if self._pieces:
+            await self._is_writable.wait()
+            await clock.pause()
+            if self._transport.is_closing():
+                return
+            try:
+                part = next(self._parts, None)
+            except Exception as error:  # noqa: BLE001 - the callback logs it
+                self._broken(error)
+                return
+            if part is None:
+                break
+            if part:  # An empty chunk would end the response.
+                self._hold(part)
+            elif isinstance(self._parts, Feed):
                 self._flush()
-            self._parts.wait(self._wait)
-            return
-        self._wait()
+                await self._parts.wait()
+        if self._is_chunked:
+            self._pieces.append(b"0\r\n\r\n")
+        self._flush()
+        self._task = None
+        self.close()
+        self._done()
 
     def _hold(self, part: bytes) -> None:
         self._held_bytes += len(part)
@@ -165,12 +155,12 @@ class Stream:
         else:
             self._pieces.append(part)
 
-    def _flush(self) -> bool:
-        """Whether there may be more at once."""
-        self._transport.writelines(self._pieces)
+    def _flush(self) -> None:
+        # After an empty write, asyncio's own transport would wait for ever for its buffer to drain.
+        if self._pieces and not self._transport.is_closing():
+            self._transport.writelines(self._pieces)
         self._pieces.clear()
         self._held_bytes = 0
-        return not self._paused
 
 
 def cut(transport: asyncio.Transport) -> None:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from amfast.web.compression import SLICE_BYTES
+from amfast.web.compression import CACHED_BYTES_MAX
 from tests.support.alert_side import body_of
 from tests.support.alerts import alert
 from tests.support.web import Answer, RealClock, ServerThread, StandIns, ask, make_site
@@ -55,7 +55,7 @@ def test_a_long_list_is_the_same_when_it_is_unpacked(
     target: str, taken: str, coding: str, served: Served
 ) -> None:
     plain, packed = served.ask(target), served.ask(target, f"Accept-Encoding: {taken}")
-    assert len(plain.body) > 2 * SLICE_BYTES
+    assert len(plain.body) > 2 * CACHED_BYTES_MAX
     assert packed.header("Content-Encoding") == coding
     assert ("Vary", "Accept-Encoding") in packed.headers
     assert UNPACK[coding](packed.body) == plain.body
@@ -81,7 +81,7 @@ def test_an_answer_that_fits_into_a_packet_stays_as_it_is(served: Served) -> Non
     assert answer.body.startswith(b"[{")
 
 
-@pytest.mark.parametrize("size", [2000, 2 * SLICE_BYTES + 1])
+@pytest.mark.parametrize("size", [2000, 2 * CACHED_BYTES_MAX + 1])
 @pytest.mark.parametrize("coding", UNPACK)
 def test_a_configuration_is_compressed_whatever_its_size(
     size: int, coding: str, served: Served, monkeypatch: pytest.MonkeyPatch

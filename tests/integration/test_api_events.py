@@ -11,7 +11,7 @@ import pytest
 
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.web.api_events import ALIVE_LOOKS, LOOK_S, TOLD_A_TURN
+from amfast.web.api_events import ALIVE_LOOKS, LOOK_S
 from amfast.web.site import SiteOptions
 from tests.support.alert_side import body_of
 from tests.support.alerts import alert
@@ -117,7 +117,7 @@ def test_listeners_take_no_place_and_no_time_from_others(served: Served) -> None
 
 def test_however_many_listen_all_hear_of_a_change(served: Served) -> None:
     with ExitStack() as stack:
-        many = [stack.enter_context(EventSource(served.thread.port)) for _ in range(TOLD_A_TURN * 2 + 1)]
+        many = [stack.enter_context(EventSource(served.thread.port)) for _ in range(201)]
         assert all(events.changes(3) == EVERYTHING for events in many)
         served.post("a")
         assert all(events.changes(1) == ["alerts"] for events in many)

@@ -89,7 +89,6 @@ class AlertSide:
         clock: Clock,
         config: str = "",
         pipelines: Mapping[str, FlushPipeline] | None = None,
-        loop_fd: int = -1,
     ) -> None:
         self.clock = clock
         self.store = make_store(clock)
@@ -97,7 +96,7 @@ class AlertSide:
             clock=clock, retention_ns=3600 * NS, new_id=lambda: str(uuid.uuid4()), log=LOG
         )
         self.mutes = Mutes(self.store.table, self.silences, clock)
-        self.queries = AlertQueries(self.store, self.mutes, clock, loop_fd)
+        self.queries = AlertQueries(self.store, self.mutes, clock)
         parsed = loads(config or "route: {receiver: d}\nreceivers: [{name: d}]", "test.yml", {})
         later = WorkQueue(clock).add
         self.inhibitor = Inhibitor(parsed.inhibit_rules, clock, StoredAlert.tell_again, later)

@@ -45,7 +45,7 @@ cdef class AlertStates:
     cdef uint32_t by_place_size
 
     cdef int _begin(self, Listing listing) except -1
-    cdef int begin_turn(self, Listing listing) except -1
+    cdef int begin_step(self, Listing listing) except -1
     cdef bint _look_at(self, uint32_t id) except -1
     cdef void _bring_labels_near(self, uint32_t first) noexcept
     cdef uint32_t _spot(self, uint32_t id) except? 0xFFFFFFFF

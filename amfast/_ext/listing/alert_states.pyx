@@ -21,7 +21,7 @@ from amfast._ext.codec.xxh64 cimport xxh64_with
 from amfast._ext.containers.large import large_list
 
 cdef enum:
-    SPOTS_A_SLICE = 2000  # that are let go of: each may be the last to refer to groups that have ended
+    SPOT_EFFORT = 10  # of releasing a spot, which may be the last reference to groups that have ended
     ROW_EFFORT = 2
     BLOCK_ROWS = 32  # whose memory is waited for side by side
 
@@ -44,14 +44,14 @@ cdef class AlertStates:
         """See the stub."""
         cdef uint32_t end
         if self.listing is not listing:
-            if len(self.spots) > SPOTS_A_SLICE:
+            if len(self.spots) > PORTION_EFFORT // SPOT_EFFORT:
                 self.listing = None
-                del self.spots[len(self.spots) - SPOTS_A_SLICE:]
+                del self.spots[len(self.spots) - PORTION_EFFORT // SPOT_EFFORT:]
                 return False
             self._begin(listing)
         end = min(self.table.rows_size, self.room)  # if more came meanwhile than there is room for, the next look sees them
         listing._refresh()
-        self.begin_turn(listing)
+        self.begin_step(listing)
         while self.size < end:
             if listing.effort >= PORTION_EFFORT:
                 return False
@@ -85,7 +85,7 @@ cdef class AlertStates:
         self.ranks[0] = self.rank_of("")
         return 0
 
-    cdef int begin_turn(self, Listing listing) except -1:
+    cdef int begin_step(self, Listing listing) except -1:
         """Know what may have changed since the event loop went on."""
         self.in_force = listing.mutes.silences_in_force
         self.name = self.table.pool.find_name(b"severity", 8)

@@ -6,7 +6,6 @@ from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from amfast._ext.alerts.grouping cimport Members, Places
 from amfast._ext.codec.instant cimport Instant, Second
 from amfast._ext.alerts.table cimport Row, Table
-from amfast._ext.runtime.turns cimport Turns
 
 cdef enum:
     PORTION_EFFORT = 20000  # as many rows looked at, shown or not, or less of what costs more
@@ -28,7 +27,6 @@ cdef class Listing:
     cdef bint active, silenced, inhibited
     cdef object takes_receivers
     cdef Instant now
-    cdef Turns turns
     cdef PyObject* portion  # bytes that are not full yet
     cdef uint8_t* out
     cdef size_t size, room

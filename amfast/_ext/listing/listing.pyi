@@ -71,13 +71,10 @@ class Listing:
         inhibited: bool,
         takes_receivers: Callable[[Collection[str]], bool] | None,
         now_ns: int,
-        loop_fd: int = -1,
         words: list[TextSearch] | None = None,
     ) -> Self:
-        """``loop_fd`` is readable when the event loop has something to do: then portions but the first end early.
+        """All ``words`` have to occur in the labels or annotations of an alert."""
 
-        All ``words`` have to be found in what an alert says.
-        """
     def alerts(self) -> bytes:
         """The next portion of the list of alerts; it may be empty before the end."""
 

@@ -22,7 +22,6 @@ from amfast._ext.alerts.pieces cimport put, put_hex, put_pairs
 from amfast._ext.alerts.pool cimport NO_TARGET, SILENCE_ANCHOR, TARGET, TARGET_ANCHOR, Pair
 from amfast._ext.containers.slots cimport NOTHING
 from amfast._ext.alerts.table cimport STORED, Form, Ordered, Row, Table, notes_of
-from amfast._ext.runtime.turns cimport Turns, begin_turn, end_turn, has_lasted, is_late, make_it_worth, should_give_way
 from amfast._ext.alerts.verdicts cimport verdicts_follow, verdicts_refresh
 from amfast._ext.listing.text_search cimport TextSearch
 from amfast._ext.codec.xxh64 cimport xxh64_with
@@ -40,10 +39,9 @@ cdef extern from *:
 cdef enum:
     LINE_BYTES = 64  # of the processor's cache
     BLOCK_ROWS = 32  # whose memory is waited for side by side
-    LOOKED_AT = 512  # rows that conditions are asked about before the next look at who waits
     PORTION_BYTES = 256 * 1024
-    MATCH_EFFORT = 10  # of asking a matcher about a value
-    MUTE_EFFORT = 120  # of asking what mutes an alert, for which an expression may have to be read
+    MATCH_EFFORT = 40  # of asking a matcher about a value
+    MUTE_EFFORT = 700  # of asking what mutes an alert, which may take a millisecond: a portion asks about few
     STATUS_EFFORT = 20  # of writing how an alert is muted, which many others are by the same
     COMPARISONS = 30000  # while a group is sorted
     WHOLE_GROUP = 1024  # members that are shown in one portion, unless they have large labels
@@ -73,9 +71,8 @@ cdef class Listing:
 
     def __cinit__(
         self, Places places, mutes, list tests, *, bint active, bint silenced, bint inhibited, takes_receivers, now_ns,
-        int loop_fd=-1, list words=None
+        list words=None
     ):
-        self.turns.loop_fd = loop_fd
         self.places = places
         self.table = places.table
         self.mutes = mutes
@@ -112,7 +109,6 @@ cdef class Listing:
 
     cdef bytes _portion(self):
         cdef PyObject* portion = self.portion
-        end_turn(&self.turns)
         self.portion = NULL
         _PyBytes_Resize(&portion, self.size)
         taken = <bytes>portion
@@ -247,10 +243,9 @@ cdef class Listing:
         return 0
 
     cdef int _refresh(self) except -1:
-        """Begin a turn, and know what may have changed since the event loop went on."""
+        """Begin a step, and catch up with what may have changed since the last one."""
         cdef Condition test
         cdef TextSearch word
-        begin_turn(&self.turns)
         for test in self.tests:
             verdicts_refresh(&test.verdicts, self.table.pool)
             verdicts_follow(&test.of_rows, self.table.rows_size, self.table.rows_reused, self.table.last_reused)
@@ -287,11 +282,7 @@ cdef class Listing:
             self.passing[self.passing_size] = self._fulfils(self.passing_size)
             self.passing_size += 1
             self.effort += 1
-            if self.passing_size % LOOKED_AT == 0 and should_give_way(&self.turns):
-                break
         self.is_looking = self.passing_size < end
-        if self.is_looking:
-            end_turn(&self.turns)
         return not self.is_looking
 
     cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept:
@@ -407,7 +398,7 @@ cdef class Listing:
                 found = self.mutes.matching(labels, self.table.key_of(id))
                 if found is None:
                     return False
-                self.effort += PORTION_EFFORT if has_lasted(&self.turns) else MUTE_EFFORT + MATCH_EFFORT * len(found)
+                self.effort += MUTE_EFFORT + STATUS_EFFORT * len(found)
             row = &self.table.rows[id]
             replace(&row.silenced, found)
             row.silences_seen = self.silences_version
@@ -423,7 +414,7 @@ cdef class Listing:
                     found = self.mutes.inhibiting(labels, self.table.key_of(id), id)
                     if found is None:
                         return False
-                self.effort += PORTION_EFFORT if has_lasted(&self.turns) else MUTE_EFFORT
+                self.effort += MUTE_EFFORT
             row = &self.table.rows[id]
             replace(&row.inhibited, found)
             row.rules_seen = self.rules_version
@@ -443,7 +434,6 @@ cdef class Listing:
         if not self._look_through():
             return b""
         self.table.sort_order()
-        make_it_worth(&self.turns)
         if is_first:
             self.has_begun = True
             self._write(b"[")
@@ -477,8 +467,6 @@ cdef class Listing:
                         last_row, last_fingerprint = block[i - 1], self.table.rows[block[i - 1]].fingerprint
                     self.last_row, self.last_fingerprint = last_row, last_fingerprint
                     return self._portion()
-            if should_give_way(&self.turns):
-                return self._portion()
         self.is_done = True
         self._write(b"]\n")
         return self._portion()
@@ -579,7 +567,7 @@ cdef class Listing:
             if self.shown == NULL and not self._open_group(group):
                 return self._portion()
             while self.shown_at < self.shown_size:
-                if self.size >= 4 * self.portion_bytes or self.effort >= 4 * PORTION_EFFORT or is_late(&self.turns):
+                if self.size >= 4 * self.portion_bytes or self.effort >= PORTION_EFFORT:
                     self._pin()
                 if self.group_pinned and (self.size >= self.portion_bytes or self.effort >= PORTION_EFFORT):
                     return self._portion()
@@ -587,19 +575,15 @@ cdef class Listing:
                 if self.group_at >= self.near_to:
                     self._bring_near(self.shown + self.shown_at, last - self.shown_at)
                 self.effort += last - self.shown_at
-                while self.shown_at < last and self.size < 4 * self.portion_bytes and self.effort < 4 * PORTION_EFFORT:
+                while self.shown_at < last and self.size < 4 * self.portion_bytes and self.effort < PORTION_EFFORT:
                     if not self._show_member(self.shown[self.shown_at]):
                         self._pin()
                         return self._portion()
                     self.shown_at += 1
-                if self.group_pinned and should_give_way(&self.turns):
-                    return self._portion()
             if self.group_open and not self._has_tail(group):
                 return self._portion()
             self._close_group(group)
             if self.size >= self.portion_bytes or self.effort >= PORTION_EFFORT:
-                break
-            if self.group_at >= self.near_to and should_give_way(&self.turns):
                 break
         if self.group_at < <uint32_t>len(self.groups):
             return self._portion()

@@ -204,7 +204,7 @@ cdef class Summary:
         """See the stub."""
         cdef Listing listing = self.listing
         listing._refresh()
-        self.states.begin_turn(listing)
+        self.states.begin_step(listing)
         return self._count_rows() and self._add_up()
 
     cdef bint _count_rows(self) except -1:

@@ -75,7 +75,7 @@ cdef class WorstAlerts:
         """Know what may have changed since the event loop went on."""
         cdef Listing listing = self.listing
         listing._refresh()
-        self.states.begin_turn(listing)
+        self.states.begin_step(listing)
         if listing.muted_by != self.group.muted_by:
             listing.statuses.clear()
             listing.last_status = None

@@ -16,7 +16,7 @@ class Changes:
         """Whether a look may find something: something was posted, and not only again, or an end has come."""
 
     def take(
-        self, now_ns: int, identify: Callable[[Any], int]
+        self, now_ns: int, identify: Callable[[Any], int], size: int
     ) -> tuple[bool, int, bytes, bytes, bytes, bytes, bytes]:
         """Whether all rows have been looked at, so that the next call begins anew; then what was found.
 

@@ -15,10 +15,7 @@ from amfast._ext.containers.slots cimport NOTHING
 from amfast._ext.alerts.table cimport NOTED, Form, Row, Table, notes_of
 
 cdef enum:
-    ROWS_A_STEP = 50000  # some hundred microseconds
-    BYTES_A_STEP = 65536  # likewise, and up to a millisecond where each alert has a group of its own
-    BEGUN_A_STEP = 200  # alerts that began; for each, Python may have to name a new group
-    ENDED_A_STEP = 2000
+    ENDED_MAX = 2000  # alerts in one entry, whose row has to fit into the smallest history
     FRAME_BYTES = 160  # of an alert's JSON, without its pairs
     GROUP_BYTES = 18  # of what is written of a group, without its receiver
 
@@ -67,22 +64,22 @@ cdef class Changes:
             or not (is_unset(&self.next_end) or is_before(&now, &self.next_end))
         )
 
-    def take(self, now_ns, identify):
+    def take(self, now_ns, identify, size_t size):
         """See the stub."""
         cdef Instant now = instant_of(now_ns, 0)
         cdef Table table = self.table
-        cdef uint32_t end = min(table.rows_size, self.at + ROWS_A_STEP), id
+        cdef uint32_t id
         cdef Row* row
         cdef Instant first = now
         cdef Instant* heard
         cdef bint fires
-        cdef int begun = 0, ended = 0
+        cdef int ended = 0
         self.said.size = self.began.size = self.since.size = self.ended.size = self.ended_at.size = 0
         if self.at == 0:
             self.turns = table.turns
             self.looked = now
             self.next_end = Instant(ZERO_S, 0, 0)
-        while self.at < end and self.said.size < BYTES_A_STEP and begun < BEGUN_A_STEP and ended < ENDED_A_STEP:
+        while self.at < table.rows_size and self.said.size < size and ended < ENDED_MAX:
             id = self.at
             self.at += 1
             row = &table.rows[id]
@@ -95,7 +92,6 @@ cdef class Changes:
             if fires == ((table.states[id] & NOTED) != 0):
                 continue
             table.states[id] ^= NOTED
-            begun += fires
             ended += not fires
             heard = &row.updated if fires or is_before(&row.ends, &row.updated) else &row.ends
             if is_before(heard, &first):

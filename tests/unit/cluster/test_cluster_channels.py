@@ -6,9 +6,9 @@ import logging
 import pytest
 
 from amfast._ext.codec.pb import decode_full_state, decode_part, encode_full_state, encode_part
-from amfast.cluster.channels import OVERSIZE_QUEUE_MAX, SLICED_BYTES, STATE_BYTES_MAX, Channels
+from amfast.cluster.channels import OVERSIZE_QUEUE_MAX, STATE_BYTES_MAX, Channels
 from amfast.cluster.log_rate_limit import LINES_A_SECOND, LogRateLimit
-from amfast.runtime.slices import Slices
+from amfast.runtime.slices import STEP_BYTES, Slices
 from tests.support.virtual import run_virtual
 
 LOG = logging.getLogger("test.cluster")
@@ -146,7 +146,7 @@ def test_each_part_of_a_large_state_is_merged_in_a_turn_of_its_own(caplog, bad, 
         assert records.seen == [b"small"] * 2
         assert channels.settled() is None
         records.seen.clear()
-        parts = [("nfl", b"bad" if bad else bytes(SLICED_BYTES)), ("sil", bytes(SLICED_BYTES))]
+        parts = [("nfl", b"bad" if bad else bytes(STEP_BYTES)), ("sil", bytes(STEP_BYTES))]
         channels.receive_full_state(encode_full_state(parts))
         while channels.settled() is not None:
             await asyncio.sleep(0)
@@ -169,10 +169,10 @@ def test_a_peer_gets_what_has_come_even_while_it_is_still_being_merged():
             yield
 
         channels.add("sil", records, merging)
-        state = encode_full_state([("sil", bytes(SLICED_BYTES + 1))])
+        state = encode_full_state([("sil", bytes(STEP_BYTES + 1))])
         channels.receive_full_state(state)
         await asyncio.sleep(0)
-        assert (records.seen, channels.local_state()) == ([bytes(SLICED_BYTES + 1)], state)
+        assert (records.seen, channels.local_state()) == ([bytes(STEP_BYTES + 1)], state)
         await channels.settled()()
         assert len(records.seen) == 1
 

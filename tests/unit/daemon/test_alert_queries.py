@@ -6,11 +6,7 @@ import asyncio
 import gc
 import itertools
 import json
-import os
 import random
-import time
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
@@ -27,7 +23,7 @@ from tests.support.random_matchers import any_labels
 from tests.support.virtual import VirtualClock, run_virtual
 
 ALERTS = 5000
-ASKED_MAX = 2500
+ASKED_MAX = 50
 """Questions that may be asked before the event loop goes on."""
 
 
@@ -71,27 +67,6 @@ def test_a_portion_asks_about_few_alerts_though_it_shows_none(
     run_virtual(scenario)
 
 
-@pytest.mark.parametrize("what", ["alerts", "groups"])
-def test_a_portion_asks_about_the_fewer_alerts_the_longer_each_takes(
-    what: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    async def scenario(clock: VirtualClock) -> None:
-        side, asked = AlertSide(clock), Asked()
-        post(side.store, *(alert(a=str(i), ends=1000) for i in range(300)))
-
-        def matching(labels: Labels, fingerprint: int) -> tuple[str, ...]:
-            time.sleep(0.001)
-            return asked.matching(labels, fingerprint)
-
-        monkeypatch.setattr(type(side.mutes), "silences_everywhere", True)
-        monkeypatch.setattr(side.mutes, "matching", matching)
-        counts = [asked.take() for _ in getattr(side.queries, what)(AlertFilter())]
-        assert max(counts) < 50
-        assert sum(counts) == 300
-
-    run_virtual(scenario)
-
-
 def test_alerts_that_are_few_among_many_come_in_few_portions() -> None:
     """Or what lies between them would be gone through again and again."""
 
@@ -112,44 +87,7 @@ def test_a_portion_tries_few_values_though_it_shows_none() -> None:
         side = AlertSide(clock)
         post(side.store, *(alert(a=str(i), ends=1000) for i in range(ALERTS)))
         matchers = (Matcher(MatchType.REGEXP, "a", "x.*y"),)
-        assert len(list(side.queries.alerts(AlertFilter(matchers=matchers)))) > ALERTS // ASKED_MAX
-
-    run_virtual(scenario)
-
-
-@contextmanager
-def event_loop_with_something_to_do() -> Iterator[int]:
-    """What tells of it: a pipe that can be read."""
-    reading, writing = os.pipe()
-    try:
-        os.write(writing, b"!")
-        yield reading
-    finally:
-        os.close(reading)
-        os.close(writing)
-
-
-@pytest.mark.parametrize("what", ["alerts", "groups"])
-@pytest.mark.parametrize(
-    "config",
-    ["route: {receiver: d}", "route: {receiver: d, group_by: [a]}"],
-    ids=["in one group", "in many groups"],
-)
-def test_all_portions_but_the_first_give_way_to_what_the_event_loop_has_to_do(what: str, config: str) -> None:
-    async def scenario(clock: VirtualClock) -> None:
-        with event_loop_with_something_to_do() as loop_fd:
-            config_text = config + "\nreceivers: [{name: d}]"
-            hurried = AlertSide(clock, config_text, loop_fd=loop_fd)
-            calm = AlertSide(clock, config_text)
-            for side in (hurried, calm):
-                post(side.store, *(alert(a=str(i), ends=1000) for i in range(ALERTS)))
-            cut, whole = (
-                [part for part in getattr(side.queries, what)(AlertFilter()) if part]
-                for side in (hurried, calm)
-            )
-        assert b"".join(cut) == b"".join(whole)
-        assert len(cut[0]) == len(whole[0])
-        assert len(cut) > 5 * len(whole)  # not all of them: turns are longer after the others had a long one
+        assert len(list(side.queries.alerts(AlertFilter(matchers=matchers)))) > ALERTS // 1000
 
     run_virtual(scenario)
 
@@ -168,19 +106,6 @@ def test_a_portion_holds_few_alerts_with_large_labels(what: str) -> None:
         assert sorted(int(one["labels"]["a"]) for one in alerts) == list(range(20))
 
     run_virtual(main)
-
-
-def test_the_search_for_alerts_gives_way_to_what_the_event_loop_has_to_do() -> None:
-    async def scenario(clock: VirtualClock) -> None:
-        with event_loop_with_something_to_do() as loop_fd:
-            side = AlertSide(clock, loop_fd=loop_fd)
-            post(side.store, *(alert(a=str(i), ends=1000) for i in range(ALERTS)))
-            matchers = (Matcher(MatchType.REGEXP, "a", "x.*y"),)
-            portions = list(side.queries.alerts(AlertFilter(matchers=matchers)))
-        assert b"".join(portions) == b"[]\n"
-        assert len(portions) > ALERTS // 1000
-
-    run_virtual(scenario)
 
 
 def test_alerts_that_have_a_silence_each_are_counted_in_slices() -> None:

@@ -292,7 +292,7 @@ def test_what_open_pages_with_different_filters_share_says_what_each_would_find(
             if rng.random() < 0.3:
                 side.store.table.collect(clock.now_ns(), 0, 1 << 30)
                 side.store.table.sweep(0, 1 << 30)
-            side.queries.note_told(clock.monotonic_us())
+            side.queries.note_announced(clock.monotonic_us())
             for number in rng.sample(range(len(FILTERS)), 3):
                 wanted = FILTERS[number]
                 live = await side.queries.summary(wanted, Page(50), str(number), is_live=True)
@@ -367,7 +367,7 @@ def test_all_who_were_told_of_a_change_get_one_answer_though_more_changes_meanwh
             return await side.queries.summary(AlertFilter(), Page(9), "", is_live=is_live)
 
         for _ in range(3):
-            side.queries.note_told(clock.monotonic_us())
+            side.queries.note_announced(clock.monotonic_us())
             first = await ask()
             assert {await ask() for _ in range(5)} == {first}
             assert (newer := await ask(is_live=False)) != first

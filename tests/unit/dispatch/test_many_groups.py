@@ -129,12 +129,12 @@ def test_the_history_hears_of_thousands_of_ends_in_slices() -> None:
         side = AlertSide(clock)
         post(side.store, *[alert(team=str(number), ends=1.0) for number in range(10_000)])
         changes = Changes(side.store.places)
-        while not changes.take(clock.now_ns(), id)[0]:
+        while not changes.take(clock.now_ns(), id, 1 << 20)[0]:
             pass
         await clock.sleep(2)
         ends, is_all = [], False
         while not is_all:
-            is_all, *_, ended, _ = changes.take(clock.now_ns(), id)
+            is_all, *_, ended, _ = changes.take(clock.now_ns(), id, 1 << 20)
             ends.append(len(ended) // 8)
         assert sum(ends) == 10_000
         assert max(ends) <= 2_000

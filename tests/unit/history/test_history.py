@@ -95,14 +95,21 @@ def test_large_silences_are_put_into_words_by_a_thread_one_at_a_time(tmp_path: P
     run_node(main, tmp_path)
 
 
-def test_a_large_label_is_looked_through_once_however_many_silences_mute_its_alert() -> None:
+def test_a_large_label_is_looked_through_once_however_many_silences_mute_its_alert(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    hashed: list[Labels] = []
+    monkeypatch.setattr(
+        "amfast.history.event_format.alert_hash", lambda labels: hashed.append(labels) or alert_hash(labels)
+    )
     event_format = EventFormatter()
     alerts = [{"alertname": "A", "message": long_text(size, 1)} for size in (100_000, 20)]
     silences = tuple([Silence(one, (), 0, NS, 0, "ops", "node drain", {}) for one in ("a", "b", "c")])
-    took = [event_format.add(0, Silenced(silences, labels)) for labels in alerts]
-    assert took == [100_001, 21], "letters, of which one turn of the event loop takes few"
+    for labels in alerts:
+        event_format.add(0, Silenced(silences, labels))
     exhaust(event_format.silenced())
     assert [list(row.alerts) for row in event_format.rows()] == [list(map(alert_hash, alerts))] * 3
+    assert hashed == alerts
 
 
 def test_a_silence_has_one_entry_for_all_alerts_that_it_muted_whatever_others_did() -> None:
@@ -537,7 +544,7 @@ def test_a_second_node_on_the_folder_keeps_its_events_until_the_first_has_gone(t
 def test_a_batch_has_everything_in_the_order_in_which_it_happened(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(module, "ROWS_A_SLICE", 10)
+    monkeypatch.setattr(module, "STEP_ITEMS", 10)
     rng = random.Random(seed)
     rows = [Row(rng.randrange(50), "silenced", None, str(number)) for number in range(rng.choice((0, 45)))]
     notified = sorted((rng.randrange(50), number) for number in range(rng.choice((0, 30))))

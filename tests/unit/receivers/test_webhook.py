@@ -27,7 +27,7 @@ from amfast.model.timestamp import NS, ZERO, Time
 from amfast.receivers.factory import build
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.receivers.webhook import Webhook
-from amfast.template.data import PAIRS_A_STEP
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from tests.models.flush_alerts import encode_json
 from tests.support.alerts import alert, at
 from tests.support.http import at_once, notification
@@ -335,7 +335,7 @@ def test_a_message_of_many_alerts_is_made_in_steps_and_is_one_object_all_the_sam
     assert [one["labels"]["n"] for one in read["alerts"]] == [f"{n:04}" for n in range(count)]
     assert encode_json(read) + b"\n" == body
     assert len(read["commonLabels"]) == (11 if count > 1 else 12 * count)
-    assert len(body) // 200_000 <= len(pauses) <= len(body) // 100_000, "a step is about 128 KiB"
+    assert len(body) // (2 * STEP_BYTES) <= len(pauses) <= len(body) // STEP_BYTES
 
 
 def test_a_payload_over_many_alerts_is_made_in_steps() -> None:
@@ -346,9 +346,9 @@ def test_a_payload_over_many_alerts_is_made_in_steps() -> None:
 
     config = WebhookConfig(url=Secret("http://h/"), payload="{{ len .Alerts }}")
     http = FakeHttp()
-    many = (alert(n=str(n)) for n in range(2 * PAIRS_A_STEP))
+    many = (alert(n=str(n)) for n in range(2 * STEP_ITEMS))
     asyncio.run(Webhook(config, 0, http, renderer(), pause).notify(notification(*many)))
-    assert http.posts[0]["body"] == b"%d\n" % (2 * PAIRS_A_STEP)
+    assert http.posts[0]["body"] == b"%d\n" % (2 * STEP_ITEMS)
     assert len(pauses) >= 2
 
 

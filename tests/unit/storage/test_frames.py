@@ -15,7 +15,7 @@ CONTENTS = [b"first", b"", b"x" * 300, b"last"]
 
 @pytest.fixture(autouse=True)
 def _small_portions(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("amfast.storage.frames._PORTION_BYTES", 20)
+    monkeypatch.setattr("amfast.storage.frames._READ_BYTES", 20)
 
 
 def read(data: bytes) -> tuple[list[bytes], FrameReader]:

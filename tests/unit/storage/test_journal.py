@@ -103,7 +103,7 @@ def test_a_snapshot_leaves_in_the_journal_what_came_while_it_was_written(tmp_pat
 def test_many_changes_at_one_time_are_written_in_portions(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("amfast.storage.journal.PORTION_BYTES", 10)
+    monkeypatch.setattr("amfast.storage.journal.FRAME_BYTES_MAX", 10)
 
     async def main(_clock: VirtualClock) -> None:
         journal = Journal(tmp_path / "j", lambda _error: None, at_once)

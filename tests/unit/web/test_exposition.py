@@ -67,7 +67,7 @@ def test_the_text_says_what_the_families_hold() -> None:
 
 def test_many_series_are_written_in_pieces_and_read_as_one_family() -> None:
     many = Family("many", "gauge", "", [((str(number),), number) for number in range(1200)], ("number",))
-    assert len(list(as_text([many]))) == 3
+    assert len(list(as_text([many]))) == 12
     (family,) = text_string_to_metric_families(text([many]))
     assert [sample.value for sample in family.samples] == list(range(1200))
     pieces = list(as_protobuf([many], 0))

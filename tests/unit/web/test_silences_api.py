@@ -9,7 +9,7 @@ import random
 from amfast.matching.regex_threads import searches
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.web.api_silences import LOOKED_AT, PORTION_BYTES
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from amfast.web.message import Request, Response, parse_target
 from tests.support.web import RealClock, StandIns, make_site
 
@@ -23,7 +23,7 @@ def ask(site: object, path: str) -> Response | asyncio.Future[Response]:
 def test_many_silences_are_gone_through_and_written_in_slices() -> None:
     stand_ins = StandIns(RealClock())
     site, now_ns = make_site(stand_ins), RealClock().now_ns()
-    count = 10 * LOOKED_AT
+    count = 50 * STEP_ITEMS
     rng = random.Random(SEED)
     for number in range(count):
         matchers = ((MatcherSpec(0, "a", str(number % 7)), MatcherSpec(1, "b", "x.*")),)
@@ -39,7 +39,7 @@ def test_many_silences_are_gone_through_and_written_in_slices() -> None:
     ends = [one["endsAt"] for one in everything]
     assert len(ends) == count
     assert ends == sorted(ends), SEED
-    assert max(sizes) < 2 * PORTION_BYTES
+    assert max(sizes) < 2 * STEP_BYTES
     some, _ = asyncio.run(whole("/api/v2/silences?filter=a=3"))
     assert len(some) == len(range(3, count, 7))
 
