@@ -6,37 +6,26 @@ import logging
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from itertools import pairwise
-from typing import Final
+from typing import Final, cast
 
 from amfast._ext.alerts.alert_parser import AlertParser, PostedAlerts
 from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table
-from amfast._ext.http.post_alerts import Posting
 from amfast._ext.runtime.allocator import give_back
 from amfast.alerts.alertname_limit import AlertnameLimit
 from amfast.model.alert import Alert, make_alert
 from amfast.model.metric import Family, Summary, single
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import batches, exhaust
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, batches, exhaust
 
-ROWS_A_SLICE = 20_000
-"""Rows that are looked at before the event loop gets its turn: about a millisecond."""
-SAVED_A_SLICE = 500
-"""Rows that are written or read before the event loop gets its turn: a millisecond or two."""
-SWEPT_A_SLICE = 500
-"""Rows that are let go of in that time. Each may be the last to refer to a group."""
-NEW_A_SLICE = 25
-"""New alerts that may inhibit others, each of which takes some dozen microseconds."""
-SOURCE_EFFORT = 4
-"""One of these counts as so many that turn out to inhibit none."""
-PLACED_A_SLICE = 64
-"""Alerts whose groups are to be found, or made: about a millisecond."""
-PART_EFFORT = 650_000
-"""What is read before the event loop gets its turn: one to four milliseconds, unless one alert has more.
+ALERTS_PER_FRAME = 500
+"""A frame of the file of alerts has this many, which share their label pairs and one write in a thread."""
+PART_EFFORT = 10 * STEP_BYTES
+"""A body that takes the parser more effort is read twice: it is checked in parts, and then stored in the same parts.
 
-The 256 alerts that Prometheus sends at a time are one part, unless they are large and most of them new.
+The 256 alerts that Prometheus sends at a time stay below this, unless they are large and most of them new.
 """
 ALERTS_MAX = 250_000
 """Of a body; the parser refuses one that has more."""
@@ -51,8 +40,9 @@ LEASE_NS = 300 * NS
 OFFSET_HOLDS_NS = 900 * NS
 """Time zones change at whole quarters of an hour."""
 
+_UNLIMITED: Final = (1 << 63) - 1
 _IS_OVER: Final = object()
-Told = Callable[[Sequence[tuple[bool, Alert]]], None]
+OnPosted = Callable[[Sequence[tuple[bool, Alert]]], None]
 """Takes the alerts of one request, each with whether it is new."""
 
 
@@ -66,7 +56,7 @@ def part_of(body: bytes, start: int, following: int) -> bytes:
     return opening + (body[start : following - 1] + b"]" if following else body[start:])
 
 
-class AlertStore(Posting):
+class AlertStore:
     """All alerts by their labels. Nodes do not exchange them, as Prometheus sends them to every node.
 
     ``places`` finds the groups of alerts that are stored already. Only alerts that are new to routing go to ``place``.
@@ -87,9 +77,11 @@ class AlertStore(Posting):
         seed: int = 0,
     ) -> None:
         self.table = Table(seed)
-        intake = AlertParser(self.table, classic_names=classic_names, is_uri=is_uri)
-        self._check_part = intake.check_part
-        super().__init__(intake, clock.now_ns, stopwatch_ns, OFFSET_HOLDS_NS)
+        self._parser = AlertParser(self.table, classic_names=classic_names, is_uri=is_uri)
+        self._stopwatch_ns = stopwatch_ns
+        self._stored = self._storing_ns = 0
+        self._offset_s = self._offset_from_ns = self._offset_until_ns = 0
+        """The local time zone has this offset between these two wall times."""
         self._clock = clock
         self._log = log
         self._local_offset_s = local_offset_s
@@ -107,9 +99,8 @@ class AlertStore(Posting):
         """Called with alerts whose groups are not known yet."""
         self.on_news: Callable[[StoredAlert], None] = _ignore
         """Called with every alert that could inhibit others, when it begins to fire or ends."""
-        self._on_told: Told | None = None
+        self._on_posted: OnPosted | None = None
         self._on_freed: Callable[[Sequence[int]], None] = _ignore
-        self._takes_turns = False
         self._behind: deque[Iterator[None]] = deque()
 
     def close(self) -> None:
@@ -121,10 +112,10 @@ class AlertStore(Posting):
         self.table.make_room = self.table.on_forgotten = self.table.on_shortened = None
         self._on_freed = _ignore
 
-    def record(self, on_told: Told | None) -> None:
-        """Call ``on_told`` with all posted alerts from now on, after they have their groups."""
-        self._on_told = on_told
-        self.table.keeps_told = on_told is not None
+    def record(self, on_posted: OnPosted | None) -> None:
+        """Call ``on_posted`` with all posted alerts from now on, after they have their groups."""
+        self._on_posted = on_posted
+        self.table.keeps_posted = on_posted is not None
 
     def report_freed(self, on_freed: Callable[[Sequence[int]], None]) -> None:
         """Have each collection call ``on_freed`` with the keys of the alerts that neither store nor groups hold."""
@@ -138,44 +129,67 @@ class AlertStore(Posting):
         """All stored alerts, ended ones included, by fingerprint."""
         return iter(self.table)
 
-    def post_in_turns(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts | None:
-        """As :meth:`post`, but some of what follows from many new alerts may be left to :meth:`catch_up`.
+    def post(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
+        """Store and route the valid alerts of a body without a pause.
 
-        None, with nothing stored, for a body that needs :meth:`post_in_parts`.
+        Raises BodyEmpty, BodyError and BodyInvalid, with nothing stored.
         """
-        self._takes_turns = True
-        try:
-            return self.post(body, resolve_timeout_ns, PART_EFFORT)
-        finally:
-            self._takes_turns = False
+        posted = self._post_whole(body, resolve_timeout_ns)
+        while self._behind:
+            exhaust(self._behind.popleft())
+        return posted
+
+    def try_post(
+        self, body: bytes | memoryview, resolve_timeout_ns: int, effort: int = PART_EFFORT
+    ) -> PostedAlerts | None:
+        """Store the valid alerts of a body. Routing many new ones is left to :meth:`catch_up`.
+
+        Returns None, with nothing stored, for a body that needs :meth:`post_in_parts`. Raises as :meth:`post` does.
+        """
+        started_ns, now_ns = self._stopwatch_ns(), self._clock.now_ns()
+        if not self._offset_from_ns <= now_ns < self._offset_until_ns:
+            self._offset_s = self._local_offset_s(now_ns)
+            self._offset_from_ns = now_ns - now_ns % OFFSET_HOLDS_NS
+            self._offset_until_ns = self._offset_from_ns + OFFSET_HOLDS_NS
+        posted = self._parser.post(body, now_ns, self._offset_s, resolve_timeout_ns, effort)
+        if posted is None:
+            return None
+        if posted.needs_follow_up:
+            steps = self._follow_up(posted)
+            if self._behind or next(steps, _IS_OVER) is not _IS_OVER:
+                self._behind.append(steps)
+        self._stored += posted.stored
+        self._storing_ns += self._stopwatch_ns() - started_ns
+        return posted
+
+    def _post_whole(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
+        return cast("PostedAlerts", self.try_post(body, resolve_timeout_ns, _UNLIMITED))
 
     async def post_in_parts(self, body: bytes, resolve_timeout_ns: int) -> list[PostedAlerts]:
-        """As :meth:`post`, of a large body, with a turn for others between its parts. All are checked first."""
+        """Store and route the alerts of a large body, with pauses between its parts. All parts are checked first."""
         try:
             starts = await self._check_parts(body)
         except ValueError:
-            return [self.post(body, resolve_timeout_ns)]  # which says what is wrong
+            return [
+                self.post(body, resolve_timeout_ns)
+            ]  # This raises the error that the whole body would get.
         posted = []
         for start, following in pairwise(starts):
-            self._takes_turns = True
-            try:
-                posted.append(self.post(part_of(body, start, following), resolve_timeout_ns))
-            finally:
-                self._takes_turns = False
+            posted.append(self._post_whole(part_of(body, start, following), resolve_timeout_ns))
             await self.catch_up()
-            await self._clock.sleep(0)
+            await self._clock.pause()
         return posted
 
     async def _check_parts(self, body: bytes) -> list[int]:
         """Where the parts of a body start, and a 0. Raises ValueError if it is to be refused."""
         starts, count = [0], 0
         while len(starts) == 1 or starts[-1]:
-            more, following = self._check_part(body, starts[-1], PART_EFFORT)
+            more, following = self._parser.check_part(body, starts[-1], PART_EFFORT)
             count += more
             if count > ALERTS_MAX:
                 raise ValueError("there are too many")
             starts.append(following)
-            await self._clock.sleep(0)
+            await self._clock.pause()
         return starts
 
     @property
@@ -190,34 +204,22 @@ class AlertStore(Posting):
             if next(self._behind[0], _IS_OVER) is _IS_OVER:
                 self._behind.popleft()
             else:
-                await self._clock.sleep(0)
+                await self._clock.pause()
 
-    def _follow_up(self, posted: PostedAlerts) -> None:
-        sequel = self._sequel(posted)
-        if not self._takes_turns:
-            exhaust(sequel)
-        elif self._behind or next(sequel, _IS_OVER) is not _IS_OVER:
-            self._behind.append(sequel)
-
-    def _sequel(self, posted: PostedAlerts) -> Iterator[None]:
-        """What follows from new alerts. Each may be the first of a group, and inhibit others."""
+    def _follow_up(self, posted: PostedAlerts) -> Iterator[None]:
+        """Route new alerts and report them to inhibition and the recorder, in steps."""
         yield from self._place_some()
-        effort = 0
-        for stored in self.table.take_news():
-            if effort >= NEW_A_SLICE * SOURCE_EFFORT:
-                effort = 0
+        for number, stored in enumerate(self.table.take_news()):
+            if number and number % STEP_ITEMS == 0:
                 yield
             if stored.may_inhibit:
                 self.on_news(stored)
                 self._news += 1
-                effort += SOURCE_EFFORT
-            else:
-                effort += 1
-        if self._on_told is not None:
-            if unplaced := self.places.take_unplaced():  # which came meanwhile, and will be told of, too
+        if self._on_posted is not None:
+            if unplaced := self.places.take_unplaced():  # These came meanwhile, and are reported too.
                 self.place(unplaced)
-            told = self.table.take_told()
-            self._on_told([(is_new, make_alert(*fields)) for is_new, fields in told])
+            alerts = self.table.take_posted()
+            self._on_posted([(is_new, make_alert(*fields)) for is_new, fields in alerts])
         if posted.dropped:
             self._limited += posted.dropped
             attrs = {"alerts": posted.dropped, "limit": self._per_alertname_max}
@@ -225,38 +227,33 @@ class AlertStore(Posting):
 
     def _place_some(self) -> Iterator[None]:
         """Find the groups of the alerts that are reported to have none."""
-        for number, some in enumerate(batches(self.places.take_unplaced(), PLACED_A_SLICE)):
+        for number, some in enumerate(batches(self.places.take_unplaced())):
             if number:
                 yield
             self.place(some)
-
-    def _offset_at(self, now_ns: int) -> int:
-        return self._local_offset_s(now_ns)
 
     async def sources(self) -> AsyncIterator[StoredAlert]:
         """The stored alerts that could inhibit others, a slice at a time."""
         start = -1
         while start:
-            start, found = self.table.sources(max(start, 0), ROWS_A_SLICE // 10)
-            for some in batches(found, NEW_A_SLICE):
-                for stored in some:
-                    if stored.may_inhibit:
-                        yield stored
-                await self._clock.sleep(0)
-            await self._clock.sleep(0)
+            start, found = self.table.sources(max(start, 0), STEP_ITEMS)
+            for stored in found:
+                if stored.may_inhibit:
+                    yield stored
+            await self._clock.pause()
 
     async def place_all(self) -> None:
         """Find the groups of all stored alerts, as after a reload, a slice at a time."""
         start = -1
         while start:
-            start = self.places.sweep(max(start, 0), ROWS_A_SLICE // 10)
+            start = self.places.sweep(max(start, 0), STEP_ITEMS)
             for _ in self._place_some():
-                await self._clock.sleep(0)
-            await self._clock.sleep(0)
+                await self._clock.pause()
+            await self._clock.pause()
 
     def dump(self, start: int) -> tuple[int, bytes]:
         """Write a slice of the alerts as bytes. Gives the place of the next slice first, or 0."""
-        return dump(self.table, self._clock.now_ns(), start, SAVED_A_SLICE)
+        return dump(self.table, self._clock.now_ns(), start, ALERTS_PER_FRAME)
 
     def restore(self, data: bytes, saved_at_ns: int) -> tuple[int, int]:
         """Read a slice that was written at a time, before alerts get their groups.
@@ -269,8 +266,8 @@ class AlertStore(Posting):
         """After the clock was set, have alerts that were posted without an end go on for as long as they had left."""
         start = -1
         while start:
-            start = self.table.clock_set(step_ns, max(start, 0), ROWS_A_SLICE)
-            await self._clock.sleep(0)
+            start = self.table.clock_set(step_ns, max(start, 0), STEP_ITEMS)
+            await self._clock.pause()
 
     def _give_back(self) -> None:
         """Give the memory of removed alerts back to the system, if there are enough."""
@@ -300,33 +297,33 @@ class AlertStore(Posting):
         self._give_back()
         while start:
             at_ns = self._clock.now_ns() - age_ns
-            start, gone = self.table.collect(at_ns, max(start, 0), ROWS_A_SLICE, only_idle=only_idle)
+            start, gone = self.table.collect(at_ns, max(start, 0), STEP_ITEMS, only_idle=only_idle)
             count += gone
-            await self._clock.sleep(0)
+            await self._clock.pause()
         return count
 
     async def _free_removed(self) -> None:
         """Free the rows of removed alerts, and shrink the table."""
         start = -1
         while start:
-            start = self.table.sweep(max(start, 0), SWEPT_A_SLICE)
+            start = self.table.sweep(max(start, 0), STEP_ITEMS)
             await self._pass_on_freed()
             self._give_back()
-            await self._clock.sleep(0)
+            await self._clock.pause()
         for _ in self.table.fit():
-            await self._clock.sleep(0)
+            await self._clock.pause()
 
     async def _pass_on_freed(self) -> None:
         while keys := self.table.freed:
-            some = keys[-SWEPT_A_SLICE:]
-            del keys[-SWEPT_A_SLICE:]
+            some = keys[-STEP_ITEMS:]
+            del keys[-STEP_ITEMS:]
             self._on_freed(some)
             if keys:
-                await self._clock.sleep(0)
+                await self._clock.pause()
 
     def metrics(self) -> Iterator[Family]:
         processing = Summary()
-        processing.count, processing.total = self.stored, self.stored_in_s
+        processing.count, processing.total = self._stored, self._storing_ns / NS
         yield single(
             "alertmanager_dispatcher_alert_processing_duration_seconds",
             "summary",
@@ -357,6 +354,6 @@ class AlertStore(Posting):
             "alertmanager_alerts_subscriber_channel_writes_total",
             "counter",
             "Alerts handed to routing (dispatcher), and to the inhibition rules that may have them as a source.",
-            [(("dispatcher",), self.stored), (("inhibitor",), self._news)],
+            [(("dispatcher",), self._stored), (("inhibitor",), self._news)],
             ("subscriber",),
         )

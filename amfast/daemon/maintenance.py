@@ -18,7 +18,7 @@ from amfast.daemon.mutes import Mutes
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import in_turns
+from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.web.settings import Settings
 
@@ -65,7 +65,7 @@ class Maintenance:
 
     async def _collect_alerts(self) -> None:
         await self._store.collect_garbage()
-        await in_turns(self._mutes.inhibitor.collect_garbage(), self._clock)
+        await in_steps(self._mutes.inhibitor.collect_garbage(), self._clock.pause)
 
     async def _collect_young(self) -> None:
         garbage.collect_young()

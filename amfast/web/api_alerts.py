@@ -48,7 +48,7 @@ class AlertsApi:
         """Store every valid alert; complain about the others. Raises RequestRefused."""
         timeout_ns = self._status.resolve_timeout_ns()
         try:
-            posted = self._sink.post_in_turns(request.body, timeout_ns)
+            posted = self._sink.try_post(request.body, timeout_ns)
         except _WRONG as error:
             raise _refusal(error) from None
         if posted is None:

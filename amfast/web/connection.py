@@ -12,6 +12,7 @@ from collections import deque
 from collections.abc import Awaitable, Iterator
 from typing import TYPE_CHECKING, Final, cast
 
+from amfast._ext.http.http_protocol import ConnectionIO
 from amfast.web import bounds
 from amfast.web.answer_heads import BODILESS
 from amfast.web.message import Request, Response, refusal
@@ -31,15 +32,31 @@ _CONTINUE: Final = b"HTTP/1.1 100 Continue\r\n\r\n"
 class Connection(RequestReader):
     """The protocol object of one accepted socket."""
 
-    __slots__ = ("_reading", "_refused", "_sending", "_unsent_bytes")
-
-    _transport: asyncio.Transport
-    _waiting: deque[Request | Response]
-    _answering: Answering | None
-    _stream: Stream | None
+    __slots__ = (
+        "_answering",
+        "_ending",
+        "_is_last",
+        "_reading",
+        "_refused",
+        "_sending",
+        "_stream",
+        "_transport",
+        "_unsent_bytes",
+        "_waiting",
+        "_write_paused",
+    )
 
     def __init__(self, context: ServerContext) -> None:
-        super().__init__(context, deque())
+        super().__init__(context, ConnectionIO(context, self))
+        self._waiting: deque[Request | Response] = deque()
+        """These requests and refusals are answered after the current response."""
+        self._answering: Answering | None = None
+        self._stream: Stream | None = None
+        self._ending = False
+        """The connection closes when everything is sent."""
+        self._is_last = False
+        """The next response is the last one, and announces that."""
+        self._write_paused = False
         self._sending: Response | None = None
         self._reading = True
         self._refused = False
@@ -51,28 +68,28 @@ class Connection(RequestReader):
         self._transport = cast("asyncio.Transport", transport)
         self._context.connections.add(self)
         sock = transport.get_extra_info("socket")
-        if sock is not None and transport.get_extra_info("sslcontext") is None:
-            self._socket = sock.fileno()
+        is_direct = sock is not None and transport.get_extra_info("sslcontext") is None
+        self._io.open(self._transport, sock.fileno() if is_direct else -1)
         settings = self._context.settings
         if settings is not None and not settings.has_tls:  # there the handshake has looked
             settings.look()
         if self._context.draining:
             self._end()
 
-    def _filled(self) -> None:
+    def on_full_read(self) -> None:
         if self._reading and not self._transport.is_closing():
             # The event loop would go on with this one for tens of pads, which are thousands of
             # requests, before it comes to another connection.
             self._reading = False
             self._transport.pause_reading()
-            self._context.clock.call_later(0, self._tune_reading)
+            self._context.clock.call_later(0, self.tune_reading)
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002
         self._context.connections.discard(self)
-        self._socket = -1
+        self._io.close()
         self._release(self._held_bytes)
-        self._stop_landing()
-        self._deaf = self._ending = True
+        self._drop_body_buffer()
+        self._ending = True
         self._waiting.clear()
         self._stop_stream()
         self._sent()
@@ -83,7 +100,7 @@ class Connection(RequestReader):
 
     def eof_received(self) -> bool:
         """Keep the socket open for an answer under way: a client may close its half after asking."""
-        self._deaf = True
+        self._io.ignores_input = True
         has_tls = self._transport.get_extra_info("sslcontext") is not None
         if self._answering is None and self._stream is None and not self._waiting:
             return False
@@ -108,12 +125,17 @@ class Connection(RequestReader):
 
     # From request to response
 
-    def _queue(self, request: Request, size: int) -> None:
+    def is_ready(self) -> bool:
+        # This spells out `_is_idle`, because it runs for every request.
+        is_busy = self._answering is not None or self._stream is not None or self._write_paused
+        return not (is_busy or self._waiting or self._ending or self._is_last)
+
+    def on_request(self, request: Request, size: int) -> None:
         if self._hold(size):
             self._body_bytes = 0
             self._take(request)
 
-    def _answer(self, request: Request, size: int, result: Response | Awaitable[Response]) -> None:
+    def on_result(self, request: Request, size: int, result: Response | Awaitable[Response]) -> None:
         self._hold(size)
         self._body_bytes = 0
         self._give(request, result)
@@ -125,11 +147,11 @@ class Connection(RequestReader):
             self._owes_continue = True
 
     def _refuse(self, response: Response) -> None:
-        if not self._deaf:
-            self._deaf = self._refused = True
-            self._in_message = False
+        if not self._io.ignores_input:
+            self._io.ignores_input = self._refused = True
+            self._io.in_message = False
             self._body = b""
-            self._stop_landing()
+            self._drop_body_buffer()
             self._release(self._body_bytes)
             self._body_bytes = 0
             self._take(response)
@@ -157,10 +179,10 @@ class Connection(RequestReader):
         try:
             result = self._context.handler(item)
         except Exception as error:  # noqa: BLE001 - it is told
-            result = self._failed(item, error)
+            result = self.on_error(item, error)
         self._give(item, result)
 
-    def _failed(self, request: Request, error: BaseException) -> Response:
+    def on_error(self, request: Request, error: BaseException) -> Response:
         self._context.log.error("%s %s failed", request.method, request.target.raw_path, exc_info=error)
         return refusal(500)
 
@@ -177,7 +199,7 @@ class Connection(RequestReader):
         if answering.cancelled():
             response = refusal(503)
         elif (error := answering.exception()) is not None:
-            response = self._failed(request, error)
+            response = self.on_error(request, error)
         else:
             response = answering.result()
         self._write(request, response)
@@ -189,12 +211,12 @@ class Connection(RequestReader):
         if self._is_idle and self._owes_continue:
             self._owes_continue = False
             self._transport.write(_CONTINUE)
-        self._tune_reading()
+        self.tune_reading()
 
-    def _tune_reading(self) -> None:
+    def tune_reading(self) -> None:
         """Read on while little is owed to the peer, so that its going away is noticed even then."""
         is_busy = self._answering is not None or self._stream is not None
-        owes_much = self._write_paused or self._waiting or (is_busy and self._in_message)
+        owes_much = self._write_paused or self._waiting or (is_busy and self._io.in_message)
         wants = self._ending or not owes_much
         if wants != self._reading and not self._transport.is_closing():
             self._reading = wants
@@ -234,7 +256,7 @@ class Connection(RequestReader):
         """All of an answer is handed over to the transport."""
         if not self._write_paused:
             self._sent()
-        if not self._in_message:
+        if not self._io.in_message:
             self._since_us = self._context.clock.monotonic_us()
         if not keep:
             self._end()
@@ -302,12 +324,12 @@ class Connection(RequestReader):
         A peer that still sends is heard out for a moment: a reset would take the answer away from it.
         """
         self._since_us = self._context.clock.monotonic_us()
-        self._deaf = self._ending = True
-        self._stop_landing()
+        self._io.ignores_input = self._ending = True
+        self._drop_body_buffer()
         self._waiting.clear()
         if self._refused and self._transport.can_write_eof() and not self._transport.is_closing():
             self._transport.write_eof()
-            self._tune_reading()
+            self.tune_reading()
         elif (
             not self._transport.is_closing()
         ):  # else the end may be near, and asyncio's TLS takes no second close
@@ -315,7 +337,7 @@ class Connection(RequestReader):
 
     def drain(self) -> None:
         """Close when the request under way is answered, at once without one."""
-        if self._is_idle and not self._in_message and not self._ending:
+        if self._is_idle and not self._io.in_message and not self._ending:
             self._end()
         elif self._stream is not None:
             self._stream.drain()
@@ -325,8 +347,8 @@ class Connection(RequestReader):
 
     def check(self, now_us: int) -> None:
         """Look whether the peer took too long over what it is doing; called every few seconds."""
-        if self._was_heard:
-            self._was_heard = False
+        if self._io.has_answered:
+            self._io.has_answered = False
             self._since_us = now_us
         waited_us = now_us - self._since_us
         unsent_bytes = self._transport.get_write_buffer_size()
@@ -345,7 +367,7 @@ class Connection(RequestReader):
             self._check_peer(waited_us)
 
     def _check_peer(self, waited_us: int) -> None:
-        if not self._in_message:
+        if not self._io.in_message:
             is_crowded = len(self._context.connections) > bounds.CROWD
             if waited_us > (bounds.CROWDED_TIMEOUT_US if is_crowded else bounds.IDLE_TIMEOUT_US):
                 self._end()

@@ -17,7 +17,7 @@ from amfast.model.timestamp import Time
 class AlertSink(Protocol):
     """Where the bodies of posted alerts go."""
 
-    def post_in_turns(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts | None:
+    def try_post(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts | None:
         """Store the valid alerts of a body. Raises BodyEmpty, BodyError and BodyInvalid, with nothing stored.
 
         Some of what follows from them may be left to :meth:`catch_up`. None, with nothing stored, says that the

@@ -8,12 +8,11 @@ without a copy.
 from __future__ import annotations
 
 import asyncio
-from collections import deque
 from typing import Final, TypeAlias
 
 import httptools
 
-from amfast._ext.http.http_protocol import HttpProtocol
+from amfast._ext.http.http_protocol import ConnectionIO
 from amfast.web import bounds
 from amfast.web.message import Handler, Request, Response, Target, parse_target, refusal
 from amfast.web.server_context import ServerContext
@@ -34,7 +33,7 @@ Known: TypeAlias = tuple[str, Target, list[tuple[bytes, bytes]], dict[bool, Hand
 """What a remembered head means: method, target, headers, and who answers by whether there is a body."""
 
 
-class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
+class RequestReader(asyncio.BufferedProtocol):
     """The half of a connection that reads. The other half is called with every request and refusal."""
 
     __slots__ = (
@@ -46,6 +45,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         "_headers",
         "_headers_done",
         "_held_bytes",
+        "_io",
         "_is_http10",
         "_is_usual",
         "_keep_alive",
@@ -57,10 +57,15 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         "_replaying",
         "_since_us",
         "_url",
+        "buffer_updated",
+        "get_buffer",
     )
 
-    def __init__(self, context: ServerContext, waiting: deque[Request | Response]) -> None:
-        super().__init__(context, waiting)
+    def __init__(self, context: ServerContext, io: ConnectionIO[BodyBuffer]) -> None:
+        self._io = io
+        # The event loop calls the compiled methods directly, which saves two calls of Python for each request.
+        self.get_buffer = io.get_buffer  # type: ignore[method-assign]
+        self.buffer_updated = io.buffer_updated  # type: ignore[method-assign]
         self._context = context
         self._parser = httptools.HttpRequestParser(self)
         self._since_us = context.clock.monotonic_us()
@@ -72,7 +77,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         self._body_framing = b""
         """How the body after an offer to upgrade is framed, as header lines; empty for every other request."""
         self._begin_message()
-        self._in_message = False
+        self._io.in_message = False
 
     # The other half
 
@@ -90,7 +95,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
 
     # Heads that are known
 
-    def _begun(self, meaning: Known, start: int, end: int, whole: int) -> None:
+    def on_partial_body(self, meaning: Known, start: int, end: int, whole: int) -> None:
         self._begin_message()
         self._since_us = self._context.clock.monotonic_us()
         self._headers_done = True
@@ -103,34 +108,37 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         pad = self._context.pad
         lent = self._context.lend_pad() if whole <= len(pad) else None
         if lent is not None:
-            self._landing = BodyBuffer(meaning, lent, start, end, whole, is_lent=True)
+            self._io.body_buffer = BodyBuffer(meaning, lent, start, end, whole, is_lent=True)
         else:
-            self._landing = BodyBuffer(meaning, pad[start:end], 0, end - start, whole - start, is_lent=False)
+            self._io.body_buffer = BodyBuffer(
+                meaning, pad[start:end], 0, end - start, whole - start, is_lent=False
+            )
 
-    def _landed(self, size: int) -> None:
-        landing: BodyBuffer = self._landing
-        landing.end += size
-        if not self._hold(size) or landing.end < landing.whole:
+    def on_body_bytes(self, size: int) -> None:
+        buffer = self._io.body_buffer
+        assert buffer is not None  # noqa: S101 - the bytes were read into it
+        buffer.end += size
+        if not self._hold(size) or buffer.end < buffer.whole:
             return
-        self._landing = None
-        self._in_message = False
+        self._io.body_buffer = None
+        self._io.in_message = False
         self._release(self._body_bytes)
         self._body_bytes = 0
         try:
-            with memoryview(landing.data)[landing.start : landing.whole] as body:
-                self._take_known(landing.known, body)
+            with memoryview(buffer.data)[buffer.start : buffer.whole] as body:
+                self._io.handle(buffer.known, body)
         finally:
-            self._leave(landing)
+            self._return_pad(buffer)
 
-    def _stop_landing(self) -> None:
-        landing: BodyBuffer | None = self._landing
-        if landing is not None:
-            self._landing = None
-            self._leave(landing)
+    def _drop_body_buffer(self) -> None:
+        buffer = self._io.body_buffer
+        if buffer is not None:
+            self._io.body_buffer = None
+            self._return_pad(buffer)
 
-    def _leave(self, landing: BodyBuffer) -> None:
-        if landing.is_lent:
-            self._context.take_back(landing.data)
+    def _return_pad(self, buffer: BodyBuffer) -> None:
+        if buffer.is_lent:
+            self._context.take_back(buffer.data)
 
     def _learn(self, pad: bytearray, start: int, end: int) -> int:
         """Have the head at ``start`` parsed by itself and remember what it meant; where to go on.
@@ -145,20 +153,20 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         head_end = start + len(before) + len(digits) + len(after)
         view = memoryview(pad)
         self._parse(view[start : head_end - 1])
-        if self._deaf or not self._in_message or self._headers_done:
+        if self._io.ignores_input or not self._io.in_message or self._headers_done:
             return head_end - 1
         self._parse(view[head_end - 1 : head_end])
         if self._is_usual and self._length_seen == digits:
             target = parse_target(self._url)
             if target is not None:
                 known: Known = (self._method, target, self._headers, self._answers)
-                self._last_head = heads.learn(before, after, known)
+                self._io.last_head = heads.learn(before, after, known)
         return head_end
 
     # Everything else
 
-    def _unknown(self, pad: bytearray, start: int, end: int) -> int:
-        if not self._in_message:
+    def on_unknown(self, pad: bytearray, start: int, end: int) -> int:
+        if not self._io.in_message:
             learned_to = self._learn(pad, start, end)
             if learned_to > start:
                 return learned_to
@@ -166,7 +174,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         return end
 
     def _parse(self, data: memoryview) -> None:
-        while data and not self._deaf:
+        while data and not self._io.ignores_input:
             self._raw_bytes += len(data)
             rest = data[:0]
             try:
@@ -189,7 +197,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         The old one stopped before the body, if there is one, so the new one is told how that is framed.
         """
         self._parser = httptools.HttpRequestParser(self)
-        if self._body_framing and not self._deaf:
+        if self._body_framing and not self._io.ignores_input:
             self._replaying = True
             self._parser.feed_data(b"POST / HTTP/1.1\r\n" + self._body_framing + b"\r\n")
             self._replaying = False
@@ -197,7 +205,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
     # What the parser calls
 
     def on_message_begin(self) -> None:
-        if self._deaf or self._replaying:
+        if self._io.ignores_input or self._replaying:
             return
         self._begin_message()
         self._since_us = self._context.clock.monotonic_us()
@@ -207,7 +215,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
             self._url += url
 
     def on_header(self, name: bytes, value: bytes) -> None:
-        if self._headers_done or self._deaf or self._replaying:
+        if self._headers_done or self._io.ignores_input or self._replaying:
             return  # a trailer, or nothing counts any more
         if len(self._headers) >= bounds.HEADER_COUNT_MAX:
             self._refuse(refusal(431))
@@ -219,7 +227,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
             self._headers.append(header)
 
     def on_headers_complete(self) -> None:
-        if self._deaf or self._replaying:
+        if self._io.ignores_input or self._replaying:
             return
         self._headers_done = True
         self._method = self._parser.get_method().decode("ascii")
@@ -242,19 +250,19 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         if len(self._length_seen) < 20 and int(self._length_seen or b"0") > bounds.BODY_BYTES_MAX:  # noqa: PLR2004
             self._refuse(_BIG_BODY)
         for name, value in headers:
-            if name == b"expect" and not self._is_http10 and not self._deaf:
+            if name == b"expect" and not self._is_http10 and not self._io.ignores_input:
                 self._expect(value)
         self._is_usual = (
             version == "1.1"
             and self._keep_alive
             and self._method not in _UNUSUAL_METHODS
-            and not self._deaf
+            and not self._io.ignores_input
             and not self._parser.should_upgrade()
             and not any(name in _UNUSUAL for name, _ in headers)
         )
 
     def on_body(self, body: bytes) -> None:
-        if self._deaf:
+        if self._io.ignores_input:
             return
         if not self._hold(len(body)):
             return
@@ -266,9 +274,9 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
             self._body += body
 
     def on_message_complete(self) -> None:
-        if self._deaf or (self._body_framing and self._parser.should_upgrade()):
+        if self._io.ignores_input or (self._body_framing and self._parser.should_upgrade()):
             return
-        self._in_message = False
+        self._io.in_message = False
         self._raw_bytes = self._body_bytes = 0
         target = parse_target(self._url)
         if target is None and self._method == "CONNECT":
@@ -281,13 +289,13 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
             self._method, target, self._headers, body, self._keep_alive, self._is_http10, self._answers
         )
         self._body = b""
-        self._deaf = not self._keep_alive
+        self._io.ignores_input = not self._keep_alive
         self._take(request)
 
     # What is held
 
     def _begin_message(self) -> None:
-        self._in_message = True
+        self._io.in_message = True
         self._headers_done = False
         self._is_http10 = False
         self._keep_alive = True
@@ -299,7 +307,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
         self._url = b""
         self._headers = []
         self._answers: dict[bool, Handler] = {}
-        self._was_heard = False
+        self._io.has_answered = False
         self._body = b""
         self._body_bytes = 0
         self._raw_bytes = 0
@@ -320,7 +328,7 @@ class RequestReader(HttpProtocol, asyncio.BufferedProtocol):
             self._refuse(_BIG_BODY)
         elif self._context.bodies_bytes > bounds.BODIES_BYTES_MAX:
             self._refuse(refusal(503))
-        return not self._deaf
+        return not self._io.ignores_input
 
     def _release(self, body_bytes: int) -> None:
         self._held_bytes -= body_bytes

@@ -157,7 +157,7 @@ class TlsConnection(Connection):
         super().connection_made(transport)
         if not self._listener.takes(transport.get_extra_info("ssl_object")):
             self._listener.tell(_WRONG_NAME, self._address)
-            self._deaf = True
+            self._io.ignores_input = True
             self.abort()
 
     def connection_lost(self, exc: Exception | None) -> None:
@@ -168,6 +168,7 @@ class TlsConnection(Connection):
     def abandon(self) -> None:
         """Hear that the handshake has failed, after which nobody calls :meth:`connection_lost`."""
         if not self._is_made:
+            self._io.close()
             del self._parser  # it refers back to us
 
     def _end(self) -> None:

@@ -78,7 +78,7 @@ class Ours:
     def resolve_timeout_ns(self) -> int:
         return 300 * NS
 
-    def post_in_turns(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
+    def try_post(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
         return self._intake.post(body, time.time_ns(), 0, resolve_timeout_ns)
 
     def answer(self, body: bytes) -> tuple[int, str]:

@@ -24,7 +24,7 @@ class PostedAlerts:
     """Alerts for which there was no room."""
     complaints: list[tuple[str, str | None]] | None
     """A text for each alert that is invalid, and the name, still to be quoted, that ends it; None without any."""
-    has_sequel: bool
+    needs_follow_up: bool
     """Some were dropped, have no place yet, are news, or were kept because the table keeps what it is told."""
 
 @final

@@ -553,8 +553,8 @@ cdef class AlertParser:
             for i in range(first, last):
                 self._store_item(&self.items[i], posted, now, timeout)
             first = last
-        posted.has_sequel = (
-            posted.dropped or len(self.table.news) or len(self.table.told) or self.table.router.has_waiting()
+        posted.needs_follow_up = (
+            posted.dropped or len(self.table.news) or len(self.table.posted) or self.table.router.has_waiting()
         )
         return posted
 

@@ -105,10 +105,10 @@ cdef class Table:
     cdef public object on_forgotten
     cdef public object on_shortened
     cdef public bint all_are_sources
-    cdef list news, crowded, told
+    cdef list news, crowded, posted
     cdef bint is_reading  # a body, whose alerts may name forms of rows that nobody holds
     cdef list leaving  # rows that nobody holds any more, since then
-    cdef public bint keeps_told
+    cdef public bint keeps_posted
     cdef public list freed
     cdef Router router
     cdef public PairTest silences_want, rules_want, sources_want

@@ -37,8 +37,8 @@ class Table:
     """The table calls this with every alert that it stops storing."""
     on_shortened: Callable[[StoredAlert], None] | None
     """The table calls this with every stored alert whose end has moved back."""
-    keeps_told: bool
-    """Whether each alert that is stored is kept for :meth:`take_told`."""
+    keeps_posted: bool
+    """Whether each alert that is stored is kept for :meth:`take_posted`."""
     freed: list[int] | None
     """If this is a list, it gets the key of each routed alert whose row is freed."""
     all_are_sources: bool
@@ -95,7 +95,7 @@ class Table:
     def take_news(self) -> list[StoredAlert]:
         """Possible sources of inhibition that came to fire, ended, or end earlier than before, since the last call."""
 
-    def take_told(
+    def take_posted(
         self,
     ) -> list[
         tuple[

@@ -134,7 +134,7 @@ cdef class Table:
         self.news = []
         self.crowded = []
         self.leaving = []
-        self.told = []
+        self.posted = []
         self.router = Router()
         self.marks_version = 1
         self.job = self.pool.name_number(b"job", 3)
@@ -335,8 +335,8 @@ cdef class Table:
             self._set_known(id, not has_ended(row, now))
             if self.all_are_sources or self.marks_of(id) & POOL_SOURCE_ANCHOR:
                 self.news.append(self.look_at(id))
-        if self.keeps_told:
-            self.told.append((not is_stored, self.fields(id)))
+        if self.keeps_posted:
+            self.posted.append((not is_stored, self.fields(id)))
         return 0
 
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept:
@@ -703,9 +703,9 @@ cdef class Table:
         news, self.news = self.news, []
         return news
 
-    def take_told(self):
-        told, self.told = self.told, []
-        return told
+    def take_posted(self):
+        posted, self.posted = self.posted, []
+        return posted
 
 
 @cython.final

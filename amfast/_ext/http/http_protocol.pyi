@@ -1,7 +1,8 @@
-"""Where the bytes of HTTP connections land, and the short way of requests whose heads are known."""
+"""Reads HTTP connections into a shared buffer, the pad, and finds the requests whose heads are known."""
 
+import asyncio
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Generic, Protocol, TypeVar, final, type_check_only
 
 from typing_extensions import disjoint_base
 
@@ -43,65 +44,70 @@ class ServerShared:
 
     def take_back(self, pad: bytearray) -> None: ...
 
-@disjoint_base
-class HttpProtocol:
-    """The lowest part of a connection, called by the event loop as ``asyncio.BufferedProtocol`` says.
+@type_check_only
+class _BodyBuffer(Protocol):
+    def room(self) -> memoryview:
+        """Return the place for the next bytes of the body."""
 
-    A request that landed whole and whose head is known is answered from where it lies, if whoever answers does so at
-    once and without a body. For all else the part above is asked, which has the full parser. What a head means is a
-    tuple: method, target, headers, and who answers by whether there is a body.
+@type_check_only
+class _Owner(Protocol):
+    """The connection, which has the full parser and makes all decisions."""
+
+    def is_ready(self) -> bool:
+        """Return whether a request may be answered now, and the connection stays open afterwards."""
+
+    def on_unknown(self, pad: bytearray, start: int, end: int, /) -> int:
+        """Parse bytes that do not begin with a known head, and return up to where they were consumed."""
+
+    def on_partial_body(self, meaning: Any, start: int, end: int, whole: int, /) -> None:  # noqa: ANN401
+        """Begin a request whose body is on the pad from ``start`` to ``end``, and will end at ``whole``."""
+
+    def on_body_bytes(self, size: int, /) -> None:
+        """Account for bytes that were read into ``body_buffer``."""
+
+    def on_request(self, request: Any, size: int, /) -> None:  # noqa: ANN401
+        """Take a request that came while the owner was not ready. Its body has ``size`` bytes."""
+
+    def on_error(self, request: Any, error: Exception, /) -> object:  # noqa: ANN401
+        """Return the response for a request whose handler raised."""
+
+    def on_result(self, request: Any, size: int, result: Any, /) -> None:  # noqa: ANN401
+        """Send what the handler returned, or wait for it."""
+
+    def on_full_read(self) -> None:
+        """Take note that a read filled the pad, so that more is probably waiting."""
+
+    def tune_reading(self) -> None:
+        """Pause or resume reading, as the state of the connection requires."""
+
+_B = TypeVar("_B", bound=_BodyBuffer)
+
+@final
+class ConnectionIO(Generic[_B]):
+    """Provides the two reading methods of ``asyncio.BufferedProtocol`` for one connection.
+
+    A request that arrived whole and has a known head is handled where it lies. If the handler returns a response
+    without a body, that is written at once. Everything else goes to the owner. The ``meaning`` of a head is a tuple of
+    the method, the target, the headers, and the handlers for requests with and without a body.
     """
 
-    _transport: Any
-    _landing: Any
-    """The body that is on its way to a place of its own."""
-    _answering: Any
-    """The answer that is waited for."""
-    _stream: Any
-    """The answer that is sent in parts."""
-    _waiting: Any
-    """What came and could not be dealt with at once."""
-    _last_head: Head | None
-    _deaf: bool
-    """Nothing that comes counts any more."""
-    _in_message: bool
+    body_buffer: _B | None
+    """While this is set, bytes are read into it instead of the pad."""
+    last_head: Head | None
+    ignores_input: bool
+    in_message: bool
     """The next byte continues a request."""
-    _ending: bool
-    """The connection ends when all is sent."""
-    _is_last: bool
-    """The next answer is the last one, and says so."""
-    _write_paused: bool
-    _socket: int
-    """Its file descriptor, -1 if what is written has to be encrypted first."""
-    _was_heard: bool
-    """A request was answered since the time was looked at last."""
+    has_answered: bool
+    """This is set whenever a request is answered here. The owner clears it."""
 
-    def __init__(self, commons: ServerShared, waiting: Any) -> None: ...  # noqa: ANN401
+    def __init__(self, shared: ServerShared, owner: _Owner) -> None: ...
+    def open(self, transport: asyncio.WriteTransport, socket: int) -> None:
+        """Set where answers go. ``socket`` is the file descriptor, or -1 if answers have to be encrypted."""
+
+    def close(self) -> None:
+        """Ignore all further input, and release the owner and the transport so that no cycle is left."""
+
     def get_buffer(self, sizehint: int) -> memoryview: ...
     def buffer_updated(self, nbytes: int) -> None: ...
-    def _take_known(self, meaning: tuple[Any, ...], body: memoryview) -> None:
-        """Take in a whole request; the body is the caller's again afterwards."""
-
-    def _unknown(self, pad: bytearray, start: int, end: int) -> int:
-        """Take in bytes that do not begin with a known head; up to where this was done."""
-
-    def _begun(self, meaning: Any, start: int, end: int, whole: int) -> None:  # noqa: ANN401 - the caller's own type
-        """Begin to take in a request of whose body only a part is on the pad: where it is, and where it will end."""
-
-    def _landed(self, size: int) -> None:
-        """Take in bytes that went to the landing's place."""
-
-    def _queue(self, request: Any, size: int) -> None:  # noqa: ANN401
-        """Keep a request that cannot be answered yet; ``size`` is its body's."""
-
-    def _failed(self, request: Any, error: Exception) -> Any:  # noqa: ANN401
-        """The answer when whoever should answer raised."""
-
-    def _answer(self, request: Any, size: int, result: Any) -> None:  # noqa: ANN401
-        """Send an answer, or wait for one."""
-
-    def _tune_reading(self) -> None:
-        """Read on or not."""
-
-    def _filled(self) -> None:
-        """So much came at once that there may be more."""
+    def handle(self, meaning: tuple[Any, ...], body: memoryview) -> None:
+        """Handle a whole request. The caller may reuse the memory of the body afterwards."""

@@ -1,6 +1,7 @@
 # cython: freethreading_compatible=True
-"""Where the bytes of HTTP connections land, and the short way of requests whose heads are known."""
+"""Reads HTTP connections into a shared buffer, the pad, and finds the requests whose heads are known."""
 
+cimport cython
 from cpython.buffer cimport PyBUF_READ
 from cpython.bytearray cimport PyByteArray_AS_STRING
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
@@ -25,7 +26,7 @@ cdef enum:
 
 
 cdef class ServerShared:
-    """See the stub."""
+    """Holds the read buffer, the known heads and the handler that all connections of a server share."""
 
     cdef public bint draining
     cdef readonly Heads heads
@@ -89,139 +90,114 @@ cdef class ServerShared:
         return self._bare
 
 
-cdef class HttpProtocol:
-    """See the stub."""
+@cython.final
+cdef class ConnectionIO:
+    """Reads the bytes of one connection, and answers requests with known heads where they lie."""
 
-    cdef ServerShared _commons
-    cdef public object _transport
-    cdef public object _landing
-    cdef public object _answering
-    cdef public object _stream
-    cdef public object _waiting
-    cdef public Head _last_head
-    cdef public bint _deaf
-    cdef public bint _in_message
-    cdef public bint _ending
-    cdef public bint _is_last
-    cdef public bint _write_paused
-    cdef public bint _was_heard
-    cdef public int _socket
+    cdef ServerShared _shared
+    cdef object _owner
+    cdef object _transport
+    cdef int _socket
+    cdef public object body_buffer
+    cdef public Head last_head
+    cdef public bint ignores_input, in_message, has_answered
 
-    def __init__(self, ServerShared commons not None, waiting):
-        self._commons = commons
-        self._waiting = waiting
+    def __init__(self, ServerShared shared not None, owner not None):
+        self._shared = shared
+        self._owner = owner
         self._socket = -1
 
+    def open(self, transport not None, int socket):
+        self._transport, self._socket = transport, socket
+
+    def close(self):
+        self._owner = self._transport = None
+        self._socket = -1
+        self.ignores_input = True
+
     def get_buffer(self, Py_ssize_t sizehint):
-        # A view, not the bytearray: asyncio's TLS reads into slices of what it gets here.
-        return self._commons._view if self._landing is None else self._landing.room()
+        # This is a view and not the bytearray, because asyncio's TLS reads into slices of it.
+        return self._shared._view if self.body_buffer is None else self.body_buffer.room()
 
     def buffer_updated(self, Py_ssize_t nbytes):
-        self._take_in(nbytes)
-        if nbytes == self._commons._pad_bytes and self._landing is None:
-            self._filled()
+        owner = self._owner
+        if owner is None:
+            return
+        if self.body_buffer is not None:
+            owner.on_body_bytes(nbytes)
+            if self.body_buffer is None:
+                owner.tune_reading()
+        elif not self._scan(owner, nbytes):
+            owner.tune_reading()
+        if nbytes == self._shared._pad_bytes and self.body_buffer is None:
+            owner.on_full_read()
 
-    cdef int _take_in(self, Py_ssize_t nbytes) except -1:
-        cdef ServerShared commons = self._commons
-        cdef Heads heads = commons.heads
+    cdef bint _scan(self, owner, Py_ssize_t nbytes) except -1:
+        """Handle the requests on the pad. Returns whether all of them were answered here."""
+        cdef ServerShared shared = self._shared
+        cdef Heads heads = shared.heads
         cdef Head head
         cdef Py_ssize_t start = 0
         cdef Py_ssize_t body_at
-        cdef bint calm = True
-        if self._landing is not None:
-            self._landed(nbytes)
-            if self._landing is None:
-                self._tune_reading()
-            return 0
-        while start < nbytes and not self._deaf:
+        cdef bint answered = True
+        while start < nbytes and not self.ignores_input:
             head = None
-            if not self._in_message:
-                head = heads.find(commons.pad, start, nbytes, self._last_head)
+            if not self.in_message:
+                head = heads.find(shared.pad, start, nbytes, self.last_head)
             if head is None:
-                start = self._unknown(commons.pad, start, nbytes)
-                calm = False
+                start = owner.on_unknown(shared.pad, start, nbytes)
+                answered = False
                 continue
-            self._last_head = head
+            self.last_head = head
             body_at = heads.body_at
             start = body_at + heads.body_bytes
             if start > nbytes:
-                self._begun(head.meaning, body_at, nbytes, start)
-                calm = False
-                break
-            # Released below, before anything else can land there.
-            body = PyMemoryView_FromMemory(PyByteArray_AS_STRING(commons.pad) + body_at, start - body_at, PyBUF_READ)
+                owner.on_partial_body(head.meaning, body_at, nbytes, start)
+                return False
+            # The view is released below, before anything else is read into the pad.
+            body = PyMemoryView_FromMemory(PyByteArray_AS_STRING(shared.pad) + body_at, start - body_at, PyBUF_READ)
             try:
-                calm = self._known(head.meaning, body, start - body_at, start == nbytes) and calm
+                answered = self._handle(owner, head.meaning, body, start - body_at, start == nbytes) and answered
             finally:
                 body.release()
-        if not calm:
-            self._tune_reading()
-        return 0
+        return answered
 
-    def _take_known(self, meaning, body):
-        self._known(meaning, body, len(body), True)
+    def handle(self, meaning, body):
+        self._handle(self._owner, meaning, body, len(body), True)
 
-    cdef bint _known(self, tuple meaning, object body, Py_ssize_t size, bint is_last) except -1:
-        """Take in a whole request, maybe the last that is here; whether nothing changed on which reading depends."""
-        cdef ServerShared commons = self._commons
+    cdef bint _handle(self, owner, tuple meaning, object body, Py_ssize_t size, bint is_last) except -1:
+        """Handle a whole request. Returns whether its answer went into the socket, so that nothing is left to do."""
+        cdef ServerShared shared = self._shared
         cdef dict answers
-        cdef RequestFields request = (<PyTypeObject*>commons._request_type).tp_new(
-            <type>commons._request_type, (), NULL
-        )
+        cdef RequestFields request = (<PyTypeObject*>shared._request_type).tp_new(<type>shared._request_type, (), NULL)
         request.method, request.target, request.headers, request.answers = meaning
         request.body = body
         request.keep_alive = True
         answers = request.answers
-        if (self._answering is not None or self._stream is not None or self._write_paused or self._waiting
-                or self._ending or self._is_last or commons.draining):
-            self._queue(request, size)
+        if shared.draining or not owner.is_ready():
+            owner.on_request(request, size)
             return False
         try:
-            result = answers.get(size > 0, commons._handler)(request)
+            result = answers.get(size > 0, shared._handler)(request)
         except Exception as error:
-            result = self._failed(request, error)
+            result = owner.on_error(request, error)
         if isinstance(result, ResponseFields) and is_bare(<ResponseFields>result):
-            self._say(commons._answer_of(<ResponseFields>result), is_last)
-            self._was_heard = True
-            return not self._write_paused
-        self._answer(request, size, result)
+            self.has_answered = True
+            return self._write(shared._answer_of(<ResponseFields>result), is_last)
+        owner.on_result(request, size, result)
         return False
 
-    cdef int _say(self, bytes answer, bint is_last) except -1:
-        """Write an answer; the last one at once into the socket, for which an event loop would take a longer way."""
+    cdef bint _write(self, bytes answer, bint is_last) except -1:
+        """Write an answer. Returns whether it bypassed the transport, as the last answer to a read does if it can."""
         cdef Py_ssize_t size = PyBytes_GET_SIZE(answer), sent = 0
         transport = self._transport
         if is_last and self._socket >= 0 and transport.get_write_buffer_size() == 0 and not transport.is_closing():
             sent = max(send(self._socket, PyBytes_AS_STRING(answer), size, MSG_NOSIGNAL | MSG_DONTWAIT), 0)
-        if sent < size:  # also to hear of an error
+        if sent < size and transport is not None:  # After an error, the transport meets it again and reports it.
             transport.write(answer[sent:])
-        return 0
-
-    def _unknown(self, bytearray pad, Py_ssize_t start, Py_ssize_t end):
-        raise NotImplementedError
-
-    def _begun(self, meaning, Py_ssize_t start, Py_ssize_t end, Py_ssize_t whole):
-        raise NotImplementedError
-
-    def _landed(self, Py_ssize_t size):
-        raise NotImplementedError
-
-    def _queue(self, request, Py_ssize_t size):
-        raise NotImplementedError
-
-    def _failed(self, request, error):
-        raise NotImplementedError
-
-    def _answer(self, request, Py_ssize_t size, result):
-        raise NotImplementedError
-
-    def _tune_reading(self):
-        raise NotImplementedError
-
-    def _filled(self):
-        raise NotImplementedError
+        return sent == size
 
 
 cdef bint is_bare(ResponseFields response) except -1:
-    """A status and headers and nothing else, and the connection goes on."""
+    """Return whether a response has only a status and headers, and keeps the connection open."""
     return not response.body and response.parts is None and response.on_sent is None and not response.close

@@ -7,8 +7,8 @@ import weakref
 
 import pytest
 
-from amfast.alerts.store import ROWS_A_SLICE
 from amfast.model.timestamp import NS
+from amfast.runtime.slices import STEP_ITEMS
 from tests.support.alert_side import body_of, make_store, post, stored
 from tests.support.alerts import alert, at
 from tests.support.virtual import VirtualClock, run_virtual
@@ -122,7 +122,7 @@ def test_resolved_alerts_are_collected() -> None:
 def test_a_large_table_is_collected_in_slices() -> None:
     async def main(clock: VirtualClock) -> None:
         store = make_store(clock)
-        count = 2 * ROWS_A_SLICE + 10
+        count = 40 * STEP_ITEMS + 10
         post(store, *(alert(a=str(i), ends=10 if i % 2 else 100) for i in range(count)))
         await clock.sleep(10)
         assert await store.collect_garbage() == count // 2

@@ -11,8 +11,9 @@ import pytest
 
 from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError
 from amfast._ext.alerts.table import Table
-from amfast.alerts.store import ALERTS_MAX, PART_EFFORT, PLACED_A_SLICE, part_of
+from amfast.alerts.store import ALERTS_MAX, PART_EFFORT, part_of
 from amfast.model.alert import Alert
+from amfast.runtime.slices import STEP_ITEMS
 from amfast.web.message import Request, Response, parse_target
 from tests.support.alert_side import FAR_NS, AlertSide, body_of, make_store, stored
 from tests.support.alerts import alert
@@ -85,7 +86,7 @@ def test_an_empty_array_is_one_part_without_alerts() -> None:
 )
 def test_a_body_that_takes_long_is_not_stored_in_one_turn(alerts: list[object]) -> None:
     store = make_store(RealClock())
-    assert store.post_in_turns(json.dumps(alerts).encode(), FAR_NS) is None
+    assert store.try_post(json.dumps(alerts).encode(), FAR_NS) is None
     assert not stored(store)
 
 
@@ -192,17 +193,17 @@ def test_what_follows_from_many_new_alerts_is_done_in_turns_and_then_told_of() -
         longest = [0]
         place = store.place
         store.place = lambda some: (longest.append(len(some)), place(some))  # type: ignore[assignment]
-        store.post_in_turns(body_of(*(alert(i=str(number)) for number in range(3 * PLACED_A_SLICE))), FAR_NS)
+        store.try_post(body_of(*(alert(i=str(number)) for number in range(3 * STEP_ITEMS))), FAR_NS)
         assert store.is_behind
-        assert len(list(side.dispatcher.groups())) == PLACED_A_SLICE
+        assert len(list(side.dispatcher.groups())) == STEP_ITEMS
         catching_up = asyncio.ensure_future(store.catch_up())
         await clock.sleep(0)
-        store.post_in_turns(body_of(alert(i="one more")), FAR_NS)
+        store.try_post(body_of(alert(i="one more")), FAR_NS)
         assert store.is_behind, "it waits for the others"
         await store.catch_up()
         assert not store.is_behind
-        assert len(list(side.dispatcher.groups())) == len(told) == 3 * PLACED_A_SLICE + 1
-        assert max(longest) == PLACED_A_SLICE
+        assert len(list(side.dispatcher.groups())) == len(told) == 3 * STEP_ITEMS + 1
+        assert max(longest) == STEP_ITEMS
         await catching_up
 
     run_virtual(main)

@@ -370,7 +370,7 @@ def test_the_table_keeps_what_it_is_told_only_while_somebody_records(*, is_recor
         assert bool(node.events) is is_recording
         node.store.record(None)
         node.post(alert(t="1", starts=6, ends=1000))
-        assert node.store.table.take_told() == []
+        assert node.store.table.take_posted() == []
         await node.dispatcher.stop()
 
     run_virtual(main)

@@ -55,7 +55,7 @@ def test_everything_that_is_known_of_an_alert_comes_back(tmp_path: Path) -> None
 
 
 def test_it_is_written_and_read_in_slices(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("amfast.alerts.store.SAVED_A_SLICE", 7)
+    monkeypatch.setattr("amfast.alerts.store.ALERTS_PER_FRAME", 7)
     monkeypatch.setattr("amfast.storage.alerts.portions", partial(portions, size=3))
 
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
@@ -433,7 +433,7 @@ def test_nothing_is_repeated_of_which_nothing_was_heard(tmp_path: Path) -> None:
 def test_a_damaged_file_is_set_aside_and_what_can_be_read_is_kept(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    monkeypatch.setattr("amfast.alerts.store.SAVED_A_SLICE", 10)
+    monkeypatch.setattr("amfast.alerts.store.ALERTS_PER_FRAME", 10)
 
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
@@ -648,7 +648,7 @@ def test_an_end_waits_for_no_disk_that_hangs(tmp_path: Path, monkeypatch: pytest
 def test_a_large_file_is_read_while_everything_else_goes_on(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("amfast.alerts.store.SAVED_A_SLICE", 1)
+    monkeypatch.setattr("amfast.alerts.store.ALERTS_PER_FRAME", 1)
 
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()

@@ -239,7 +239,7 @@ def test_an_announced_body_takes_memory_only_as_it_comes() -> None:
         feed(connection, HEAD.replace(b"5", b"30000000") + b"x")
         connections.append(connection)
     assert shared.bodies_bytes == 50
-    assert sum(len(connection._landing.data) for connection in connections) == 50
+    assert sum(len(connection._io.body_buffer.data) for connection in connections) == 50
     for connection in connections:
         connection.connection_lost(None)
     assert shared.bodies_bytes == 0
