@@ -160,7 +160,7 @@ def _begin(
 ) -> Iterator[_Attempt]:
     templates = load_templates(config.templates, now)
     for receiver in chosen:
-        integrations = build(receiver, client, mail, templates, _at_once)
+        integrations = build(receiver, client, mail, templates, _no_pause)
         for integration, own in zip(integrations, receiver.integrations, strict=True):
             yield _Attempt(
                 f"{receiver.name}/{integration.kind}[{integration.index}]",
@@ -171,8 +171,8 @@ def _begin(
             )
 
 
-async def _at_once() -> None:
-    await asyncio.sleep(0)
+async def _no_pause() -> None:
+    """Return at once, because the tool has no other work to make way for."""
 
 
 def _notification(config: Config, receiver: Receiver, trial: Trial) -> Notification:

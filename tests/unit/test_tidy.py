@@ -82,6 +82,34 @@ CLOCKS_AND_DICE = {
     "asyncio.sleep",
 }
 
+OWN_PAUSES = re.compile(
+    r"\bsleep(\(|, )0(\.0)?\)"
+    r"|^\s*(\w*_)?(A_SLICE|A_STEP|A_TURN|PER_SLICE|PER_TURN|AT_ONCE|(SLICED?|PORTION|STEP)_(BYTES|ITEMS))(: \w+)? ="
+)
+"""This finds a sleep that stands for a pause, and a step size other than those of ``runtime/slices.py``."""
+MAY_HAVE_OWN_PAUSES = (
+    "runtime/slices.py",
+    "_ext/listing/listing.pxd",  # Compiled listings count their effort, and cannot import the common sizes.
+    "load/",  # The load generator is a client, and has no Clock.
+    "sim/",  # The simulator implements a Clock.
+)
+NOT_YET_CONVERTED = (
+    "_ext/deadlines.pyx",
+    "_ext/flush_timers.pyx",
+    "_ext/group.pyx",
+    "_ext/pipeline.pyx",
+    "daemon/coordinator.py",
+    "dispatch/",
+    "explain/",
+    "notify/",
+    "receivers/email.py",
+    "receivers/smtp.py",
+    "_ext/matching/",
+    "matching/",
+    "mute/",
+    "web/patience.py",
+)
+
 SKIPPED_FOLDERS = {
     ".venv",
     ".git",
@@ -260,6 +288,34 @@ def test_no_part_reads_a_clock_or_draws_random_numbers_by_itself():
         if name in CLOCKS_AND_DICE or (name.startswith(("random.", "secrets.")) and name != "random.Random")
     ]
     assert wrong == []
+
+
+def test_long_work_pauses_through_the_clock_and_has_the_common_step_sizes():
+    wrong = [
+        f"{path.relative_to(ROOT)}:{number}: {line.strip()}"
+        for path in sorted(PACKAGE.rglob("*.p[xy]*"))
+        if path.suffix != ".pyc"
+        and not str(path.relative_to(PACKAGE)).startswith(MAY_HAVE_OWN_PAUSES + NOT_YET_CONVERTED)
+        for number, line in enumerate(path.read_text().splitlines(), 1)
+        if OWN_PAUSES.search(line)
+    ]
+    assert wrong == []
+
+
+@pytest.mark.parametrize(
+    ("line", "wrong"),
+    [
+        ("await self._clock.sleep(0)", True),
+        ("pause = partial(clock.sleep, 0)", True),
+        ("GROUPS_A_SLICE: Final = 100", True),
+        ("    ALERTS_AT_ONCE = 500", True),
+        ("_PORTION_BYTES = 1 << 20", True),
+        ("await clock.sleep(0.5)", False),
+        ("size = STEP_ITEMS", False),
+    ],
+)
+def test_the_rule_about_pauses_knows_right_from_wrong(line, wrong):
+    assert bool(OWN_PAUSES.search(line)) is wrong
 
 
 def test_no_file_is_too_long_to_read():

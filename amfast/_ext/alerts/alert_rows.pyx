@@ -22,7 +22,7 @@ from amfast._ext.alerts.table cimport RESTORED, STORED, TIMEOUT, Form, Row, Stor
 
 cdef enum:
     FLAG_TIMEOUT = 1
-    SLICE_BYTES_MAX = 1 << 20  # unless one alert alone takes more
+    FRAME_BYTES_MAX = 1 << 20  # unless one alert alone takes more
     OFFSET_MAX_S = 90060  # 24 hours and 60 minutes, the most that is read elsewhere
     NS_PER_S = 1000000000
 
@@ -64,7 +64,7 @@ def dump(Table table not None, now_ns, uint32_t start, uint32_t count):
                 continue  # it has ended, and whoever was to know has been told
             used_before, pairs_before, rows_before = used, len(pairs), len(rows)
             _dump_row(table, id, &numbers, &used, pairs, rows)
-            if len(pairs) + len(rows) > SLICE_BYTES_MAX and rows_before:
+            if len(pairs) + len(rows) > FRAME_BYTES_MAX and rows_before:
                 used, end = used_before, id
                 del pairs[pairs_before:], rows[rows_before:]
                 break

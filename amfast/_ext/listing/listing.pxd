@@ -7,8 +7,10 @@ from amfast._ext.alerts.grouping cimport Members, Places
 from amfast._ext.codec.instant cimport Instant, Second
 from amfast._ext.alerts.table cimport Row, Table
 
+# A step of compiled code ends at either limit, and its caller pauses.
 cdef enum:
-    PORTION_EFFORT = 20000  # as many rows looked at, shown or not, or less of what costs more
+    PORTION_EFFORT = 20000  # Looking at one row counts as 1, and everything else in proportion.
+    PORTION_BYTES = 256 * 1024  # A portion is one write to the socket, and smaller writes cost more.
 
 cdef enum:
     ACTIVE

@@ -39,7 +39,6 @@ cdef extern from *:
 cdef enum:
     LINE_BYTES = 64  # of the processor's cache
     BLOCK_ROWS = 32  # whose memory is waited for side by side
-    PORTION_BYTES = 256 * 1024
     MATCH_EFFORT = 40  # of asking a matcher about a value
     MUTE_EFFORT = 700  # of asking what mutes an alert, which may take a millisecond: a portion asks about few
     STATUS_EFFORT = 20  # of writing how an alert is muted, which many others are by the same

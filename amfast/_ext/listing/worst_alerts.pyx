@@ -8,13 +8,12 @@ from libc.stdlib cimport free, malloc, qsort
 from amfast._ext.listing.alert_states cimport AlertStates
 from amfast._ext.alerts.grouping cimport Members
 from amfast._ext.codec.instant cimport Instant, is_before
-from amfast._ext.listing.listing cimport ACTIVE, PORTION_EFFORT, Listing
+from amfast._ext.listing.listing cimport ACTIVE, PORTION_BYTES, PORTION_EFFORT, Listing
 from amfast._ext.alerts.table cimport Row, Table
 
 cdef enum:
     HEARD = 1 << 16  # more than any rank: an active alert comes before all muted ones, however bad those are
     ROW_EFFORT = 3
-    PORTION_BYTES = 256 * 1024
 
 cdef struct Kept:
     int32_t weight
