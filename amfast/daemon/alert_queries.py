@@ -13,7 +13,7 @@ from amfast._ext.containers.large import large_list
 from amfast._ext.listing.alert_states import AlertStates, Passing
 from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.text_search import TextSearch
-from amfast._ext.matching.pair_tests import Condition
+from amfast._ext.matching.pair_cache import Condition
 from amfast.alerts.store import AlertStore
 from amfast.daemon.alert_counts import count_by_silence, count_labels
 from amfast.daemon.group_summary import rank_of, summarize

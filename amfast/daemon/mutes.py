@@ -9,8 +9,8 @@ from typing import Any, Final
 
 from amfast._ext.alerts.table import ALL_MARKS, SILENCE_ANCHOR, SOURCE_ANCHOR, TARGET_ANCHOR, Table
 from amfast._ext.listing.listing import ask_rules_again
-from amfast._ext.matching.pair_tests import Sieve, Wanted
-from amfast.matching.matcher_conditions import Index, Pair
+from amfast._ext.matching.pair_cache import CandidatePairs, Prefilter
+from amfast.matching.matcher_index import MatcherIndex, Pair
 from amfast.matching.regex_threads import LongSearchError, UnfinishedError, searches
 from amfast.model.json_text import encode_for_html, receivers_json
 from amfast.model.labels import Labels
@@ -41,7 +41,7 @@ class Mutes:
         self.inhibitor = Inhibitor((), clock)
         self._watched_for = self.inhibitor
         self._silences_seen = 0
-        self._silences_everywhere: bool | Wanted = False
+        self._silences_everywhere: bool | CandidatePairs = False
         self._in_force: dict[str, bool] = {}
         self._in_force_for = -1
         self._in_force_between_ns = 0, 0
@@ -55,7 +55,7 @@ class Mutes:
         self._watched: dict[int, set[Pair]] = {}
         self._answers: dict[int, tuple[str]] = {}
         """The status of inhibited alerts, by the alert that inhibits them."""
-        self._rules_everywhere: bool | Wanted = False
+        self._rules_everywhere: bool | CandidatePairs = False
 
     @property
     def silences_version(self) -> int:
@@ -66,24 +66,23 @@ class Mutes:
             index, known = self._silences.index, self._silences_everywhere
             news = index.changed_since(self._silences_index_seen)
             if news is None:
-                self._watch(SILENCE_ANCHOR, self._silences.interests())
+                self._watch(SILENCE_ANCHOR, index)
             else:
                 self._watch_more(SILENCE_ANCHOR, *news)
-            everything = index.tries_always or index.has_patterns
             if (
                 index.tries_always
-                or not everything
-                or not isinstance(known, Wanted)
+                or not index.patterns
+                or not isinstance(known, CandidatePairs)
                 or news is None
-                or not known.add([pair for pair in news[0] if not isinstance(pair[1], str)])
+                or not known.add([(name, one.may_match) for name, one in news[0] if not isinstance(one, str)])
             ):
-                self._silences_everywhere = found = _unmarked(index, everything=everything)
-                self._table.silences_want = found if isinstance(found, Wanted) else None
+                self._silences_everywhere = found = _unmarked(index)
+                self._table.silences_want = found if isinstance(found, CandidatePairs) else None
             self._silences_index_seen = index.changes
         return version
 
     @property
-    def silences_everywhere(self) -> bool | Wanted:
+    def silences_everywhere(self) -> bool | CandidatePairs:
         """Whether a silence may match any alert, or any with a wanted pair. Otherwise only those with a marked pair."""
         return self._silences_everywhere
 
@@ -136,13 +135,14 @@ class Mutes:
     def watch_for(self, inhibitor: Inhibitor) -> None:
         """Have the table report every alert that could inhibit others by these rules."""
         self._watched_for = inhibitor
-        self._table.all_are_sources = self._watch(SOURCE_ANCHOR, inhibitor.source_interests())
-        found = _unmarked(inhibitor.sources, everything=self._table.all_are_sources)
-        self._table.sources_want = found if isinstance(found, Wanted) else None
-        everything = self._watch(TARGET_ANCHOR, inhibitor.target_interests())
+        self._watch(SOURCE_ANCHOR, inhibitor.sources)
+        found = _unmarked(inhibitor.sources)
+        self._table.all_are_sources = found is not False
+        self._table.sources_want = found if isinstance(found, CandidatePairs) else None
+        self._watch(TARGET_ANCHOR, inhibitor.targets)
         self._table.watch(TARGET_ANCHOR, (), ())  # other rules may ask for the same pairs
-        self._rules_everywhere = found = _unmarked(inhibitor.targets, everything=everything)
-        self._table.rules_want = found if isinstance(found, Wanted) else None
+        self._rules_everywhere = found = _unmarked(inhibitor.targets)
+        self._table.rules_want = found if isinstance(found, CandidatePairs) else None
 
     @property
     def rules_version(self) -> int:
@@ -165,7 +165,7 @@ class Mutes:
         return self.rules_version, self.inhibitor.version
 
     @property
-    def rules_everywhere(self) -> bool | Wanted:
+    def rules_everywhere(self) -> bool | CandidatePairs:
         """The same as :attr:`silences_everywhere`, for inhibition rules."""
         return self._rules_everywhere
 
@@ -201,14 +201,13 @@ class Mutes:
             answer = self._answers[source] = (f"{source:016x}",)
         return answer
 
-    def _watch(self, mark: int, interests: tuple[frozenset[Pair], bool]) -> bool:
-        """Have the table mark these pairs instead of those before; whether everything is of interest."""
-        pairs, everything = interests
+    def _watch(self, mark: int, index: MatcherIndex[Any]) -> None:
+        """Have the table mark the pairs that an index needs, instead of those before."""
+        pairs = index.needed_pairs()
         before = self._watched.get(mark, set())
         if pairs != before:
             self._table.watch(mark, pairs - before, before - pairs)
             self._watched[mark] = set(pairs)
-        return everything
 
     def _watch_more(
         self, mark: int, came: Iterable[tuple[str, object]], gone: Iterable[tuple[str, object]]
@@ -231,9 +230,11 @@ class Mutes:
         return receivers_json(names)
 
 
-def _unmarked(index: Index[Any], *, everything: bool) -> bool | Wanted:
-    """Which alerts without a marked pair a silence or rule may match: all, none, or those with a wanted pair."""
-    return Wanted(index.wants, Sieve(index.finders)) if everything and not index.tries_always else everything
+def _unmarked(index: MatcherIndex[Any]) -> bool | CandidatePairs:
+    """Which alerts without a marked pair a silence or rule may match: all, none, or those with a candidate pair."""
+    if index.tries_always or not index.patterns:
+        return index.tries_always
+    return CandidatePairs(index.may_match, Prefilter(index.patterns))
 
 
 @lru_cache(STATUSES_REMEMBERED)

@@ -7,8 +7,7 @@ from typing import Final
 
 from amfast.dispatch.route import Route
 from amfast.dispatch.value_kinds import ValueKinds
-from amfast.matching.matcher import Matcher
-from amfast.matching.matcher_conditions import LITERALS_MAX, told_apart
+from amfast.matching.regex import literals_of
 from amfast.matching.regex_threads import LongSearchError
 from amfast.model.json_text import receivers_json
 from amfast.model.labels import Labels
@@ -49,7 +48,7 @@ class Destinations:
 
         Raises LongSearchError where that takes long; then :meth:`find` it.
         """
-        key = told_apart(labels, self._asked, LETTERS_REMEMBERED)
+        key = self._cache_key(labels)
         if key is None:
             if sum([len(value) for name, value in labels.items() if name in self._asked]) > LETTERS_AT_ONCE:
                 raise LongSearchError
@@ -61,6 +60,18 @@ class Destinations:
                 self._known.clear()
             self._known[key] = found
         return found
+
+    def _cache_key(self, labels: Labels) -> tuple[str | None, ...] | None:
+        """Each name that matchers use, and its value if one may single it out. None if that is too long to keep."""
+        key: list[str | None] = []
+        letters = 0
+        for name, value in labels.items():
+            if value and name in self._asked:
+                values = self._asked[name]
+                kept = value if values is None or value in values else None
+                key += name, kept
+                letters += len(name) + len(kept or "")
+        return tuple(key) if letters <= LETTERS_REMEMBERED else None
 
     def find(self, labels: Labels) -> Destination:
         """Ask the tree. Raises LongSearchError while an expression is being searched for."""
@@ -83,16 +94,10 @@ def _asked(root: Route) -> dict[str, frozenset[str] | None]:
     asked: dict[str, set[str] | None] = {}
     for route in root.walk():
         for matcher in route.matchers:
-            known, values = asked.setdefault(matcher.name, set()), _values(matcher)
+            known = asked.setdefault(matcher.name, set())
+            values = (matcher.value,) if matcher.pattern is None else literals_of(matcher.value)
             if values is None:
                 asked[matcher.name] = None
             elif known is not None:
-                known |= values
+                known.update(values)
     return {name: None if known is None else frozenset(known) for name, known in asked.items()}
-
-
-def _values(matcher: Matcher) -> frozenset[str] | None:
-    if matcher.pattern is None:
-        return frozenset((matcher.value,))
-    literals = matcher.pattern.literals
-    return literals if literals is not None and len(literals) <= LITERALS_MAX else None

@@ -116,7 +116,7 @@ class Dispatcher:
     def begin(self) -> None:
         """Take over the places: whatever is reported from now on comes here."""
         kinds = self._destinations.kinds
-        self._places.begin(kinds.names, kinds.tested, kinds.of, kinds.sieve)
+        self._places.begin(kinds.names, kinds.tested, kinds.of, kinds.prefilter)
 
     async def run(self) -> None:
         """Let the groups flush."""

@@ -10,13 +10,11 @@ from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_GROUP_WAIT_NS, DEFAULT_REPEAT_INTERVAL_NS
 from amfast.config.types import Route as RouteConfig
 from amfast.matching.matcher import Matcher, format_matchers
-from amfast.matching.matcher_conditions import Index, conditions, label_values
-from amfast.model.labels import Labels, format_labels, make_labels
+from amfast.matching.matcher_index import MatcherIndex, fulfils_any
+from amfast.model.labels import Labels, format_labels, label_values, make_labels
 from amfast.model.timestamp import NS
 
 FLUSH_TIME_MIN_S = 10.0
-FEW = 8
-"""Children of a route that are all tried at once; of more, one after the other until one does not go on."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,38 +62,28 @@ class Route:
     mute_time_intervals: tuple[str, ...] = ()
     active_time_intervals: tuple[str, ...] = ()
     name: str = ""
-    _index: Index[int] | None = field(init=False, repr=False, default=None)
+    _index: MatcherIndex[int] | None = field(init=False, repr=False, default=None)
     """The places of the children, by what they need to match; None without children."""
 
     def __post_init__(self) -> None:
         if self.children:
-            index: Index[int] = Index()
+            index: MatcherIndex[int] = MatcherIndex()
             for place, child in enumerate(self.children):
-                index.add(place, conditions(child.matchers))
+                index.add(place, child.matchers)
             object.__setattr__(self, "_index", index)
 
     def match(self, labels: Labels) -> list[Route]:
         """The routes that take an alert with these labels: depth first, left to right."""
-        for matcher in self.matchers:
-            if not matcher.matches_labels(labels):
-                return []
-        return self._matches(labels)
-
-    def _matches(self, labels: Labels) -> list[Route]:
-        """As :meth:`match`, of labels that this route's own matchers take."""
-        index = self._index
-        if index is None:
-            return [self]
-        matching = index.matching_of_few(labels, FEW)
-        if matching == []:
+        if not fulfils_any((self.matchers,), labels):
+            return []
+        if self._index is None:
             return [self]
         found: list[Route] = []
-        for place in sorted(index.candidates(labels) if matching is None else matching):
-            if matching is None and not index.holds(place, labels):
-                continue
+        for place in sorted(self._index.candidates(labels)):
             child = self.children[place]
-            found += child._matches(labels)  # noqa: SLF001 - of the same class
-            if not child.goes_on:
+            taken = child.match(labels)
+            found += taken
+            if taken and not child.goes_on:
                 break
         return found or [self]
 

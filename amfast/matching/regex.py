@@ -1,11 +1,7 @@
-"""Regular expressions of matchers: no pattern takes more than linear time.
+"""Regular expressions of matchers. One engine (``_ext/matching/regex_search.pyx``) searches all, in linear time.
 
 Patterns are anchored by wrapping, ``^(?:…)$``, and searched for, exactly as Alertmanager does it: a pattern
 such as ``a)|(b`` is legal there and means what the wrapped text means (docs/alertmanager/configuration.md, Matchers).
-
-What is plain text with ``.*`` here and there is compared as it is (``_ext/matching/globs.pyx``), most other short
-ones are matched by their positions (``_ext/matching/glushkov.pyx``), and the rest by a program
-(``_ext/matching/regex_search.pyx``).
 """
 
 from __future__ import annotations
@@ -13,47 +9,33 @@ from __future__ import annotations
 import logging
 import re
 from collections import OrderedDict, deque
-from collections.abc import Callable, Sequence
 from functools import partial
 from threading import Lock
 from typing import Final, Self, cast
 from weakref import ref
 
-from amfast._ext.matching.globs import globs_of, has_gaps, without_cycles
-from amfast._ext.matching.glushkov import matcher_of
 from amfast._ext.matching.regex_search import Regex
-from amfast.matching.glob_search import FEW, GlobSearch
-from amfast.matching.regex_candidates import Candidates
+from amfast.matching.budget import QUICK_STEPS
 from amfast.matching.regex_threads import STEPS_MAX, searches
 
 EFFORT_MAX: Final = 16 << 20
-"""Steps that the programs of all patterns of one request may have; a million are read in 15 ms."""
-SOON_STEPS: Final = 100_000
-"""Looked at on the event loop: a millisecond. What takes more is for a thread."""
-SOON_CHARS: Final = 100_000
-"""Of a value that is searched there, for half a millisecond even where no step has to be looked at."""
-_SMALL_STEPS: Final = 4096
-"""Of a program that is kept as long as its pattern."""
-_LARGE_STEPS_MAX: Final = 16 << 20
-"""Of all others together, of which those used last are kept: a short text can have a program of many megabytes."""
-_READ_BYTES: Final = 10
-"""Of a pattern without a program, in the time of a step."""
-
-VALUES_REMEMBERED: Final = 32
-"""By one pattern that has a program."""
-REMEMBERED_CHARS_MAX: Final = 1024
-"""Of a value that is remembered; longer ones would hold much memory, and are rare."""
-_REMEMBERED_CHARS: Final = 1024
-"""Of a pattern; who uses larger ones keeps them."""
+"""The programs of all patterns of one request may have this many steps. A million are compiled in 15 ms."""
+LITERALS_MAX: Final = 256
+"""A list of up to this many plain values is filed under each of them. A longer one is filed as a pattern."""
 PATTERNS_REMEMBERED: Final = 64
-"""The latest, so that what is checked first and stored later is read once."""
-_BROKEN_OFF_CHARS: Final = 4 << 20
-"""That are compared in the time of a search that is broken off."""
-_COMPARISONS: Final = 16
-"""That take as long as it takes to search for an expression."""
+"""The latest short patterns are kept, so that what is checked first and stored later is compiled once."""
+_SHORT_CHARS: Final = 1024
+_LITERALS_CHARS_MAX: Final = 64 * LITERALS_MAX
+_SMALL_STEPS: Final = 4096
+"""A program of up to this size is kept as long as its pattern."""
+_LARGE_STEPS_MAX: Final = 16 << 20
+"""Larger programs are kept up to this size in all, as a short text can have a program of many megabytes."""
 _LOGGED_CHARS: Final = 200
 
 _COUNTS: Final = re.compile(r"\{(\d+)(?:,(\d*))?\}")
+_LITERALS: Final = re.compile(r"((?:\^|\((?:\?:)?)*+)((?:[^\\.+*?()\[\]{}^$]++|\\[!-/:-@\[-`{-~])*+)([)$]*+)")
+_ALTERNATIVE: Final = re.compile(r"((?:[^\\|]|\\.)*+)\|")
+_ESCAPE: Final = re.compile(r"\\(.)")
 
 
 class PatternError(ValueError):
@@ -61,118 +43,97 @@ class PatternError(ValueError):
 
 
 class Pattern:
-    """An anchored pattern; the same one for the same text as long as somebody has it."""
+    """An anchored pattern. The same text gives the same object as long as somebody has it."""
 
-    __slots__ = (
-        "__weakref__",
-        "_long",
-        "_search",
-        "comparisons",
-        "globs",
-        "is_plain",
-        "literals",
-        "matches",
-        "text",
-    )
+    __slots__ = ("__weakref__", "_matches_empty", "_program", "compile_cost", "effort", "is_whole", "text")
 
     text: str
-    globs: list[bytes] | None
-    """See :func:`globs_of`; None where nothing is known. Compare values with them only if :attr:`is_plain`."""
-    is_plain: bool
-    """Whether the globs say all."""
-    literals: frozenset[str] | None
-    """The only values that match, where the pattern is nothing but alternatives of plain text."""
-    comparisons: int
-    """As many take as long as it takes to see whether a long value matches."""
-    matches: Callable[[str], bool]
-    """Whether all of a value matches. Raises PatternError for an :meth:`unchecked` pattern that is none."""
+    effort: int
+    """The program has this many steps, or 0 before it is compiled."""
+    compile_cost: int
+    """Compiling takes as long as this many steps of a search."""
+    is_whole: bool
+    """Whether the parentheses match, so that the text is an expression also when nothing is around it."""
+    _matches_empty: bool
+    _program: Regex | None
 
     def __new__(cls, text: str) -> Self:
-        """Raises PatternError for a text that is no pattern, or too large."""
+        """Raises PatternError for a text that is invalid or too large."""
         made = cls.unchecked(text)
-        made.check()
+        if not made.effort:
+            made._compile()  # noqa: SLF001 - of the same class
         return made
 
     @classmethod
     def unchecked(cls, text: str) -> Self:
-        """A pattern that is compiled when somebody asks whether it matches, and only then found to be none."""
+        """The pattern of a text, which is not compiled yet and may be invalid."""
         known = _known.get(text)
         made = None if known is None else known()
         if made is None:
             made = super().__new__(cls)
-            made._read(text)
+            made.text, made.effort, made._program = text, 0, None
             _known[text] = ref(made, partial(_known.pop, text))
-            if len(text) <= _REMEMBERED_CHARS:
+            if len(text) <= _SHORT_CHARS:
                 _latest.append(made)
         return cast(Self, made)
 
-    def _read(self, text: str) -> None:
-        self.text = text
-        self.globs, self.is_plain = globs_of(text) or (None, False)
-        self.literals = None
-        self._search: _Search | None = None
-        self._long: _Search | GlobSearch | None = None
-        self.comparisons = _COMPARISONS
-        if self.globs is None or not self.is_plain:
-            self._compile_later()
-        elif not has_gaps(self.globs):
-            self.literals = without_cycles(frozenset(glob.decode() for glob in self.globs))
-            self.matches = self.literals.__contains__
+    def _compile(self) -> Regex:
+        program = _read(self.text)
+        is_large = program.size > _SMALL_STEPS
+        self._matches_empty = program.matches("", STEPS_MAX, is_large) is True
+        self.is_whole = program.is_one_group
+        self.compile_cost = program.size + program.ranges_read + len(self.text)
+        if is_large:
+            _large.keep(self.text, program)
         else:
-            search = self._long = GlobSearch(text, self.globs)
-            self.matches = search.matches
-            if len(self.globs) <= FEW:
-                self.comparisons = search.comparisons
+            self._program = program
+        self.effort = program.size
+        return program
 
-    def _compile_later(self) -> None:
-        search = self._long = _Search(self.text)
-        matcher = matcher_of(self.text, search)
-        if matcher is None:
-            self.matches = self._search = search
-        else:
-            self.matches = matcher
-
-    def check(self) -> None:
-        """Raises PatternError for a text that is no pattern, or too large."""
-        if self._search is not None and not self._search.effort:
-            self._search.compile()
-
-    @property
-    def is_whole(self) -> bool:
-        """Whether its parentheses match, so that it is an expression also when nothing is around it."""
-        return self._search is None or self._search.is_whole
-
-    def soon(self, value: str) -> bool | None:
-        """As ``matches``, but None where that takes long, and for a pattern that is none."""
-        search = self._search if value.isascii() and len(value) <= REMEMBERED_CHARS_MAX else self._long
-        try:
-            return search.soon(value) if isinstance(search, _Search) else self.matches(value)
-        except PatternError:
-            return None
+    def matches(self, value: str) -> bool:
+        """Whether all of a value matches. For what takes long see :class:`RegexThreads`."""
+        found = self.quickly(value)
+        return searches.matches(self.text, value, self.apart) if found is None else found
 
     def may_match(self, value: str) -> bool:
-        """As :meth:`soon`, but True in place of None: who asks next sees to it."""
-        return self.soon(value) is not False
+        """Whether a value matches, or takes too long to search."""
+        return self.quickly(value) is not False
 
-    @staticmethod
-    def among(patterns: Sequence[Pattern], value: str) -> Candidates:
-        """See :class:`Candidates`."""
-        return Candidates(patterns, value)
+    def quickly(self, value: str) -> bool | None:
+        """Whether a value matches, or None if it takes long to find out."""
+        if not value and self.effort:
+            return self._matches_empty
+        if (known := searches.known(self.text, value)) is not None:
+            return known
+        if len(value) > _SHORT_CHARS and not searches.may_compare(32 * len(value)):
+            return None
+        program = self._program or _large.get(self.text)
+        return None if program is None else program.matches(value, QUICK_STEPS)
 
-    def apart(self, value: str, steps: int) -> bool:
-        """As ``matches``, for a thread that has the time for so many steps."""
-        return self.matches(value) if self._long is None else self._long.apart(value, steps)
-
-    @property
-    def effort(self) -> int:
-        """What it took to read: see :data:`EFFORT_MAX`."""
-        return len(self.text) // _READ_BYTES if self._search is None else self._search.effort
+    def apart(self, value: str, most: int) -> bool:
+        """Search in a thread, within so many steps."""
+        program = self._program or _large.get(self.text) or self._compile()
+        found = program.matches(value, most, is_apart=True)
+        if found is None:
+            _warn_of_limit(self.text, value, most)
+        return found is True
 
 
 _known: Final[dict[str, ref[Pattern]]] = {}
-"""As a ``WeakValueDictionary``, which takes longer than all the rest. Should two threads read a text at the same time,
-there are two patterns for a while."""
+"""A ``WeakValueDictionary`` would take longer than compiling. Two threads may make two patterns of one text."""
 _latest: Final[deque[Pattern]] = deque(maxlen=PATTERNS_REMEMBERED)
+
+
+def literals_of(text: str) -> tuple[str, ...] | None:
+    """The only values that an expression matches, if it is a short list of plain alternatives such as ``a|b``."""
+    found = _LITERALS.fullmatch(text) if len(text) <= _LITERALS_CHARS_MAX else None
+    if found is None or found[1].count("(") != found[3].count(")"):
+        return None
+    if "\\" in text:
+        values = [_ESCAPE.sub(r"\1", one) for one in _ALTERNATIVE.findall(f"{found[2]}|")]
+    else:
+        values = found[2].split("|")
+    return tuple(dict.fromkeys(values)) if len(values) <= LITERALS_MAX else None
 
 
 class CompileBudget:
@@ -191,7 +152,7 @@ class CompileBudget:
 
 
 class _LargePrograms:
-    """Those that were used last."""
+    """Keeps the large programs that were used last."""
 
     def __init__(self) -> None:
         self._known: OrderedDict[str, Regex] = OrderedDict()
@@ -206,7 +167,7 @@ class _LargePrograms:
             return found
 
     def keep(self, text: str, program: Regex) -> None:
-        gone = []  # given back when nobody waits for the lock any more
+        gone = []  # They are freed after the lock is released.
         with self._lock:
             if text in self._known:
                 return
@@ -220,80 +181,6 @@ class _LargePrograms:
 _large: Final = _LargePrograms()
 
 
-class _Search:
-    """Whether a pattern matches that needs a program."""
-
-    __slots__ = ("_is_hard", "_program", "_remembered", "_takes_nothing", "_text", "effort", "is_whole")
-
-    def __init__(self, text: str) -> None:
-        self._text = text
-        self._program: Regex | None = None
-        self._remembered: dict[str, bool] = {}
-        self._is_hard = False
-        """Whether the last search was broken off. One by a thread leaves what makes the next ones quick."""
-        self.effort = 0
-        """Steps of the program, 0 before it is read."""
-        self.is_whole = False
-        self._takes_nothing: bool | None = None
-        """Whether an empty value matches, which each that files a matcher asks."""
-
-    def compile(self) -> Regex:
-        """Be ready to search. Raises PatternError."""
-        program = self._program or _large.get(self._text) or _read(self._text)
-        if not self.effort:
-            self.effort, self.is_whole = program.size, program.is_one_group
-            self._takes_nothing = program.matches("", STEPS_MAX, is_apart=program.size > _SMALL_STEPS)
-        if program.size <= _SMALL_STEPS:
-            self._program = program
-        else:
-            _large.keep(self._text, program)
-        return program
-
-    def __call__(self, value: str) -> bool:
-        """Raises PatternError. For what takes long see :class:`RegexThreads`."""
-        found = self.soon(value)
-        if found is None and not value:
-            self.compile()
-            return self._takes_nothing is True
-        return searches.matches(self._text, value, self.apart) if found is None else found
-
-    def soon(self, value: str) -> bool | None:
-        """Whether the value matches; None if it takes long to find out. Raises PatternError."""
-        is_short = len(value) <= REMEMBERED_CHARS_MAX
-        found = self._takes_nothing if not value else self._remembered.get(value) if is_short else None
-        if found is None and (self._program is None or not is_short):
-            found = searches.known(self._text, value)
-        if found is not None:
-            return found
-        if len(value) > SOON_CHARS or not (is_short or searches.may_compare(_COMPARISONS * len(value))):
-            return None
-        program = self._program or _large.get(self._text)
-        if program is None and not may_be_large(self._text):
-            program = self.compile()
-        if program is None or self._is_hard or (self._program is None and searches.is_spent):
-            return None
-        found = program.matches(value, SOON_STEPS)
-        if found is None:
-            self._is_hard = True
-            searches.may_compare(_BROKEN_OFF_CHARS)
-            return None
-        if not is_short:
-            searches.remember(self._text, value, is_match=found)
-        else:  # the same values come again and again
-            if len(self._remembered) >= VALUES_REMEMBERED:
-                self._remembered.clear()
-            self._remembered[value] = found
-        return found
-
-    def apart(self, value: str, most: int) -> bool:
-        """As a call, for a thread that has the time."""
-        found = self.compile().matches(value, most, is_apart=True)
-        self._is_hard = False
-        if found is None:
-            _warn_of_limit(self._text, value, most)
-        return found is True
-
-
 def _warn_of_limit(text: str, value: str, most: int) -> None:
 
     attrs = {"expression": text[:_LOGGED_CHARS], "value_length": len(value), "limit_steps": most}
@@ -303,8 +190,8 @@ def _warn_of_limit(text: str, value: str, most: int) -> None:
 
 def may_be_large(text: str) -> bool:
     """Whether it may take milliseconds to compile a pattern."""
-    if len(text) > SOON_STEPS or "{" not in text:
-        return len(text) > SOON_STEPS
+    if len(text) > QUICK_STEPS or "{" not in text:
+        return len(text) > QUICK_STEPS
     steps, groups = len(text), 1
     for found in _COUNTS.finditer(text):
         least, most = found.groups()
@@ -313,9 +200,9 @@ def may_be_large(text: str) -> bool:
             groups *= times  # as if each repeated all others
         else:
             steps += times
-        if steps * groups > SOON_STEPS:
+        if steps * groups > QUICK_STEPS:
             break
-    return steps * groups > SOON_STEPS
+    return steps * groups > QUICK_STEPS
 
 
 def _read(text: str) -> Regex:

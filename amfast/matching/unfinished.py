@@ -6,11 +6,12 @@ from collections.abc import Callable, Generator, Hashable
 from time import monotonic
 from typing import Final, Generic, TypeVar, cast
 
-from amfast.matching.matcher_conditions import Index, Trial
+from amfast.matching.matcher_index import MatcherIndex
 from amfast.matching.regex_threads import LongSearchError, UnfinishedError, searches
 from amfast.model.labels import Labels
 
 T = TypeVar("T")
+H = TypeVar("H", bound=Hashable)
 Steps = Generator[bool, None, T]
 """Finds an answer a step at a time. It gives True where the next one has to wait for a search."""
 
@@ -65,26 +66,28 @@ class Unfinished(Generic[T]):
         self._begun.clear()
 
 
-def everything_matching(index: Index[T], labels: Labels) -> Steps[list[T]]:
+def matching_of_few(index: MatcherIndex[H], labels: Labels, few: int) -> list[H] | None:
+    """Everything in an index that matches; None where more than ``few`` would have to be tried."""
+    candidates = index.candidates(labels)
+    return index.select(candidates, labels) if len(candidates) <= few else None
+
+
+def everything_matching(index: MatcherIndex[H], labels: Labels) -> Steps[list[H]]:
     """Everything in an index that matches."""
-    try:
-        found = index.matching_of_few(labels, AT_ONCE)
-    except LongSearchError:
-        found = None
-    if found is None:
-        if not searches.may_compare(0):
-            yield False  # even to begin takes a while, and others have had this turn
-        found = yield from matching(index.trial(labels))
-    return found
+    return matching(index, index.candidates(labels), labels)
 
 
-def matching(trial: Trial[T]) -> Steps[list[T]]:
-    """Everything that matches of what is tried."""
-    while True:
-        try:
-            if trial.go_on(AT_ONCE):
-                return trial.found
-        except LongSearchError:
-            yield True
-        else:
+def matching(index: MatcherIndex[H], candidates: list[H], labels: Labels) -> Steps[list[H]]:
+    """Those of some items that match."""
+    found: list[H] = []
+    for count, item in enumerate(candidates):
+        if count and count % AT_ONCE == 0:
             yield False
+        while True:
+            try:
+                found += index.select((item,), labels)
+            except LongSearchError:
+                yield True
+            else:
+                break
+    return found

@@ -22,6 +22,11 @@ def label_key(labels: Labels) -> int:
     return hash(tuple(labels.items()))
 
 
+def label_values(labels: Labels, names: tuple[str, ...]) -> tuple[str, ...]:
+    """The values of the named labels. A missing label has the empty value."""
+    return tuple([labels.get(name, "") for name in names])
+
+
 def format_labels(labels: Labels) -> str:
     """``{a="b", c="d"}`` with Go string quoting: the form inside a group key (docs/alertmanager/notify.md, Groups)."""
     return "{" + ", ".join(f"{name}={quote(value)}" for name, value in labels.items()) + "}"

@@ -23,9 +23,9 @@ from typing import Any, Final
 
 from amfast._ext.containers.large import LargeDict
 from amfast.config.types import InhibitRule
-from amfast.matching.matcher_conditions import Index, Pair
+from amfast.matching.matcher_index import MatcherIndex
 from amfast.matching.regex_threads import WAIT_MAX_S, LongSearchError
-from amfast.matching.unfinished import AT_ONCE, Steps, Unfinished, everything_matching
+from amfast.matching.unfinished import AT_ONCE, Steps, Unfinished, everything_matching, matching_of_few
 from amfast.model.labels import Labels, label_key
 from amfast.mute.inhibition_shelves import NOTHING, Equal, Found, Source, SourceAlert, Sources, Targets
 from amfast.mute.rule_sides import NO_RULE, RuleSides, Side, first_between
@@ -101,21 +101,13 @@ class Inhibitor:
         self.forgotten = 0
         """Grows whenever it is forgotten who asked, so that ``on_changed`` will not name them."""
 
-    def source_interests(self) -> tuple[frozenset[Pair], bool]:
-        """The label pairs of which an alert must have one to be a source; True where none is needed."""
-        return self._sides.by_source.interests()
-
-    def target_interests(self) -> tuple[frozenset[Pair], bool]:
-        """The label pairs of which an alert must have one to be inhibited; True where none is needed."""
-        return self._sides.by_target.interests()
-
     @property
-    def sources(self) -> Index[int]:
+    def sources(self) -> MatcherIndex[int]:
         """The sources of the rules by what they need."""
         return self._sides.by_source
 
     @property
-    def targets(self) -> Index[int]:
+    def targets(self) -> MatcherIndex[int]:
         """The targets of the rules by what they need."""
         return self._sides.by_target
 
@@ -124,12 +116,10 @@ class Inhibitor:
 
         Also true if it takes long to find out.
         """
-        trial = self._sides.by_target.trial(labels)
         try:
-            is_all = trial.go_on(AT_ONCE)
+            return matching_of_few(self._sides.by_target, labels, AT_ONCE) != []
         except LongSearchError:
             return True
-        return bool(trial.found) or not is_all
 
     # Hearing
 
@@ -170,7 +160,7 @@ class Inhibitor:
         labels = alert.labels
         if sum(map(len, labels.values())) > letters:
             raise LongSearchError
-        if alert.key in self._hearing or self._sides.by_source.matching_of_few(labels, AT_ONCE) != []:
+        if alert.key in self._hearing or matching_of_few(self._sides.by_source, labels, AT_ONCE) != []:
             self._hearing.answer(alert.key, partial(self._take_in, alert, labels))
 
     def _decide(self, alert: SourceAlert) -> None:
@@ -336,10 +326,10 @@ class Inhibitor:
 
     def _few_sides(self, labels: Labels) -> tuple[tuple[int, Side], ...] | None:
         """Where an alert is as a target; None if that, or to do something for each, takes more than a step."""
-        as_target = self._sides.by_target.matching_of_few(labels, AT_ONCE)
+        as_target = matching_of_few(self._sides.by_target, labels, AT_ONCE)
         if not as_target:
             return None if as_target is None else ()
-        as_source = self._sides.by_source.matching_of_few(labels, AT_ONCE)
+        as_source = matching_of_few(self._sides.by_source, labels, AT_ONCE)
         if as_source is None:
             return None
         found = self._sides.sides(as_source, as_target).as_target

@@ -11,8 +11,7 @@ from typing import Final, Generic, Protocol, TypeVar
 
 from amfast._ext.containers.bits import bits_of, with_bits
 from amfast._ext.containers.large import LargeDict
-from amfast.matching.matcher_conditions import label_values
-from amfast.model.labels import Labels
+from amfast.model.labels import Labels, label_values
 from amfast.mute.rule_sides import NO_RULE, Side
 
 CROWD: Final = 64

@@ -5,13 +5,13 @@ A silence mutes nothing until it is read, which may take half a second. So flush
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Final
 
 from amfast._ext.codec.silence_records import SilenceRecord
 from amfast.matching.matcher import Matcher, MatchType
-from amfast.matching.matcher_conditions import Condition, conditions
+from amfast.matching.matcher_index import MatcherSets
 from amfast.matching.regex import CompileBudget, may_be_large
 from amfast.model.silence import Silence
 from amfast.runtime.gate import Gate
@@ -22,15 +22,12 @@ MATCHERS_MAX: Final = 1000
 SMALL_BYTES_MAX: Final = 16 << 10
 """The size up to which a silence is read on the event loop, which takes a few milliseconds at most."""
 
-Sets = Sequence[Sequence[Condition]]
-"""The conditions of each set of matchers of a silence."""
-
 
 class LargeSilences:
     """Knows which silences are still to be read, and has them read one after the other."""
 
     def __init__(
-        self, get: Callable[[str], Silence | None], take: Callable[[str, Sets | Exception], object]
+        self, get: Callable[[str], Silence | None], take: Callable[[str, MatcherSets | Exception], object]
     ) -> None:
         """``get`` gives a stored silence by its id, and ``take`` gets what was read, or why it cannot be read."""
         self._get = get
@@ -81,10 +78,10 @@ def is_large(record: SilenceRecord) -> bool:
     return len(data) > SMALL_BYTES_MAX or (b"{" in data and may_be_large(data.decode("latin-1")))
 
 
-def read(silence: Silence) -> Sets | Exception:
-    """The conditions of a silence, or why it has none. Any failure is told, and then the silence mutes nothing."""
+def read(silence: Silence) -> MatcherSets | Exception:
+    """The matchers of a silence, or why it has none. Any failure is logged, and then the silence mutes nothing."""
     try:
-        return [conditions(matchers) for matchers in compile_sets(silence)]
+        return compile_sets(silence)
     except Exception as error:  # noqa: BLE001 - it is for who asked
         return error
 

@@ -12,9 +12,9 @@ from threading import get_ident
 from typing import Final
 
 from amfast._ext.containers.large import LargeDict
-from amfast.matching.matcher_conditions import Condition, Index, Needs, Pair
+from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs
 from amfast.matching.regex_threads import searches
-from amfast.matching.unfinished import Steps, Unfinished, matching
+from amfast.matching.unfinished import Steps, Unfinished, matching, matching_of_few
 from amfast.model.labels import Labels, label_key
 from amfast.runtime.slices import emptying
 
@@ -32,12 +32,11 @@ class MatchCache:
 
     def __init__(
         self,
-        make: Callable[[str], Sequence[Sequence[Condition]]],
-        needs: Callable[[str], Sequence[Needs]],
+        load: Callable[[str], MatcherSets],
         in_order: Callable[[list[str]], tuple[str, ...]],
     ) -> None:
-        """All three are asked about silences that are here. ``in_order`` gives each once, in the order they came."""
-        self._index: Index[str] = Index(make, needs)
+        """Both are asked about silences that are here. ``in_order`` gives each once, in the order they came."""
+        self._index: MatcherIndex[str] = MatcherIndex(load)
         self._sorted = in_order
         self._order: list[str] = []
         self._added = 0
@@ -62,7 +61,7 @@ class MatchCache:
         """The number of silences with matchers that compile."""
         return len(self._order)
 
-    def add(self, silence_id: str, sets: Sequence[Sequence[Condition]]) -> None:
+    def add(self, silence_id: str, sets: MatcherSets) -> None:
         """Add a silence that has these sets of conditions; without any it matches nothing."""
         if not sets:
             return
@@ -78,7 +77,8 @@ class MatchCache:
         """
         self._order += silence_ids
         self._added += len(silence_ids)
-        self._index.file(silence_ids, needs)
+        for silence_id, some in zip(silence_ids, needs, strict=True):
+            self._index.file(silence_id, some)
 
     def remove(self, silence_ids: Collection[str]) -> None:
         """Take out silences, while they are still here to be asked about.
@@ -114,13 +114,9 @@ class MatchCache:
             yield from emptying(some)
 
     @property
-    def index(self) -> Index[str]:
+    def index(self) -> MatcherIndex[str]:
         """What the silences need."""
         return self._index
-
-    def interests(self) -> tuple[frozenset[Pair], bool]:
-        """The label pairs of which a label set must have one to be matched; True where none is needed."""
-        return self._index.interests()
 
     def matching(self, labels: Labels, key: int | None = None) -> tuple[str, ...]:
         """Ids of all silences that match, active or not. ``key`` is a number that no other labels have, if known.
@@ -137,7 +133,7 @@ class MatchCache:
     def _matching(self, labels: Labels, key: int | None) -> tuple[str, ...]:
         known = None if key is None else self._recall(key)
         if known is None and key not in self._unfinished:
-            few = self._index.matching_of_few(labels, _FEW)
+            few = matching_of_few(self._index, labels, _FEW)
             if few is not None:
                 found = self._in_order(few) if few else ()
                 if key is not None:  # to work out a key takes as long as to try a few silences
@@ -152,7 +148,7 @@ class MatchCache:
         if not unseen:
             return found
         if seen >= 0 and unseen <= _FEW:
-            new = [one for one in self._order[-unseen:] if self._index.holds(one, labels)]
+            new = self._index.select(self._order[-unseen:], labels)
             found = self._in_order([*found, *new]) if new else found
         else:
             found = self._in_order(self._unfinished.answer(key, partial(self._try_all, labels)))
@@ -160,15 +156,21 @@ class MatchCache:
         return found
 
     def _try_all(self, labels: Labels) -> Steps[list[str]]:
-        added, trial = self._added, self._index.trial(labels)
+        added, candidates = self._added, self._index.candidates(labels)
+        found: list[str] = []
         while True:
-            for has_to_wait in matching(trial):
+            steps = matching(self._index, candidates, labels)
+            while True:
+                try:
+                    has_to_wait = next(steps)
+                except StopIteration as end:
+                    found += end.value
+                    break
                 if searches.unanswered == self._unanswered:
                     yield has_to_wait  # else what is found later is told only to who has an answer by then
             if added == self._added:
-                return trial.found
-            trial.add(self._order[added - self._added :])
-            added = self._added
+                return found
+            candidates, added = self._order[added - self._added :], self._added
 
     def known(self, key: int) -> tuple[str, ...] | None:
         """What :meth:`matching` would say of the labels with this key; None if it would have to look."""

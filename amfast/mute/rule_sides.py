@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from amfast._ext.containers.bits import with_bits
 from amfast.config.types import InhibitRule
 from amfast.matching.matcher import Matcher
-from amfast.matching.matcher_conditions import Index, conditions
+from amfast.matching.matcher_index import MatcherIndex
 
 NO_RULE: Final = sys.maxsize
 """Stands after every rule."""
@@ -56,12 +56,12 @@ class RuleSides:
             sources.setdefault(rule.source, []).append(number)
             targets.setdefault(rule.target, []).append(number)
             equals.setdefault(tuple(rule.equal), []).append(number)
-        self.by_source: Index[int] = Index()
-        self.by_target: Index[int] = Index()
+        self.by_source: MatcherIndex[int] = MatcherIndex()
+        self.by_target: MatcherIndex[int] = MatcherIndex()
         for side, matchers in enumerate(sources):
-            self.by_source.add(side, conditions(matchers))
+            self.by_source.add(side, matchers)
         for side, matchers in enumerate(targets):
-            self.by_target.add(side, conditions(matchers))
+            self.by_target.add(side, matchers)
         self.equals = tuple(equals)
         """The equal labels that there are."""
         self._count = len(rules)

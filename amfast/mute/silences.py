@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable, Collection, Generator, Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from operator import attrgetter
 
@@ -29,7 +28,7 @@ from amfast._ext.codec.silence_records import (
 from amfast._ext.containers.large import large_list
 from amfast._ext.http.request_timer import Timed
 from amfast.events import Recording, SilenceChanged, SilenceCreated, SilenceUpdated
-from amfast.matching.matcher_conditions import Index, Needs, Pair, conditions_of, filed_by
+from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs, filed_by
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.matching.regex_threads import searches
 from amfast.model.alert import NEVER_NS
@@ -37,13 +36,13 @@ from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
 from amfast.model.silence import Silence, SilenceNotFound, SilenceRefused
 from amfast.model.timestamp import NS
-from amfast.mute.large_silences import MATCHERS_MAX, SMALL_BYTES_MAX, LargeSilences, Sets, is_large, read
+from amfast.mute.large_silences import MATCHERS_MAX, SMALL_BYTES_MAX, LargeSilences, is_large, read
 from amfast.mute.match_cache import MatchCache
 from amfast.mute.stored_silences import StoredSilences, decoded, record_of
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
-from amfast.runtime.slices import Slices, batches, completed, exhaust
+from amfast.runtime.slices import Slices, batches, completed
 
 TIMED_EVERY = 16
 """One question in so many is timed, as reading the clock costs nearly what an answer does."""
@@ -52,8 +51,6 @@ CHECKED_AT_ONCE = 100
 them."""
 A_SLICE = 100
 """So many silences are filed by what their matchers need, or forgotten, before the event loop may go on."""
-FEW = 8
-"""So few are made ready at once."""
 SCANNED_A_SLICE = 1000
 """So many are looked at, or copied."""
 SLICE_BYTES = 256 << 10
@@ -95,8 +92,7 @@ class Silences:
         self._by_id: dict[str, SilenceRecord] = {}
         """Most silences are never looked at again, so those from disk or a peer are decoded when they are asked for."""
         self._verdicts = MatchCache(
-            self._conditions,
-            self._needs,
+            self._load,
             lambda silence_ids: in_order(silence_ids, self._by_id),
         )
         self.large = LargeSilences(self._find, self._take_large)
@@ -104,8 +100,6 @@ class Silences:
         self._slices = slices or Slices(clock)
         self._unfiled: set[str] = set()
         """Ids of silences that match nothing yet, as their matchers are still to be read."""
-        self._needs_of_large: dict[str, list[Needs]] = {}
-        """What the sets of matchers of large silences need, which would take long to find out again."""
         self._query_times = Histogram()
         self._asked = Timed(
             self._verdicts.matching,
@@ -193,15 +187,8 @@ class Silences:
         self._asked.repeat(questions)
         self._verdicts.count_known(questions)
 
-    def interests(self) -> tuple[frozenset[Pair], bool]:
-        """The label pairs of which an alert must have one to be silenced; True where none is needed.
-
-        Changes only with ``version``.
-        """
-        return self._verdicts.interests()
-
     @property
-    def index(self) -> Index[str]:
+    def index(self) -> MatcherIndex[str]:
         """The silences by what they need."""
         return self._verdicts.index
 
@@ -366,47 +353,22 @@ class Silences:
             owners += [record.id] * len(found)
             needs += found
         self._verdicts.file(owners, needs)
-        self._make_ready()
 
-    def _make_ready(self) -> None:
-        """Have the conditions made of silences that an alert will be compared with all at once."""
-        if crowd := self._verdicts.index.take_crowd():
-            making = self._making_ready(crowd)
-            if len(crowd) > FEW:
-                self._slices.do(making)
-            else:
-                exhaust(making)
-
-    def _making_ready(self, silence_ids: Sequence[str]) -> Iterator[None]:
-        for some in batches(silence_ids, A_SLICE):
-            for silence_id in some:
-                if silence_id in self._by_id and silence_id not in self._unfiled:
-                    self._verdicts.index.make_ready(silence_id)
-            yield
-
-    def _take_large(self, silence_id: str, found: Sets | Exception) -> None:
+    def _take_large(self, silence_id: str, found: MatcherSets | Exception) -> None:
         """Take what was read of a large silence, unless it has other matchers by now."""
         if silence_id in self._unfiled:
             self._unfiled.remove(silence_id)
             self._file_large(silence_id, found)
 
-    def _file_large(self, silence_id: str, found: Sets | Exception) -> None:
+    def _file_large(self, silence_id: str, found: MatcherSets | Exception) -> None:
         """Have a large silence mute alerts from now on."""
         self._changes += 1
-        sets = self._sets_of(silence_id, found)
-        self._needs_of_large[silence_id] = [tuple([pairs for *_, pairs in some if pairs]) for some in sets]
-        self._verdicts.add(silence_id, sets)
-
-    def _needs(self, silence_id: str) -> Sequence[Needs]:
-        known = self._needs_of_large.get(silence_id)
-        return self._by_id[silence_id].needs(filed_by) if known is None else known
+        self._verdicts.add(silence_id, self._sets_of(silence_id, found))
 
     def _forget_matchers(self, silence_ids: Collection[str]) -> None:
         """Let silences match nothing more. They must still be stored."""
         self._verdicts.remove([silence_id for silence_id in silence_ids if silence_id not in self._unfiled])
         self._unfiled.difference_update(silence_ids)
-        for silence_id in silence_ids:
-            self._needs_of_large.pop(silence_id, None)
 
     def _put(self, record: SilenceRecord) -> None:
         self._changes += 1
@@ -427,13 +389,10 @@ class Silences:
         record = self._by_id.get(silence_id)
         return None if record is None else decoded(record)
 
-    def _conditions(self, silence_id: str) -> Sets:
-        silence = decoded(self._by_id[silence_id])
-        with suppress(ValueError):  # the log hears of it below
-            return [conditions_of(specs) for specs in silence.matcher_sets if specs]
-        return self._sets_of(silence_id, read(silence))
+    def _load(self, silence_id: str) -> MatcherSets:
+        return self._sets_of(silence_id, read(decoded(self._by_id[silence_id])))
 
-    def _sets_of(self, silence_id: str, found: Sets | Exception) -> Sets:
+    def _sets_of(self, silence_id: str, found: MatcherSets | Exception) -> MatcherSets:
         """What was read of a silence. If it could not be read the log says why, and the silence matches nothing."""
         if not isinstance(found, Exception):
             return found
@@ -516,13 +475,12 @@ class Silences:
             for record in records:
                 self._store(record, is_lazy=True)
             return
-        # What is read at the start is much, and most of it is never looked at again: nothing is decoded or compiled.
+        # What is read at the start is much, and most of it is never looked at again: nothing is decoded.
         self._changes += 1
         self._steady_ns = 0, 0
         self._by_id = by_id
         self._arrivals = len(records)
         self._verdicts.file(owners, needs)
-        self._make_ready()
 
     def is_certain(self, record: bytes) -> bool:
         """Whether the bytes are one delimited record of a silence beyond doubt."""

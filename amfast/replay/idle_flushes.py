@@ -14,8 +14,8 @@ from amfast.config.types import InhibitRule
 from amfast.dispatch.flush_timers import EARLY_US, Due, FlushTimers
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
-from amfast.matching.matcher_conditions import Index, conditions, label_values
-from amfast.model.labels import Labels
+from amfast.matching.matcher_index import MatcherIndex
+from amfast.model.labels import Labels, label_values
 from amfast.runtime.clock import Clock
 
 Key = tuple[Route, tuple[str, ...]]
@@ -56,11 +56,11 @@ class IdleCheck:
         to_ns: Callable[[int], int],
     ) -> None:
         self._rules = rules
-        self._sources: Index[int] = Index()
-        self._targets: Index[int] = Index()
+        self._sources: MatcherIndex[int] = MatcherIndex()
+        self._targets: MatcherIndex[int] = MatcherIndex()
         for number, rule in enumerate(rules):
-            self._sources.add(number, conditions(rule.source))
-            self._targets.add(number, conditions(rule.target))
+            self._sources.add(number, rule.source)
+            self._targets.add(number, rule.target)
         self._inhibited: dict[tuple[int, tuple[str, ...]], set[Key]] = defaultdict(set)
         """Groups with alerts that a rule can inhibit, by the rule's number and the values of its ``equal`` labels."""
         self._holding = holding

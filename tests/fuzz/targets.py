@@ -17,11 +17,10 @@ from amfast._ext.codec.silence_records import scan_with_needs
 from amfast._ext.gossip.lzw import compress, decompress
 from amfast._ext.gossip.swim import LEFT, Core, RemoteError, StreamMessage, StreamReader
 from amfast._ext.listing.listing import Listing
-from amfast._ext.matching.finder import Finder
-from amfast._ext.matching.globs import globs_of
 from amfast._ext.matching.regex_search import Regex
-from amfast._ext.matching.regex_set import RegexSet
-from amfast.matching.regex import Pattern, PatternError
+from amfast.matching.budget import Budget
+from amfast.matching.pattern_set import PatternSet
+from amfast.matching.regex import Pattern, PatternError, literals_of
 from amfast.model.alert import make_alert
 from amfast.storage.recovery import salvage
 from amfast.template.re2_patterns import compiled
@@ -211,30 +210,25 @@ def _re2_says(text: str, value: str) -> bool | None:
 def expressions(data: bytes) -> None:
     """Regular expressions, one a line, then an empty line and a value: what they match alone and together."""
     lines, _, value = data.decode("utf-8", "replace").partition("\n\n")
-    finder: Finder[str] = Finder()
-    matching = set()
-    patterns = {}
-    for text in lines.split("\n"):
+    together, patterns, matching = PatternSet(), [], set()
+    for text in dict.fromkeys(lines.split("\n")):
         try:
-            patterns[text] = Pattern(text)
+            pattern = Pattern(text)
         except PatternError:
-            found = globs_of(text)
-            assert found is None or not found[1], "what is taken without a program is valid"
             continue
-    for text, pattern in patterns.items():
-        finder.add(text, pattern.globs, None if pattern.is_plain else pattern.matches, text)
-        if Regex(f"^(?:{text})$".encode()).matches(value, 1 << 40):
-            matching.add(text)
-        assert _re2_says(text, value) in (None, text in matching)
-        assert pattern.matches(value) == pattern.apart(value, 1 << 40) == (text in matching)
-        expressions = RegexSet()
-        assert not expressions.add(0, text) or text not in matching or expressions.candidates(value)
-    assert set(finder.matching(value)) == matching <= set(finder.candidates(value))
-    assert not (matching and finder.rules_out(value.encode()))
-    for text in list(patterns)[::2]:
-        finder.remove(text)
-        matching.discard(text)
-    assert set(finder.matching(value)) == matching
+        patterns.append(pattern)
+        together.add(pattern)
+        is_match = Regex(f"^(?:{text})$".encode()).matches(value, 1 << 40)
+        assert pattern.matches(value) is is_match
+        assert _re2_says(text, value) in (None, is_match)
+        assert (literals := literals_of(text)) is None or (value in literals) is is_match
+        if is_match:
+            matching.add(pattern)
+    assert matching <= set(together.candidates(value, Budget()))
+    for pattern in patterns[::2]:
+        together.remove(pattern)
+        matching.discard(pattern)
+    assert matching <= set(together.candidates(value, Budget())) <= set(patterns[1::2])
 
 
 SECOND_NS = 1_000_000_000

@@ -4,7 +4,7 @@ from cpython.ref cimport PyObject
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 
 from amfast._ext.containers.numbers cimport Numbers
-from amfast._ext.matching.pair_tests cimport Sieve
+from amfast._ext.matching.pair_cache cimport Prefilter
 from amfast._ext.alerts.pool cimport PairNumbers
 from amfast._ext.containers.sections cimport Sections
 from amfast._ext.containers.slots cimport NOTHING, Slots
@@ -34,7 +34,7 @@ cdef class Places(Router):
     cdef set relevant  # numbers of the names that routing looks at, None for all
     cdef set tested  # of these, the names whose values it sees only by their kinds
     cdef object kind_of
-    cdef Sieve sieve
+    cdef Prefilter prefilter
     cdef Verdicts kinds  # of the pairs with such names
     cdef uint32_t[256] examples  # by kind, the pair that stands for all; NOTHING where none has come
     cdef uint8_t* is_relevant  # by name; TESTED for such a one

@@ -2,7 +2,7 @@ from collections.abc import Callable, Generator, Iterable
 from typing import Self, final
 
 from amfast._ext.alerts.table import Router, StoredAlert, Table
-from amfast._ext.matching.pair_tests import Sieve
+from amfast._ext.matching.pair_cache import Prefilter
 
 @final
 class Places(Router):
@@ -21,13 +21,13 @@ class Places(Router):
         names: Iterable[str] | None,
         tested: Iterable[str] = (),
         kind_of: Callable[[str, str], int | None] | None = None,
-        sieve: Sieve | None = None,
+        prefilter: Prefilter | None = None,
     ) -> None:
         """Route everything anew, by these labels only, or by all.
 
         Of those among them that are ``tested``, values with the same ``kind_of(name, value)`` count as one: 0 as no
         value at all, and None as no other. Numbers beyond 253 count as None, and none is that of two names.
-        What the ``sieve`` rules out is of kind 0, without a question.
+        What the ``prefilter`` rules out is of kind 0, without a question.
         """
 
     def close(self) -> None:

@@ -55,7 +55,7 @@ cdef class Places(Router):
         free(self.kinds.by_id)
         sections_free(&self.by_pairs)
 
-    def begin(self, names, tested=(), kind_of=None, Sieve sieve=None):
+    def begin(self, names, tested=(), kind_of=None, Prefilter prefilter=None):
         cdef uint32_t i, number
         sections_clear(&self.by_pairs)
         for i in range(self.places_size):
@@ -70,7 +70,7 @@ cdef class Places(Router):
                 self.examples[i] = NOTHING
         free(self.kinds.by_id)
         self.kinds.by_id, self.kinds.size = NULL, 0
-        self.relevant, self.tested, self.kind_of, self.sieve = None, set(), kind_of, sieve
+        self.relevant, self.tested, self.kind_of, self.prefilter = None, set(), kind_of, prefilter
         if names is not None:
             numbers = {text: self._name_number(text.encode()) for text in set(names)}
             self.relevant = set(numbers.values())
@@ -130,7 +130,7 @@ cdef class Places(Router):
             relevance = self.is_relevant[self.table.pool.pairs[pair].name]
             kind = self.kinds.by_id[pair] if relevance == TESTED else OWN if relevance else UNSEEN
             if kind == UNASKED:
-                if self.sieve is not None and self.sieve.rules_out(self.table.pool, pair):
+                if self.prefilter is not None and self.prefilter.rules_out(self.table.pool, pair):
                     kind = self.kinds.by_id[pair] = UNSEEN
                 elif may_ask:
                     kind = self._ask(pair)

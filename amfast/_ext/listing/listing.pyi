@@ -4,7 +4,7 @@ from typing import Protocol, Self, final
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.table import Table
 from amfast._ext.listing.text_search import TextSearch
-from amfast._ext.matching.pair_tests import Condition, Wanted
+from amfast._ext.matching.pair_cache import CandidatePairs, Condition
 
 class _Mutes(Protocol):
     """What a listing asks about muting. Answers may depend on the labels and on the versions, not on time."""
@@ -12,13 +12,13 @@ class _Mutes(Protocol):
     @property
     def silences_version(self) -> int: ...
     @property
-    def silences_everywhere(self) -> bool | Wanted:
+    def silences_everywhere(self) -> bool | CandidatePairs:
         """Whether alerts without a marked pair have to be asked about, too: all, or those with a wanted one."""
 
     @property
     def rules_version(self) -> int: ...
     @property
-    def rules_everywhere(self) -> bool | Wanted: ...
+    def rules_everywhere(self) -> bool | CandidatePairs: ...
     def matching(self, labels: dict[str, str], key: int, /) -> tuple[str, ...] | None:
         """The silences that match, active or not; None if it has to be asked again, after others have had a turn.
 

@@ -17,7 +17,7 @@ from libc.string cimport memcpy
 
 from amfast._ext.alerts.grouping cimport Members, Place, Places
 from amfast._ext.codec.instant cimport Instant, Second, instant_of, is_before, is_unset, write_ms
-from amfast._ext.matching.pair_tests cimport NO, UNKNOWN, YES, Condition, Wanted
+from amfast._ext.matching.pair_cache cimport NO, UNKNOWN, YES, Condition, CandidatePairs
 from amfast._ext.alerts.pieces cimport put, put_hex, put_pairs
 from amfast._ext.alerts.pool cimport NO_TARGET, SILENCE_ANCHOR, TARGET, TARGET_ANCHOR, Pair
 from amfast._ext.containers.slots cimport NOTHING
@@ -374,12 +374,12 @@ cdef class Listing:
     cdef bint _is_wanted(self, everywhere, uint32_t id) except -1:
         """Whether an alert has to be asked about though none of its pairs is marked."""
         cdef Row* row = &self.table.rows[id]
-        cdef Wanted wanted
+        cdef CandidatePairs wanted
         cdef uint32_t asked
         cdef bint found
-        if not isinstance(everywhere, Wanted):
+        if not isinstance(everywhere, CandidatePairs):
             return everywhere
-        wanted = <Wanted>everywhere
+        wanted = <CandidatePairs>everywhere
         asked = wanted.asked
         found = wanted.has_any(self.table.pool, row.labels, row.labels_size)
         self.effort += (wanted.asked - asked) * MATCH_EFFORT

@@ -40,6 +40,7 @@ cdef struct Program:
     uint32_t classes_size, classes_room
     Range* ranges
     uint32_t ranges_size, ranges_room
+    size_t ranges_read  # how many ranges of characters the reader has worked through
     bint starts_anywhere  # in a text, and not only where that does
     bint is_one_group  # but for an assertion before it and one behind
     const char* fault  # what is wrong, NULL if nothing; an empty text if there is no memory

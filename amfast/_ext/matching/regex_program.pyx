@@ -750,6 +750,7 @@ cdef bint read_program(const uint8_t* text, size_t size, Program* program) noexc
     source.end = text + size
     source.program, source.may_name = program, True
     is_read = _read(&source)
+    program.ranges_read = source.work
     free(source.groups)
     free(source.chars.at)
     free(source.some.at)

@@ -5,18 +5,30 @@ class Regex:
     """A regular expression as Go reads it, of any size, to be searched for in values of any size."""
 
     def __new__(cls, text: bytes) -> Regex:
-        """``text`` is UTF-8 and begins with ``^``. Raises ValueError, in Go's words, for what is no expression.
+        """``text`` is UTF-8 and begins with ``^``. Raises ValueError, in Go's words, for an invalid expression.
 
-        Other threads go on while a large one is read.
+        Other threads go on while a large one is compiled.
         """
     @property
     def size(self) -> int:
-        """Steps of its program, of eight bytes each."""
+        """The program has this many steps, of eight bytes each."""
+    @property
+    def ranges_read(self) -> int:
+        """Compiling went through this many ranges of characters, each of which takes about as long as a step."""
     @property
     def is_one_group(self) -> bool:
-        """Whether it is ``^(…)$``, where the last parenthesis closes the first."""
+        """Whether the expression is ``^(…)$``, where the last parenthesis closes the first."""
+    @property
+    def last_cost(self) -> int:
+        """The last search that was not ``is_apart`` took this many steps."""
     def matches(self, value: str, most: int, is_apart: bool = False) -> bool | None:
-        """Whether the expression is found in a value; None if more than ``most`` steps would have to be looked at.
+        """Say whether the expression is found in a value, or None if that takes more than ``most`` steps.
 
-        Other threads go on meanwhile if it is to be done apart.
+        With ``is_apart`` the search releases the interpreter's lock, and may use more memory.
+        """
+    def expected_after_end(self, value: str, most: int) -> list[int] | None:
+        r"""Give the code points that the expression expects behind a ``\z`` which it reaches at the end of a value.
+
+        In ``^(?:a.*\z1|.*b\z2)`` the digits name the alternatives that match. The result is None if the search takes
+        more than ``most`` steps, or if the expression is found.
         """

@@ -7,13 +7,12 @@ holds there may depend on the next character, so those wait in the state.
 
 cimport cython
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
-from cpython.unicode cimport PyUnicode_1BYTE_DATA, PyUnicode_GET_LENGTH
+from cpython.unicode cimport PyUnicode_AsUTF8AndSize
 from libc.stdint cimport int32_t, int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport calloc, free, malloc, realloc
 from libc.string cimport memchr, memcmp, memcpy, memset
 
 from amfast._ext.matching.char_ranges cimport Range
-from amfast._ext.matching.globs cimport utf8_of
 from amfast._ext.matching.regex_program cimport (
     ASSERT,
     CHAR,
@@ -35,9 +34,6 @@ from amfast._ext.matching.regex_program cimport (
 )
 from amfast._ext.codec.xxh64 cimport xxh64
 
-cdef extern from "Python.h":
-    bint PyUnicode_IS_ASCII(object text)
-
 cdef enum:
     NOTHING = 0xFFFFFFFFU
     MATCHED = 0xFFFFFFFEU
@@ -45,6 +41,12 @@ cdef enum:
     STATES_BYTES_PER_STEP = 32
     LENT_BYTES = 16 << 20  # more while a thread searches: a state is made in the time of a thousand characters
     KEPT_BYTES_MAX = 64 << 20  # of all automata between searches
+    CHARS_A_STEP = 4  # that pass through known states in the time of one step
+    STATE_STEPS = 16  # in whose time a state is allocated
+    # Most of ten thousand silences are searched once or twice, and their automata would take 100 MB. So a program of
+    # up to FEW_STEPS keeps its automaton only after FEW_SEARCHES.
+    FEW_STEPS = 256
+    FEW_SEARCHES = 8
     FAR_SIZE = 256
     LARGE = 4096  # bytes of an expression, beyond which others may go on while it is read
 
@@ -86,6 +88,7 @@ cdef struct Automaton:
     uint32_t mask
     uint32_t round  # how often the states were forgotten
     uint32_t first  # the state before any character, NOTHING if there is none yet
+    uint32_t last  # the state behind the whole of the last text, NOTHING if the search ended earlier
     uint32_t* seen  # by step, when it was reached last
     uint32_t now
     uint32_t* stack
@@ -310,6 +313,7 @@ cdef uint32_t _state(Automaton* automaton, Threads* found, uint8_t before) noexc
     automaton.states[automaton.size] = state
     automaton.size += 1
     automaton.bytes += bytes
+    automaton.work += STATE_STEPS
     return automaton.size - 1
 
 
@@ -389,19 +393,34 @@ cdef uint32_t _behind_far(Automaton* automaton, uint32_t number, int32_t char) n
 
 
 cdef int _search(Automaton* automaton, const uint8_t* at, size_t size, int64_t most) noexcept nogil:
-    """Whether a text in UTF-8 matches; -1 if it takes more work than that, -2 without memory, as with no automaton."""
-    cdef const uint8_t* end = at + size
-    cdef State* state
-    cdef uint32_t number, following, round
-    cdef int32_t char
+    """Say whether a text in UTF-8 matches. The result is -1 after more than ``most`` steps, and -2 without memory."""
+    cdef const uint8_t* start = at
     cdef int found
     if automaton == NULL:
         return -2
     automaton.most = automaton.work + most
-    number = _first_state(automaton)
+    automaton.last = NOTHING
+    found = _follow(automaton, &at, start + min(size, <size_t>max(most, 0) * CHARS_A_STEP), start + size)
+    automaton.work += (at - start) // CHARS_A_STEP
+    return found
+
+
+cdef inline int _follow(
+    Automaton* automaton, const uint8_t** reached, const uint8_t* limit, const uint8_t* end
+) noexcept nogil:
+    """Follow a text from state to state, and give up at ``limit`` unless that is its end. See :func:`_search`."""
+    cdef const uint8_t* at = reached[0]
+    cdef State* state
+    cdef uint32_t number = _first_state(automaton), following, round
+    cdef int32_t char
+    cdef int found
     while number < MATCHED:
         state = automaton.states[number]
-        if at == end:
+        reached[0] = at
+        if at >= limit:
+            if at < end:
+                return -1
+            automaton.last = number
             found = state.waiting and _go_on(automaton, state, EDGE)
             return -1 if automaton.work > automaton.most else found
         if state.size == 0 and state.waiting == 0 and not automaton.program.starts_anywhere:
@@ -453,6 +472,8 @@ cdef class Regex:
     cdef Program program
     cdef Automaton* automaton  # NULL while nobody has asked, or somebody else has it
     cdef size_t kept  # bytes of it
+    cdef uint32_t searches  # counted up to FEW_SEARCHES
+    cdef readonly int64_t last_cost
 
     def __cinit__(self, bytes text not None):
         cdef const uint8_t* at = <const uint8_t*>PyBytes_AS_STRING(text)
@@ -483,6 +504,10 @@ cdef class Regex:
         return self.program.size
 
     @property
+    def ranges_read(self):
+        return self.program.ranges_read
+
+    @property
     def is_one_group(self):
         return bool(self.program.is_one_group)
 
@@ -507,35 +532,58 @@ cdef class Regex:
             _free_automaton(automaton)
         return 0
 
-    cdef int _run(self, const uint8_t* at, size_t size, int64_t most, bint is_apart) except -3:
-        cdef Automaton* automaton = self.automaton
+    cdef int _run(self, str value, int64_t most, bint is_apart, list expected) except -3:
+        cdef Automaton* automaton
+        cdef const uint8_t* at
+        cdef Py_ssize_t size
+        cdef int64_t before
         cdef int found
-        self.automaton = NULL
+        if self.program.size > most and (self.automaton == NULL or self.automaton.first == NOTHING):
+            self.last_cost = 0
+            return -1  # the first state may take more
+        try:
+            at = <const uint8_t*>PyUnicode_AsUTF8AndSize(value, &size)
+        except UnicodeEncodeError:
+            text = value.encode("utf-8", "surrogatepass")
+            at, size = <const uint8_t*>PyBytes_AS_STRING(text), PyBytes_GET_SIZE(text)
+        automaton, self.automaton = self.automaton, NULL
         if is_apart:
             with nogil:
                 automaton = _ready(automaton, &self.program)
                 found = _search_apart(automaton, at, size, most)
         else:
+            before = 0 if automaton == NULL else automaton.work
             automaton = _ready(automaton, &self.program)
             found = _search(automaton, at, size, most)
-        if kept_bytes > KEPT_BYTES_MAX:
-            self._free(automaton)
-            automaton = NULL
-        self._keep(automaton)
+            self.last_cost = 0 if automaton == NULL else automaton.work - before
+        try:
+            if expected is not None and found == 0:
+                _list_expected(automaton, expected)
+        finally:
+            self.searches += self.searches < FEW_SEARCHES
+            if kept_bytes > KEPT_BYTES_MAX or (self.searches < FEW_SEARCHES and self.program.size <= FEW_STEPS):
+                self._free(automaton)
+                automaton = NULL
+            self._keep(automaton)
         if found == -2:
             raise MemoryError
         return found
 
     def matches(self, str value not None, int64_t most, bint is_apart=False):
-        cdef bytes text
-        cdef int found
-        if self.program.size > most and (self.automaton == NULL or self.automaton.first == NOTHING):
-            return None  # the first state may take more
-        if PyUnicode_IS_ASCII(value):
-            found = self._run(
-                <const uint8_t*>PyUnicode_1BYTE_DATA(value), PyUnicode_GET_LENGTH(value), most, is_apart
-            )
-        else:
-            text = utf8_of(value)
-            found = self._run(<const uint8_t*>PyBytes_AS_STRING(text), PyBytes_GET_SIZE(text), most, is_apart)
+        cdef int found = self._run(value, most, is_apart, None)
         return None if found < 0 else found == 1
+
+    def expected_after_end(self, str value not None, int64_t most):
+        cdef list expected = []
+        return None if self._run(value, most, False, expected) != 0 else expected
+
+
+cdef int _list_expected(Automaton* automaton, list expected) except -1:
+    """Add the characters that follow the assertions which hold at the end of the text that was just searched."""
+    cdef uint32_t i, what
+    if automaton.last != NOTHING and automaton.states[automaton.last].waiting:
+        for i in range(automaton.states[automaton.last].size, automaton.here.size):
+            what = automaton.program.steps[automaton.here.at[i]].what
+            if what & OP == CHAR:
+                expected.append(what >> OP_BITS)
+    return 0

@@ -8,10 +8,11 @@ import random
 import pytest
 
 from amfast._ext.alerts.table import ALL_MARKS, SILENCE_ANCHOR
-from amfast._ext.matching.finder import Finder
-from amfast._ext.matching.pair_tests import Sieve, Wanted
+from amfast._ext.matching.pair_cache import CandidatePairs, Prefilter
 from amfast.config.load import loads
+from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.pattern_set import PatternSet
 from amfast.matching.regex import Pattern
 from amfast.model.flush import Flush
 from amfast.model.flush_alerts import Alerts
@@ -115,7 +116,7 @@ def test_a_pattern_that_comes_later_is_asked_about_no_pair_but_its_own(seed: int
             asked.append((name, value))
             return any(name == its and pattern.matches(value) for its, pattern in wanted)
 
-        side.store.table.silences_want = test = Wanted(wants)
+        side.store.table.silences_want = test = CandidatePairs(wants)
         for _ in range(8):
             found = [place for place, _ in pipeline.alerts.marked(0, len(HOSTS), SILENCE_ANCHOR)]
             every = [pipeline.alerts.labels_at(place) for place in range(len(HOSTS))]
@@ -126,19 +127,22 @@ def test_a_pattern_that_comes_later_is_asked_about_no_pair_but_its_own(seed: int
             ]
             assert len(asked) == len(set(asked))
             new = [(rng.choice(["host", "alertname", "team"]), Pattern(rng.choice(PATTERNS)))]
-            assert test.add(new)
+            assert test.add([(name, pattern.matches) for name, pattern in new])
             wanted += new
 
     run_virtual(scenario)
 
 
-def test_nobody_is_asked_about_pairs_that_a_sieve_rules_out() -> None:
+def test_nobody_is_asked_about_pairs_that_a_prefilter_rules_out() -> None:
     async def scenario(clock: VirtualClock) -> None:
         side, pipeline = await flushed(clock)
         asked: list[tuple[str, str]] = []
-        finder: Finder[int] = Finder()
-        finder.add(0, Pattern("db-1.*").globs, None)
-        side.store.table.silences_want = Wanted(lambda *pair: asked.append(pair), Sieve({"host": finder}))
+        patterns = PatternSet()
+        patterns.add(Pattern("db-1.*"))
+        assert patterns.candidates("web", Budget()) == [], "this compiles the union"
+        side.store.table.silences_want = CandidatePairs(
+            lambda *pair: asked.append(pair), Prefilter({"host": patterns})
+        )
         assert not list(pipeline.alerts.marked(0, len(HOSTS), SILENCE_ANCHOR))
         assert sorted(asked) == [("host", host) for host in HOSTS if host.startswith("db-1")]
 
@@ -146,7 +150,7 @@ def test_nobody_is_asked_about_pairs_that_a_sieve_rules_out() -> None:
 
 
 def test_patterns_are_added_until_it_is_better_to_begin_anew() -> None:
-    test, new = Wanted(lambda _name, _value: False), [("host", Pattern("a.*"))]
+    test, new = CandidatePairs(lambda _name, _value: False), [("host", Pattern("a.*").matches)]
     added = 0
     while test.add(new):
         added += 1

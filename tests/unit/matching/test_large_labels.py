@@ -12,7 +12,7 @@ import pytest
 
 from amfast.events import AlertGrouped, Recording
 from amfast.matching.matcher import Matcher, MatcherMode, MatchType
-from amfast.matching.regex import Pattern, _Search
+from amfast.matching.regex import Pattern
 from amfast.matching.regex_threads import WAIT_MAX_S, LongSearchError, searches
 from amfast.matching.work_queue import WorkQueue
 from amfast.model.flush import Flush
@@ -31,7 +31,7 @@ from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.support.waiting import PATIENCE_S, wait_until
 
-LONG = "it was closed; " * 10_000
+LONG = "it was closed; " * 30_000
 """So long that an expression is searched for in a thread."""
 CONFIG = """
 route:
@@ -48,13 +48,13 @@ inhibit_rules:
 @pytest.fixture
 def may_end(monkeypatch: pytest.MonkeyPatch) -> Iterator[Event]:
     """No search ends before this is set, and this thread is that of the event loop."""
-    event, search = Event(), _Search.apart
+    event, search = Event(), Pattern.apart
 
-    def wait(self: _Search, value: str, most: int) -> bool:
+    def wait(self: Pattern, value: str, most: int) -> bool:
         assert event.wait(PATIENCE_S)
         return search(self, value, most)
 
-    monkeypatch.setattr(_Search, "apart", wait)
+    monkeypatch.setattr(Pattern, "apart", wait)
     monkeypatch.setattr(searches, "event_loop", get_ident())
     monkeypatch.setattr(searches, "_known", {})
     yield event
@@ -236,9 +236,7 @@ def test_a_list_waits_a_second_to_hear_whether_an_alert_is_muted(
 
 def test_a_short_value_may_match_while_it_takes_long_to_find_out(may_end: Event) -> None:
     """The index remembers that. If it heard that the value does not match, it would never ask again."""
-    pattern = Pattern("[^ ]+-[0-9]+ is full")
-    pattern._long._is_hard = True
-    assert pattern.may_match("größe-7 is full")
+    assert Pattern(".*" + "|.*".join(f"h?ost{number}" for number in range(50_000))).may_match("größe-7")
     may_end.set()
 
 

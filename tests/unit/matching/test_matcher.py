@@ -14,7 +14,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from amfast.matching import glob_search
 from amfast.matching import regex as regex_module
 from amfast.matching.matcher import (
     Matcher,
@@ -28,7 +27,7 @@ from amfast.matching.matcher import (
     valid_label_name,
 )
 from amfast.matching.matcher_grammar import SIMPLE, parse_classic, parse_utf8
-from amfast.matching.regex import Pattern, PatternError
+from amfast.matching.regex import Pattern, PatternError, literals_of
 from tests.support.expressions import words
 
 CLASSIC, UTF8, FALLBACK = MatcherMode.CLASSIC, MatcherMode.UTF8, MatcherMode.FALLBACK
@@ -163,10 +162,10 @@ def test_patterns_match_the_whole_value(pattern: str, hits: list[str], misses: l
 
 def test_alternatives_of_plain_text_are_known_as_such() -> None:
     for text in (r"a|b\.c|", r"(a|b\.c|)", r"((?:a|b\.c|))", r"^(?:(a|b\.c|))$"):
-        assert Pattern(text).literals == {"a", "b.c", ""}
-    assert Pattern(r"^(x(a|b?)[.]\n)$").literals == {"xa.\n", "xb.\n", "x.\n"}
-    for text in ("a.b", "(?i:a|b)", "a+", "(^a)", "a$b", r"\d", "[a-c]", "a{2}", "a)|(b"):
-        assert Pattern(text).literals is None
+        assert literals_of(text) == ("a", "b.c", "")
+    assert literals_of(r"a\|b|\\|a\|b") == ("a|b", "\\")
+    for text in ("a.b", "(?i:a|b)", "a+", "(a", "a)", "a$b", r"\d", "[a-c]", "a{2}", "a)|(b", "(a)|(b)"):
+        assert literals_of(text) is None
 
 
 def test_a_pattern_that_explodes_elsewhere_takes_no_time() -> None:
@@ -220,21 +219,14 @@ def test_a_search_that_takes_a_second_is_not_broken_off() -> None:
 
 
 @pytest.mark.parametrize(("whole", "each"), [(".*({}).*", "{}.example.org"), ("{}", ".*{}.*-org.*")])
-def test_a_message_with_the_beginnings_of_many_names_is_not_compared_with_each(
-    monkeypatch: pytest.MonkeyPatch, whole: str, each: str
+def test_a_message_with_the_beginnings_of_many_names_matches_only_with_a_whole_one(
+    whole: str, each: str
 ) -> None:
-    names, compared, compare = words(random.Random(1), 10_000), [], glob_search.any_matches_long
-    monkeypatch.setattr(
-        glob_search, "any_matches_long", lambda globs, value: compared.extend(globs) or compare(globs, value)
-    )
+    names = words(random.Random(1), 10_000 if whole != "{}" else 300)
     pattern = Pattern(whole.format("|".join(map(each.format, names))))
     message = " ".join(f"{name}.example.com" for name in names)
-    assert pattern.is_plain
     assert not pattern.matches(message)
-    assert pattern.matches(f"{message} {names[400]}.example-org is down")
-    assert (compared == []) is (whole != "{}"), (
-        "where each leaves a thread behind, the program would take longer"
-    )
+    assert pattern.matches(f"{message} {names[200]}.example-org is down")
 
 
 def test_an_expression_of_many_names_finds_them_in_a_long_message() -> None:

@@ -12,6 +12,7 @@ import pytest
 
 from amfast.config.types import InhibitRule
 from amfast.matching.matcher import MatcherMode, parse_matchers
+from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.alert import Alert
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import COMPARED_MAX, Inhibitor
@@ -429,11 +430,12 @@ def test_who_has_none_of_the_labels_of_interest_plays_no_part(seed: int) -> None
     rng = random.Random(seed)
     rules = [InhibitRule(any_matchers(rng), any_matchers(rng)) for _ in range(3)]
     inhibitor, _ = build(*rules)
-    sources, targets = inhibitor.source_interests(), inhibitor.target_interests()
+    sources, targets = inhibitor.sources, inhibitor.targets
     alerts = [alert(ends=60, **any_labels(rng)) for _ in range(60)]
 
-    def concerns(interests: tuple[frozenset[tuple[str, str]], bool], one: Alert) -> bool:
-        return interests[1] or not interests[0].isdisjoint(one.labels.items())
+    def concerns(index: MatcherIndex[int], one: Alert) -> bool:
+        pairs = index.needed_pairs()
+        return index.tries_always or any(it in pairs or index.may_match(*it) for it in one.labels.items())
 
     for one in alerts:
         if concerns(sources, one):

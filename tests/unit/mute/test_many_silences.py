@@ -117,31 +117,6 @@ def alike(number: int, now_ns: int) -> Silence:
     return Silence("", (matchers,), now_ns, now_ns + HOUR_NS, 0, "me", "", {})
 
 
-def test_silences_that_only_an_alert_can_tell_apart_are_read_before_there_is_one(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    read: list[object] = []
-    make = module.conditions_of
-    monkeypatch.setattr(module, "conditions_of", lambda specs: read.append(specs) or make(specs))
-
-    async def main(clock: VirtualClock) -> None:
-        slices = Slices(clock)
-        slices.on_work = lambda: asyncio.ensure_future(slices.run())
-        silences, other = build(clock, slices), build(clock, slices)
-        for number in range(ALIKE):
-            silences.set(alike(number, clock.now_ns()))
-        other.load(silences.marshal())
-        for some in (silences, other):
-            while (wait := some.settled_matchers()) is not None:
-                await wait()
-        assert len(read) == 2 * ALIKE
-        for some in (silences, other):
-            assert len(some.silencing({"pod": "a", "zone": "z7"})) == ALIKE - 1
-        assert len(read) == 2 * ALIKE
-
-    run_virtual(main)
-
-
 def test_the_history_hears_of_an_alert_once_however_many_silences_mute_it() -> None:
     async def main(clock: VirtualClock) -> None:
         silences, recording = build(clock), Recording()

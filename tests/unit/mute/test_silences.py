@@ -760,7 +760,7 @@ def test_what_is_read_from_a_file_mutes_as_what_was_made_here() -> None:
         here.load(records)
         for labels in ({"job": "a"}, {"job": "b", "env": "prod"}, {"job": "bc"}, {"env": "x"}, {}):
             assert here.silencing(labels) == there.silencing(labels)
-        assert here.interests() == there.interests()
+        assert here.index.needed_pairs() == there.index.needed_pairs()
         assert list(here.list()) == list(there.list())
         assert here.marshal() == there.marshal() == records
         here.expire("s0")

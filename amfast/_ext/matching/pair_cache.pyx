@@ -1,27 +1,23 @@
 # cython: freethreading_compatible=True
-"""What somebody asks of alerts, worked out once for each pair of a name and a value that any of them has."""
+"""Caches what matchers say of each label pair, as many alerts share a pair and lists are repeated."""
 
 cimport cython
-from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
+from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
 from libc.stdint cimport uint8_t, uint32_t
 from libc.stdlib cimport free
 from libc.string cimport memcmp
 
-from amfast._ext.matching.finder cimport GLANCE_BYTES, Finder
-from amfast._ext.matching.globs cimport any_of
 from amfast._ext.alerts.pool cimport Name, Pair, Pool, is_name
 from amfast._ext.alerts.table cimport PairTest, Row
 from amfast._ext.alerts.verdicts cimport verdicts_refresh
 
 cdef enum:
-    SEARCHED_BYTES = 256  # of a value; of a longer one nobody says at once whether it matches
-    FEW_GLOBS = 8  # of a pattern, which are tried one after the other
+    PREFILTER_BYTES = 256  # a prefilter rules out no longer value
+    PREFILTER_STEPS = 1000  # nor one that takes longer to search, as it runs for all alerts of a request at once
 
 
 @cython.final
 cdef class Condition:
-    """One matcher of a filter; what it says of a pair, and of a row, is worked out once."""
-
     def __cinit__(self, str name, value, bint wants_equal, bint without, matches):
         self.name = name.encode()
         self.is_equality = value is not None
@@ -52,35 +48,35 @@ cdef class Condition:
 
 
 @cython.final
-cdef class Sieve:
-    """Most values of new alerts match nothing. That is seen from their bytes, without a call of Python."""
-
-    def __cinit__(self, dict finders not None, dict named=None):
-        self.finders = finders
-        self.named = {} if named is None else named
+cdef class Prefilter:
+    def __cinit__(self, dict patterns not None, dict literals=None):
+        self.patterns = patterns
+        self.literals = {} if literals is None else literals
 
     cdef bint rules_out(self, Pool pool, uint32_t id) except -1:
         cdef Pair* pair = pool.pairs[id]
         name = pool.name_texts[pair.name]
-        cdef Finder finder = self.finders.get(name)
-        cdef set named = self.named.get(name)
-        if finder is None and named is None:
+        patterns = self.patterns.get(name)
+        cdef set literals = self.literals.get(name)
+        if patterns is None and literals is None:
             return True
-        if pair.value_size > GLANCE_BYTES:
+        cdef tuple unions = () if patterns is None else patterns.unions
+        if unions is None or pair.value_size > PREFILTER_BYTES:
             return False
-        value = PyBytes_FromStringAndSize(<const char*>pair.bytes + pair.value_at, pair.value_size)
-        return (named is None or value not in named) and (finder is None or finder.rules_out(value))
+        value = pool.value_text(id)
+        for union in unions:
+            expected = union.expected_after_end(value, PREFILTER_STEPS)
+            if expected is None or expected:
+                return False
+        return literals is None or value not in literals
 
 
 @cython.final
-cdef class Wanted(PairTest):
-    """Which label pairs somebody asks for; what is found of a pair is noted.
+cdef class CandidatePairs(PairTest):
+    """A pair that matches nothing is cached as ``NO`` plus the number of patterns that had been added by then."""
 
-    A pair that nobody asks for is noted as ``NO`` and the number of patterns that were added by then.
-    """
-
-    def __cinit__(self, wants, Sieve sieve=None):
-        self.wants, self.sieve = wants, sieve
+    def __cinit__(self, may_match, Prefilter prefilter=None):
+        self.may_match, self.prefilter = may_match, prefilter
         self.added = []
 
     def __dealloc__(self):
@@ -97,8 +93,8 @@ cdef class Wanted(PairTest):
             if verdict == UNKNOWN:
                 self.asked += 1
                 verdict = latest
-                if self.sieve is None or not self.sieve.rules_out(pool, pairs[i]):
-                    if self.wants(pool.name_texts[pool.pairs[pairs[i]].name], pool.value_text(pairs[i])):
+                if self.prefilter is None or not self.prefilter.rules_out(pool, pairs[i]):
+                    if self.may_match(pool.name_texts[pool.pairs[pairs[i]].name], pool.value_text(pairs[i])):
                         verdict = YES
                 self.verdicts.by_id[pairs[i]] = verdict
             elif verdict != YES:
@@ -109,32 +105,21 @@ cdef class Wanted(PairTest):
         return False
 
     cdef uint8_t _ask_added(self, Pool pool, uint32_t id, uint8_t verdict) except *:
-        """Ask about a pair only the patterns that were added since somebody asked about it."""
-        cdef Pair* pair = pool.pairs[id]
-        cdef Name* name = &pool.names[pair.name]
-        cdef const uint8_t* value = pair.bytes + pair.value_at
+        """Try only the patterns that were added after the verdict on a pair was cached."""
+        cdef Name* name = &pool.names[pool.pairs[id].name]
         cdef Py_ssize_t i, count = len(self.added)
-        cdef bytes known
+        cdef bytes its_name
         for i in range(verdict - NO, count):
-            known = <bytes>(<tuple>self.added[i])[0]
-            if not is_name(name, <const uint8_t*>PyBytes_AS_STRING(known), PyBytes_GET_SIZE(known)):
-                continue
-            pattern = (<tuple>self.added[i])[1]
-            if pair.value_size > SEARCHED_BYTES:
-                return YES
-            # Only the globs of a plain pattern can be compared with a value. Others disregard case and newlines.
-            if pattern.is_plain and len(<list>pattern.globs) <= FEW_GLOBS:
-                if any_of(pattern.globs, PyBytes_FromStringAndSize(<const char*>value, pair.value_size)):
-                    return YES
-            else:
+            its_name, may_match = <tuple>self.added[i]
+            if is_name(name, <const uint8_t*>PyBytes_AS_STRING(its_name), PyBytes_GET_SIZE(its_name)):
                 self.asked += 1
-                if pattern.may_match(pool.value_text(id)):
+                if may_match(pool.value_text(id)):
                     return YES
         return <uint8_t>(NO + count)
 
-    def add(self, list pairs not None):
-        if NO + len(self.added) + len(pairs) > 0xFF:
+    def add(self, list tests not None):
+        if NO + len(self.added) + len(tests) > 0xFF:
             return False
-        for name, pattern in pairs:
-            self.added.append((name.encode(), pattern))
+        for name, may_match in tests:
+            self.added.append((name.encode(), may_match))
         return True

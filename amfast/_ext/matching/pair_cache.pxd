@@ -1,4 +1,4 @@
-# Tests of label pairs, for listings and whoever else asks much about many alerts.
+# Results that are cached for each label pair of the pool.
 
 cimport cython
 from libc.stdint cimport uint8_t, uint32_t
@@ -45,15 +45,15 @@ cdef class Condition:
         return self.without
 
 @cython.final
-cdef class Sieve:
-    cdef dict finders, named  # by the name of a label
+cdef class Prefilter:
+    cdef dict patterns, literals  # by the name of a label
 
     cdef bint rules_out(self, Pool pool, uint32_t id) except -1
 
-cdef class Wanted(PairTest):
-    cdef object wants
-    cdef Sieve sieve
-    cdef list added  # names in UTF-8, and patterns that are wanted besides since it was made
+cdef class CandidatePairs(PairTest):
+    cdef object may_match
+    cdef Prefilter prefilter
+    cdef list added  # label names in UTF-8, each with the test of a pattern that came later
     cdef Verdicts verdicts
     cdef uint32_t asked  # how often, so far
 

@@ -1,0 +1,273 @@
+"""Finds the lists of matchers that labels fulfil, among thousands: those of silences, inhibition rules or routes.
+
+A list is filed under what one of its matchers needs: a label with a certain value, or with a value that matches a
+pattern. The index only proposes candidates. Whether a candidate matches is always decided by its matchers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from typing import Final, Generic, TypeVar
+
+from amfast.matching.budget import Budget
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.pattern_set import PatternSet
+from amfast.matching.regex import Pattern, PatternError, literals_of
+from amfast.model.labels import Labels
+
+T = TypeVar("T", bound=Hashable)
+
+Pair = tuple[str, str]
+"""The name and the value of a label."""
+Key = tuple[str, str | Pattern]
+"""A label pair, or the name of a label and a pattern that its value matches."""
+Needs = tuple[tuple[Key, ...], ...]
+"""For each matcher of a list that needs a label, the keys of which an alert must have one."""
+MatcherSets = Sequence[Sequence[Matcher]]
+"""Lists of matchers, of which labels must fulfil one altogether."""
+
+BUCKET_MAX: Final = 8
+"""Where more items share a key, they are filed again by what else they need."""
+DEPTH_MAX: Final = 4
+CHANGES_KEPT: Final = 2048
+PAIR_CHARS_MAX: Final = 256
+"""A longer value is not searched on its own, but only when the whole alert is matched."""
+
+
+def needs_of(matchers: Iterable[Matcher]) -> Needs:
+    """What labels need to fulfil a list of matchers."""
+    needs: list[tuple[Key, ...]] = []
+    for matcher in matchers:
+        if matcher.type is MatchType.EQUAL and matcher.value:
+            needs.append(((matcher.name, matcher.value),))
+        elif matcher.type is MatchType.REGEXP and (values := filed_by(matcher.value)):
+            needs.append(tuple([(matcher.name, value) for value in values]))
+    return tuple(needs)
+
+
+def filed_by(text: str) -> tuple[str | Pattern, ...] | None:
+    """The few values that an expression matches, or else its pattern. None if it is invalid or needs no label."""
+    literals = literals_of(text)
+    if literals is not None:
+        return None if "" in literals else literals
+    try:
+        pattern = Pattern(text)
+    except PatternError:
+        return None
+    return None if pattern.matches("") else (pattern,)
+
+
+def fulfils_any(sets: MatcherSets, labels: Labels) -> bool:
+    """Whether labels fulfil all matchers of at least one list."""
+    for matchers in sets:
+        for matcher in matchers:
+            if not matcher.matches_labels(labels):
+                break
+        else:
+            return True
+    return False
+
+
+class _Node(Generic[T]):
+    """Items by the keys that they need. A bucket is a tuple of a few items, or a node of its own."""
+
+    __slots__ = ("always", "buckets", "items", "path")
+
+    def __init__(self, path: tuple[Key, ...] = ()) -> None:
+        self.path = path
+        """Alerts come to this node by these keys."""
+        self.buckets: dict[str, dict[str | Pattern, tuple[T, ...] | _Node[T]]] = {}
+        self.always: dict[T, None] = {}
+        """These items need nothing further."""
+        self.items: set[T] = set()
+        """All items at or below an inner node."""
+
+    def bucket(self, key: Key) -> tuple[T, ...] | _Node[T]:
+        by_value = self.buckets.get(key[0])
+        return () if by_value is None else by_value.get(key[1], ())
+
+    def usable(self, needs: Needs) -> Needs:
+        """The needs by which this node can file. Lists of values would multiply if inner nodes used them."""
+        if not self.path:
+            return needs
+        if len(self.path) >= DEPTH_MAX:
+            return ()
+        return tuple([keys for keys in needs if len(keys) == 1 and keys[0] not in self.path])
+
+    def rank(self, keys: tuple[Key, ...]) -> tuple[int, int, bool, bool]:
+        """Sorts first the need that the fewest items share, and then the one that the fewest alerts may have."""
+        sharing = max([len(one.items if isinstance(one, _Node) else one) for one in map(self.bucket, keys)])
+        name, value = keys[0]
+        return sharing, len(keys), isinstance(value, Pattern), name == "alertname"
+
+    def collect(self, found: list[T], labels: Labels, proposed: Mapping[str, Sequence[Pattern]]) -> None:
+        found += self.always
+        for name in self.buckets if len(self.buckets) < len(labels) else labels:
+            if name in labels and (by_value := self.buckets.get(name)) is not None:
+                keys: list[str | Pattern] = [labels[name], *proposed.get(name, ())]
+                for key in keys:
+                    bucket = by_value.get(key)
+                    if isinstance(bucket, tuple):
+                        found += bucket
+                    elif bucket is not None:
+                        bucket.collect(found, labels, proposed)
+
+
+class MatcherIndex(Generic[T]):
+    """Items with lists of matchers. A look-up costs by the labels and by what nearly matches, not by the items."""
+
+    def __init__(self, load: Callable[[T], MatcherSets] | None = None) -> None:
+        """``load`` gives the matchers of an item that came by :meth:`file`, when they are first needed."""
+        self._load = load
+        self._root: _Node[T] = _Node()
+        self._needs: dict[T, tuple[Needs, ...]] = {}
+        self._sets: dict[T, MatcherSets] = {}
+        self._changed: list[Key] = []
+        self.patterns: dict[str, PatternSet] = {}
+        """The patterns among the keys, by the name of their label."""
+        self.changes = 0
+        """Counts the keys that came to be needed, and those that no longer are."""
+        self.tried = 0
+        """Counts how often the matchers of an item were tried."""
+
+    def __contains__(self, item: T) -> bool:
+        return item in self._needs
+
+    def add(self, item: T, matchers: Sequence[Matcher]) -> None:
+        """File an item under a list of matchers, beside the lists that it has."""
+        self._sets[item] = (*self._sets.get(item, ()), matchers)
+        self.file(item, needs_of(matchers))
+
+    def file(self, item: T, needs: Needs) -> None:
+        """File an item by what one of its lists needs, without its matchers. Most silences never need them."""
+        self._needs[item] = (*self._needs.get(item, ()), needs)
+        self._file(self._root, item, needs)
+
+    def _file(self, node: _Node[T], item: T, needs: Needs) -> None:
+        usable = node.usable(needs)
+        if node.path:
+            node.items.add(item)
+        if not usable:
+            node.always[item] = None
+            return
+        for key in usable[0] if len(usable) == 1 else min(usable, key=node.rank):
+            name, value = key
+            by_value = node.buckets.setdefault(name, {})
+            bucket = by_value.get(value, ())
+            if not bucket:
+                self._note_key(node, key, is_new=True)
+            if isinstance(bucket, _Node):
+                self._file(bucket, item, needs)
+            elif item in bucket:
+                continue
+            elif len(bucket) < BUCKET_MAX:
+                by_value[value] = (*bucket, item)
+            else:
+                inner = by_value[value] = _Node((*node.path, key))
+                for one in (*bucket, item):
+                    for its_needs in self._needs[one]:
+                        self._file(inner, one, its_needs)
+
+    def remove(self, item: T) -> None:
+        """Take out an item with all its lists, if it is there."""
+        self._sets.pop(item, None)
+        self._remove(self._root, item, self._needs.pop(item, ()))
+
+    def _remove(self, node: _Node[T], item: T, all_needs: Sequence[Needs]) -> None:
+        node.always.pop(item, None)
+        node.items.discard(item)
+        for key in {key for needs in all_needs for keys in node.usable(needs) for key in keys}:
+            name, value = key
+            bucket = node.bucket(key)
+            if item not in (bucket.items if isinstance(bucket, _Node) else bucket):
+                continue
+            if isinstance(bucket, _Node):
+                self._remove(bucket, item, all_needs)
+                is_empty = not bucket.items
+            else:
+                node.buckets[name][value] = tuple([one for one in bucket if one != item])
+                is_empty = len(bucket) == 1
+            if is_empty:
+                del node.buckets[name][value]
+                if not node.buckets[name]:
+                    del node.buckets[name]
+                self._note_key(node, key, is_new=False)
+
+    def _note_key(self, node: _Node[T], key: Key, *, is_new: bool) -> None:
+        """Keep the patterns and the log of changes up to date when a bucket comes or goes."""
+        name, value = key
+        if isinstance(value, Pattern):
+            if name not in self.patterns:
+                self.patterns[name] = PatternSet()
+            if is_new:
+                self.patterns[name].add(value)
+            else:
+                self.patterns[name].remove(value)
+                if not self.patterns[name]:
+                    del self.patterns[name]
+        if node is self._root:
+            self.changes += 1
+            self._changed.append(key)
+            if len(self._changed) > 2 * CHANGES_KEPT:
+                del self._changed[:CHANGES_KEPT]
+
+    # Matching
+
+    def candidates(self, labels: Labels, budget: Budget | None = None) -> list[T]:
+        """All items that match, and perhaps others, in no order. An item with several lists may come twice."""
+        proposed = {}
+        for name, patterns in self.patterns.items():
+            if name in labels:
+                budget = budget or Budget()
+                proposed[name] = patterns.candidates(labels[name], budget)
+        found: list[T] = []
+        self._root.collect(found, labels, proposed)
+        return found
+
+    def matching(self, labels: Labels) -> list[T]:
+        """The :meth:`candidates` that match."""
+        return self.select(self.candidates(labels), labels)
+
+    def select(self, items: Sequence[T], labels: Labels) -> list[T]:
+        """Those of some items that match."""
+        self.tried += len(items)
+        return [item for item in items if fulfils_any(self.sets_of(item), labels)]
+
+    def sets_of(self, item: T) -> MatcherSets:
+        """The matchers of an item. An item that is not there has none."""
+        sets = self._sets.get(item)
+        if sets is None:
+            if self._load is None or item not in self._needs:
+                return ()
+            sets = self._sets[item] = self._load(item)
+        return sets
+
+    # What alerts need to match anything
+
+    @property
+    def tries_always(self) -> bool:
+        """Whether some items may match whatever the labels are."""
+        return bool(self._root.always)
+
+    def needed_pairs(self) -> frozenset[Pair]:
+        """An alert needs one of these pairs, or one for which :meth:`may_match`, unless :attr:`tries_always`."""
+        buckets = self._root.buckets
+        return frozenset([(name, one) for name in buckets for one in buckets[name] if isinstance(one, str)])
+
+    def may_match(self, name: str, value: str) -> bool:
+        """Whether a pair may match a pattern by which an item is filed. In doubt it may."""
+        patterns, by_value = self.patterns.get(name), self._root.buckets.get(name)
+        if patterns is None or by_value is None:
+            return False
+        return len(value) > PAIR_CHARS_MAX or any(
+            one in by_value and one.may_match(value) for one in patterns.candidates(value, Budget())
+        )
+
+    def changed_since(self, changes: int) -> tuple[list[Key], set[Key]] | None:
+        """The keys that came and those that went since :attr:`changes` had a value. None if that is too long ago."""
+        count = self.changes - changes
+        if count > len(self._changed):
+            return None
+        keys = set(self._changed[len(self._changed) - count :])
+        came = [key for key in keys if self._root.bucket(key)]
+        return came, keys.difference(came)

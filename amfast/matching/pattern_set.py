@@ -1,0 +1,124 @@
+r"""Proposes which of many patterns may match a value. The patterns themselves decide.
+
+Many patterns are compiled into one expression, their union, in which each alternative ends with ``\z`` and a
+character of its own. One search of the value then shows which of these characters could follow its end. So the index
+has no syntax or semantics of its own. Where a union cannot answer quickly, all its patterns are candidates.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Final
+
+from amfast._ext.matching.regex_search import Regex
+from amfast.matching.budget import Budget
+from amfast.matching.regex import Pattern
+
+SHARD_PATTERNS: Final = 1024
+SHARD_COST: Final = 65_536
+"""A union of this cost is compiled in a millisecond. A new pattern has only the last union compiled again."""
+PATTERN_COST_MAX: Final = SHARD_COST // 8
+"""A pattern that costs more to compile is in no union, and is always a candidate."""
+_FIRST_TAG: Final = 0xF0000
+
+
+class _Shard:
+    """Some patterns and their union. A removed pattern leaves a gap, so that the union stays usable."""
+
+    __slots__ = ("cost", "count", "is_compiled", "patterns", "union")
+
+    def __init__(self) -> None:
+        self.patterns: list[Pattern | None] = []
+        self.count = self.cost = 0
+        self.union: Regex | None = None
+        self.is_compiled = False
+
+    def compile(self) -> None:
+        alternatives = "|".join(
+            [f"(?:{one.text})\\z{chr(tag)}" for tag, one in enumerate(self.patterns, _FIRST_TAG) if one]
+        )
+        union = None
+        with suppress(ValueError):  # A pattern may be nested so deeply that no further group fits around it.
+            union = Regex(f"^(?:{alternatives})".encode())
+        self.union, self.is_compiled = union, True
+
+    def candidates(self, value: str, budget: Budget) -> list[Pattern]:
+        if not self.is_compiled:
+            self.compile()
+        tags = None
+        if self.union is not None:
+            tags = self.union.expected_after_end(value, budget.left)
+            budget.left -= self.union.last_cost
+        if tags is None:
+            return [one for one in self.patterns if one]
+        # A pattern that ends like an alternative of the union can name any character, even twice.
+        places = {tag - _FIRST_TAG for tag in tags if 0 <= tag - _FIRST_TAG < len(self.patterns)}
+        return [one for place in places if (one := self.patterns[place])]
+
+
+class PatternSet:
+    """Valid patterns, each as often as it was added."""
+
+    __slots__ = ("_always", "_counts", "_places", "_shards", "unions")
+
+    def __init__(self) -> None:
+        self._counts: dict[Pattern, int] = {}
+        self._always: dict[Pattern, None] = {}
+        self._shards: list[_Shard] = []
+        self._places: dict[Pattern, tuple[_Shard, int]] = {}
+        self.unions: tuple[Regex, ...] | None = None
+        """The compiled unions, if they cover all patterns. A ``Prefilter`` searches them itself."""
+
+    def __len__(self) -> int:
+        return len(self._counts)
+
+    def add(self, pattern: Pattern) -> None:
+        count = self._counts[pattern] = self._counts.get(pattern, 0) + 1
+        if count > 1:
+            return
+        self.unions = None
+        if pattern.is_whole and pattern.compile_cost <= PATTERN_COST_MAX:
+            self._append(pattern)
+        else:
+            self._always[pattern] = None
+
+    def _append(self, pattern: Pattern) -> None:
+        last = self._shards[-1] if self._shards else None
+        if last is None or len(last.patterns) >= SHARD_PATTERNS or last.cost >= SHARD_COST:
+            if last is not None and not last.is_compiled:
+                last.compile()  # Otherwise the next search would have to compile any number of unions.
+            last = _Shard()
+            self._shards.append(last)
+        self._places[pattern] = last, len(last.patterns)
+        last.patterns.append(pattern)
+        last.count += 1
+        last.cost += pattern.compile_cost
+        last.is_compiled = False
+
+    def remove(self, pattern: Pattern) -> None:
+        """Undo one :meth:`add`. Raises KeyError."""
+        count = self._counts.pop(pattern) - 1
+        if count:
+            self._counts[pattern] = count
+            return
+        self.unions = None
+        if pattern in self._always:
+            del self._always[pattern]
+            return
+        shard, place = self._places.pop(pattern)
+        shard.patterns[place] = None
+        shard.count -= 1
+        if 2 * shard.count < len(shard.patterns):
+            self._shards.remove(shard)
+            for one in filter(None, shard.patterns):
+                self._append(one)
+
+    def candidates(self, value: str, budget: Budget) -> list[Pattern]:
+        """All patterns that match a value, and perhaps others, in no order. A spent budget only makes them more."""
+        found = list(self._always)
+        for shard in self._shards:
+            found += shard.candidates(value, budget)
+        if self.unions is None and not self._always:
+            unions = tuple([shard.union for shard in self._shards if shard.union is not None])
+            self.unions = unions if len(unions) == len(self._shards) else None
+        return found
