@@ -10,6 +10,7 @@ import _ssl
 import ctypes
 import ssl
 from collections.abc import Sequence
+from functools import cache
 from typing import Final
 
 from amfast.model.errors import AmfastError
@@ -20,8 +21,6 @@ _VERIFY_PEER: Final = 0x01
 _FAIL_WITHOUT: Final = 0x02
 
 _Verify = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_int, ctypes.c_void_p)
-_TAKE_ANY: Final = _Verify(lambda _is_good, _store: 1)
-"""This must live as long as the process, because contexts may call it."""
 
 
 def set_curves(context: ssl.SSLContext, names: Sequence[str]) -> None:
@@ -39,7 +38,16 @@ def take_any_certificate(context: ssl.SSLContext) -> None:
     verify = _library("client_auth_type").SSL_CTX_set_verify
     verify.argtypes = (ctypes.c_void_p, ctypes.c_int, _Verify)
     verify.restype = None
-    verify(_pointer(context), _VERIFY_PEER | _FAIL_WITHOUT, _TAKE_ANY)
+    verify(_pointer(context), _VERIFY_PEER | _FAIL_WITHOUT, _accept_any())
+
+
+@cache
+def _accept_any() -> object:
+    """The callback that accepts every certificate. It lives as long as the process, because contexts keep its address.
+
+    It is made at its first use, as it needs executable memory, which a hardened service may be denied.
+    """
+    return _Verify(lambda _is_good, _store: 1)
 
 
 def _library(key: str) -> ctypes.CDLL:
