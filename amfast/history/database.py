@@ -70,6 +70,8 @@ class Database:
         self._room = Room(size_max)
         """The room for the change that is under way."""
         self._aside_size = self._page_size = self._too_large = 0
+        self._database_spare = self._journal_spare = 0
+        """The files may grow by at least so many bytes. They are measured only when this is used up."""
         self._block: Block | None = None
         """The last row, to which later entries are added."""
         self._alerts: SaidAlerts | None = None
@@ -182,11 +184,15 @@ class Database:
         On a full disk the journal is in memory, or nothing could be deleted. A crash then may damage the database.
         """
         self._room, self._aside_size = room, self._files.aside_size()
+        self._database_spare = self._journal_spare = 0
         self.connection.execute(f"PRAGMA journal_mode = {'MEMORY' if room.is_disk_full else 'TRUNCATE'}")
 
     def _make_room(self, size: int) -> None:
         """Forget the oldest entries until so many bytes can be stored."""
-        while self.size + size + self._aside_size > self._room.database:
+        while True:
+            self._database_spare = self._room.database - self._aside_size - self.size
+            if size <= self._database_spare:
+                return
             if self._aside_size:
                 self._files.remove_aside()
                 self._aside_size = 0
@@ -196,7 +202,8 @@ class Database:
                 return
 
     def _commit_if_large(self) -> None:
-        if self._files.journal_size() * _JOURNAL_SHARE > self._room.journal:
+        self._journal_spare = self._room.journal // _JOURNAL_SHARE - self._files.journal_size()
+        if self._journal_spare < 0:
             self._commit()
 
     def _commit(self) -> None:
@@ -263,9 +270,14 @@ class Database:
         if size > self._room.database // 2:
             self._too_large += row.count
             return
-        self._make_room(size + size // 256 + _ROW_PAGES * self._page_size)
+        size += size // 256 + _ROW_PAGES * self._page_size
+        if size > self._database_spare:
+            self._make_room(size)
         self.connection.execute(how, values)
-        self._commit_if_large()
+        self._database_spare -= size
+        self._journal_spare -= size + FULL_BYTES  # The row may replace an earlier version, which was not full.
+        if self._journal_spare < 0:
+            self._commit_if_large()
 
     # Where other programs and lives are involved
 
