@@ -101,8 +101,8 @@ def _on_signals(stop: Callable[[], None]) -> None:
 
 def _in_loop(work: Coroutine[Any, Any, _T]) -> _T:
     factory: Callable[[], asyncio.AbstractEventLoop] | None = None
-    with contextlib.suppress(ImportError):  # Windows has no such signals
-        import uvloop  # noqa: PLC0415
+    with contextlib.suppress(ImportError):
+        import uvloop  # noqa: PLC0415 - not every platform has it
 
         factory = uvloop.new_event_loop
     with asyncio.Runner(loop_factory=factory) as runner:
