@@ -12,7 +12,7 @@ _MAPPED_PREFIX = bytes(10) + b"\xff\xff"
 
 
 def split_host_port(text: str, what: str) -> tuple[str, int]:
-    """``host:port`` or ``[v6]:port`` into its parts; ``what`` names the value in the error.
+    """Split ``host:port`` or ``[v6]:port`` into its parts. ``what`` names the value in the error.
 
     Raises AmfastError.
     """
@@ -28,7 +28,7 @@ def split_host_port(text: str, what: str) -> tuple[str, int]:
 
 
 def parse_ip(host: str) -> bytes | None:
-    """The bytes of a literal IP address in their shortest form; None for anything else."""
+    """Return the bytes of a literal IP address in their shortest form; None for anything else."""
     for family in (socket.AF_INET, socket.AF_INET6):
         try:
             return shortest(socket.inet_pton(family, host))
@@ -38,27 +38,27 @@ def parse_ip(host: str) -> bytes | None:
 
 
 def shortest(ip: bytes) -> bytes:
-    """An IPv4 address inside IPv6 (``::ffff:…``) as its 4 bytes."""
+    """Return an IPv4 address inside IPv6 (``::ffff:…``) as its 4 bytes."""
     return ip[12:] if ip.startswith(_MAPPED_PREFIX) else ip
 
 
 def format_ip(ip: bytes) -> str:
-    """``ip`` of 4 or 16 bytes as text, an IPv4 address inside IPv6 as IPv4."""
+    """Return ``ip`` of 4 or 16 bytes as text, an IPv4 address inside IPv6 as IPv4."""
     ip = shortest(ip)
     return socket.inet_ntop(socket.AF_INET if len(ip) == _IPV4_BYTES else socket.AF_INET6, ip)
 
 
 def format_address(ip: bytes, port: int) -> str:
-    """``ip:port``, an IPv6 address in brackets."""
+    """Return ``ip:port``, an IPv6 address in brackets."""
     text = format_ip(ip)
     return f"[{text}]:{port}" if ":" in text else f"{text}:{port}"
 
 
 def is_unspecified(ip: bytes) -> bool:
-    """True for ``0.0.0.0`` and ``::``."""
+    """Return whether ``ip`` is ``0.0.0.0`` or ``::``."""
     return not any(ip)
 
 
 def is_loopback(ip: bytes) -> bool:
-    """True for 127/8 and ``::1``."""
+    """Return whether ``ip`` is in 127/8 or is ``::1``."""
     return ip[0] == 127 if len(ip) == _IPV4_BYTES else ip == bytes(15) + b"\x01"  # noqa: PLR2004 - 127/8

@@ -1,4 +1,4 @@
-"""Chooses the address that other members are told (docs/alertmanager/gossip.md, Advertised address)."""
+"""Chooses the address that is advertised to other members (docs/alertmanager/gossip.md, Advertised address)."""
 
 from __future__ import annotations
 
@@ -36,10 +36,10 @@ _PRIVATE = (
 def advertise_ip(
     listen_ip: bytes, advertise_host: str, interfaces: Interfaces, *, allow_public: bool
 ) -> bytes:
-    """The address to advertise, in its shortest form.
+    """Return the address to advertise, in its shortest form.
 
-    ``advertise_host`` is the flag's host or empty. Raises AmfastError when it is no IP address, or when there
-    is no flag and no interface has a fitting address.
+    ``advertise_host`` is the flag's host or empty. Raises AmfastError when it is no IP address, or when there is no
+    flag and no interface has a fitting address.
     """
     if advertise_host:
         ip = parse_ip(advertise_host)

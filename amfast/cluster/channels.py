@@ -1,6 +1,6 @@
-"""Finds the state that a gossip message is for, and the way by which an update travels.
+"""Routes gossip messages to their states, and chooses whether an update goes by gossip or by TCP.
 
-States have names, and nothing here looks into them. See docs/alertmanager/gossip.md, User messages.
+States have names, and this module does not look into them. See docs/alertmanager/gossip.md, User messages.
 """
 
 from __future__ import annotations
@@ -20,28 +20,28 @@ from amfast.model.metric import Histogram
 from amfast.runtime.slices import STEP_BYTES, Slices, completed, exhaust
 
 GOSSIP_BYTES_MAX = 700
-"""The longest Part that travels by gossip: half of a packet. A longer one goes by TCP and is never passed on."""
+"""A Part of up to half a packet travels by gossip. A longer one goes by TCP and is never passed on."""
 
 OVERSIZE_QUEUE_MAX = 200
 
 STATE_BYTES_MAX = 20 << 20
-"""The longest full state, or Part by TCP, that any receiver takes."""
+"""No peer accepts a longer full state, or a longer Part by TCP."""
 
 HEADS_BYTES_MAX = 1 << 10
-"""So much room is kept for what stands before the parts of a full state."""
+"""This much room is kept for the headers that precede the parts of a full state."""
 
 
 class State(Protocol):
-    """What a channel replicates."""
+    """A state that a channel replicates."""
 
     def marshalling(self) -> Iterator[bytes]:
-        """All records, delimited, in pieces of a few hundred kilobytes at most, but for longer records."""
+        """Yield all records, delimited, in pieces of a few hundred kilobytes. Only a longer record makes more."""
         ...
 
     def merge(self, data: bytes) -> int:
-        """Take the records that are newer.
+        """Merge the records that are newer, and return how many changed something.
 
-        Gives how many changed something. Raises ValueError and merges nothing if undecodable.
+        Raises ValueError and merges nothing if the data cannot be decoded.
         """
         ...
 
@@ -80,7 +80,7 @@ class Channel:
         self.propagated = 0
         self._channels = channels
         self._next = 0
-        """The piece with which the next part of a state begins that is too large to be sent whole."""
+        """If the state is too large to be sent whole, the next exchange begins with the piece at this index."""
 
     def broadcast(self, data: bytes) -> None:
         """Send one delimited record to every member: by gossip if it is small enough, else by TCP."""
@@ -94,7 +94,7 @@ class Channel:
             self._channels.on_oversize(self)
 
     def part_of(self, pieces: list[bytes], room: int) -> list[bytes]:
-        """As many of them as there is room for. The next part goes on behind this one, until all were sent."""
+        """Return as many pieces as fit into ``room``. The next call continues after them, so all are sent in time."""
         first = self._next % len(pieces)
         part = []
         for piece in pieces[first:] + pieces[:first]:
@@ -102,7 +102,7 @@ class Channel:
             if room < 0:
                 break
             part.append(piece)
-        self._next = first + max(len(part), 1)  # what there is never room for is passed over
+        self._next = first + max(len(part), 1)  # A piece that never fits is skipped.
         return part
 
     def merge(self, data: bytes) -> None:
@@ -143,7 +143,7 @@ class Channels:
         self._may_warn = may_warn
         self._slices = slices
         self._merging: deque[Iterator[None]] = deque()
-        """The last states that came, some of which may still be merged."""
+        """These are the most recently received states. Some of them may still be merging."""
 
     def settled(self) -> Callable[[], Awaitable[object]] | None:
         """Something to call and wait for until all states that came are merged; None if they are."""
@@ -154,7 +154,7 @@ class Channels:
         return channel
 
     def local_state(self) -> bytes:
-        """The full state for a push/pull; empty while there are no channels."""
+        """Return the full state for a push/pull; empty while there are no channels."""
         return b"".join(completed(self.gathering()))
 
     def gathering(self) -> Generator[None, None, list[bytes]]:
@@ -178,9 +178,9 @@ class Channels:
         return state
 
     def _make_fit(self, parts: dict[str, list[bytes]]) -> None:
-        """Leave out of a state that is longer than any receiver takes what the next exchanges will bring.
+        """Cut a state that is longer than peers accept.
 
-        Then the members arrive, and all records in time.
+        The list of members then still arrives, and later exchanges bring the remaining records.
         """
         room = STATE_BYTES_MAX - HEADS_BYTES_MAX
         by_length = sorted(parts, key=lambda key: _length(parts[key]))
@@ -193,7 +193,7 @@ class Channels:
             room -= _length(parts[key])
 
     def receive_update(self, part: bytes) -> None:
-        """Take a user message of any origin. Errors are logged."""
+        """Merge a user message, whether it came by UDP or by TCP. Errors are logged."""
         self.update.count_received(len(part))
         try:
             key, data = decode_part(part)
@@ -209,9 +209,9 @@ class Channels:
             self._warn("merge broadcast", error, key)
 
     def receive_full_state(self, state: bytes) -> None:
-        """Take the user state of a push/pull.
+        """Merge the user state of a push/pull.
 
-        A part that cannot be decoded ends it; one with an unknown name is skipped.
+        A part that cannot be decoded ends the merge. A part with an unknown name is skipped.
         """
         self.full_state.count_received(len(state))
         try:

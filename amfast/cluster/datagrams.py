@@ -38,7 +38,7 @@ class OneByOne:
                 packet, address = self._sock.recvfrom(_DATAGRAM_BYTES_MAX)
             except BlockingIOError:
                 break
-            except OSError:  # an earlier datagram was refused; the socket still works
+            except OSError:  # An earlier datagram was refused, but the socket still works.
                 continue
             ip = parse_ip(address[0].partition("%")[0])
             if ip is not None:
@@ -50,12 +50,12 @@ class OneByOne:
             host = format_ip(ip)
             if self._sock.family == socket.AF_INET6 and ":" not in host:
                 host = "::ffff:" + host
-            with suppress(OSError):  # the datagram is lost, as datagrams may be
+            with suppress(OSError):  # The datagram is lost, which the protocol tolerates.
                 self._sock.sendto(packet, (host, port))
 
 
 def datagrams_of(sock: socket.socket) -> Datagrams:
-    """The fastest implementation that works on this system."""
+    """Return the fastest implementation that works on this system."""
     if udp.AVAILABLE:
         return udp.UdpSocket(sock.fileno(), sock.family == socket.AF_INET6)
     return OneByOne(sock)

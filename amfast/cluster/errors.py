@@ -6,7 +6,7 @@ import os
 
 
 def describe(error: Exception) -> str:
-    """Why an exchange failed, in the same words for every event loop."""
+    """Return why an exchange failed, in the same words for every event loop."""
     if isinstance(error, TimeoutError):
         return "timed out"
     if isinstance(error, OSError) and error.errno is not None and error.errno > 0:

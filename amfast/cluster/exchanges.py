@@ -37,7 +37,7 @@ class Exchanges:
         self._log = log
 
     async def join(self, ip: bytes, port: int) -> None:
-        """One push/pull with join intent. Raises OSError, RemoteError."""
+        """Run one push/pull with join intent. Raises OSError and RemoteError."""
         await self._push_pull(ip, port, join=True)
 
     async def dial(self, dial: Dial) -> None:
@@ -76,7 +76,7 @@ class Exchanges:
         self._node.take_push_pull(reply)
         self._pump()
         if (wait := self._node.channels.settled()) is not None:
-            await wait()  # who is asked next gets what has come
+            await wait()  # The next peer then gets the state that was just received.
 
     async def _ping(self, dial: Dial) -> None:
         timeout_s = (dial.deadline_us - self._clock.monotonic_us()) / _US

@@ -20,13 +20,13 @@ _IPV6_ROUTES = Path("/proc/net/ipv6_route")
 
 
 def interface_addresses() -> list[InterfaceAddress]:
-    """The main IPv4 address and all IPv6 addresses of every interface that is up; empty when unknown."""
+    """Return the main IPv4 address and all IPv6 addresses of every interface that is up; empty when unknown."""
     default_names = _default_route_names()
     addresses: list[InterfaceAddress] = []
     up: set[str] = set()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
         for _, name in socket.if_nameindex():
-            with suppress(OSError):  # an interface may have no IPv4 address, or vanish meanwhile
+            with suppress(OSError):  # An interface may have no IPv4 address, or vanish meanwhile.
                 (flags,) = struct.unpack_from("H", _ask(sock, _SIOCGIFFLAGS, name), 16)
                 if not flags & _IFF_UP:
                     continue

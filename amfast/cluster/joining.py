@@ -20,10 +20,10 @@ from amfast.cluster.resolve import Lookup, resolve, resolve_peers
 from amfast.runtime.clock import Clock
 
 Exchange = Callable[[bytes, int], Awaitable[None]]
-"""One push/pull with join intent with an IP address and port. Raises OSError, RemoteError."""
+"""This runs one push/pull with join intent with an IP address and port. Raises OSError and RemoteError."""
 
 _UNKNOWN: Final = (socket.EAI_NONAME, socket.EAI_NODATA)
-"""What name servers say of a host that is not there. Peers that stay away are told of when they are looked up again."""
+"""The resolver gives these codes for an unknown host. A peer that stays unknown is logged when it is resolved again."""
 
 
 class JoinError(Exception):
@@ -32,7 +32,7 @@ class JoinError(Exception):
     def __init__(self, text: str, *, is_absent: bool) -> None:
         super().__init__(text)
         self.is_absent = is_absent
-        """Whether it looks as if the peer is not started yet: it refuses, or its name is unknown, as that of a pod."""
+        """This is true if the peer seems not to be started yet: it refuses connections, or its name is unknown."""
 
 
 class Joining:
@@ -59,7 +59,7 @@ class Joining:
     async def initial(self, addresses: list[str]) -> int:
         """Join the resolved peers.
 
-        Gives how many exchanges worked. If none did, this may be the first node of the cluster.
+        Returns how many exchanges worked. If none did, this may be the first node of the cluster.
         """
         joined = 0
         errors: list[JoinError] = []
@@ -80,7 +80,7 @@ class Joining:
         return joined
 
     async def reconnect(self) -> None:
-        """Try every failed peer once. The core's join event then takes it off the list."""
+        """Retry every failed peer once. If that works, the core's join event takes it off the list."""
         for address, failed in tuple(self._node.peers.failed.items()):
             attrs = {"peer": failed.name, "addr": address}
             try:
@@ -119,7 +119,7 @@ class Joining:
             self._log.debug("failed peer has timed out", extra={"attrs": attrs})
 
     async def _join(self, address: str) -> int:
-        """Push/pull with every IP address of a peer. Gives how many worked. Raises JoinError if none did."""
+        """Push/pull with every IP address of a peer. Returns how many worked. Raises JoinError if none did."""
         try:
             found = await resolve(address, self._lookup, self._options.peers_resolve_timeout_s)
         except OSError as error:

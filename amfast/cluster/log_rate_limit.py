@@ -13,11 +13,11 @@ class LogRateLimit:
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._second = 0
-        self._said = 0
+        self._lines = 0
 
     def allows(self) -> bool:
         second = self._clock.monotonic_us() // 1_000_000
         if second != self._second:
-            self._second, self._said = second, 0
-        self._said += 1
-        return self._said <= LINES_A_SECOND
+            self._second, self._lines = second, 0
+        self._lines += 1
+        return self._lines <= LINES_A_SECOND

@@ -22,7 +22,7 @@ class JoinCounters:
 
 
 def families(node: Node, joins: JoinCounters) -> Iterator[Family]:
-    """All families of the cluster part."""
+    """Return all families of the cluster part."""
     yield from _gauges(node)
     yield from _counters(node, joins)
     yield from _traffic(node)

@@ -12,31 +12,30 @@ class Stream(Protocol):
     """The accepting side of one TCP stream."""
 
     on_answer: Callable[[bytes], object]
-    """Gets an answer that takes a while to make. Who feeds the stream sets it."""
+    """This callback gets an answer that was not ready at once. The caller of :meth:`feed` sets it."""
 
     def feed(self, data: bytes) -> bytes | None:
-        """Take bytes.
+        """Feed received bytes, and return the answer, which may be empty. The stream closes after the answer.
 
-        Gives None if more are needed, or if :attr:`on_answer` gets the answer later; else the answer, which may be
-        empty. The stream closes after it.
+        Returns None if more bytes are needed, or if :attr:`on_answer` gets the answer later.
         """
         ...
 
     def close(self) -> None:
-        """The stream has ended, with or without an answer."""
+        """Release the stream after it has ended, with or without an answer."""
         ...
 
 
 class Handler(Protocol):
-    """Takes what arrives from the network."""
+    """Handles what arrives from the network."""
 
     @property
     def core(self) -> Core:
-        """The membership core. A simulated network gives it the datagrams directly."""
+        """Return the membership core. A simulated network gives it the datagrams directly."""
         ...
 
     def datagram(self, packet: bytes, ip: bytes, port: int) -> None:
-        """Take one datagram. :meth:`pump` follows after the last one that is there."""
+        """Handle one datagram. The network calls :meth:`pump` after the last one that was waiting."""
         ...
 
     def pump(self) -> None:
@@ -44,15 +43,15 @@ class Handler(Protocol):
         ...
 
     def accept(self) -> Stream | None:
-        """A peer has connected. None refuses it."""
+        """Return a stream for a peer that has connected, or None to refuse it."""
         ...
 
 
 class Network(Protocol):
-    """One node's place in a network. IP addresses are 4 or 16 bytes in network order."""
+    """The network as one node uses it. IP addresses are 4 or 16 bytes in network order."""
 
     def bind(self, ip: bytes, port: int) -> int:
-        """Take the address for UDP and TCP and return the port. Raises AmfastError."""
+        """Bind the address for UDP and TCP, and return the port. Raises AmfastError."""
         ...
 
     async def listen(self, handler: Handler) -> None:

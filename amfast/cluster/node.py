@@ -20,15 +20,15 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread, in_steps
 
 QUEUED_MAX = 4096
-"""The number of gossiped updates to which a queue that has grown too long is cut."""
+"""A gossip queue that has grown too long is cut to this many updates."""
 
 PING_BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5)
 
 LARGE_BYTES = 256 << 10
-"""The length of a message from which on it takes milliseconds to compress it. Then a thread does that."""
+"""A longer message takes milliseconds to compress, so a thread does that."""
 
 _SERIES_MAX = 1024
-"""The most series of one metric, as their labels contain names from the network."""
+"""A metric has at most this many series, because its labels contain names from the network."""
 
 
 class Node:
@@ -58,32 +58,32 @@ class Node:
         self._clock = clock
         self._log = log
         self._run = run
-        self._ration = LogRateLimit(clock)
+        self._log_limit = LogRateLimit(clock)
 
     def members(self) -> list[Member]:
-        """All members that are alive or suspected, including this node, sorted by name."""
+        """Return all members that are alive or suspected, including this node, sorted by name."""
         return sorted(m for m in self.core.members() if m.state in (ALIVE, SUSPECT))
 
     def position(self) -> int:
-        """The position of this node among the members. If it is not among them, their number."""
+        """Return the position of this node among the members, or their number if it is not among them."""
         names = [member.name for member in self.members()]
         return names.index(self.name) if self.name in names else len(names)
 
     async def push_pull_request(self, *, join: bool) -> bytes:
-        """What the node that begins a push/pull writes."""
+        """Return the request that begins a push/pull."""
         return await self._wrapped(await self._push_pull(join=join), self._label)
 
     async def user_request(self, part: bytes) -> bytes:
-        """What brings an update to a member by TCP."""
+        """Return the request that brings an update to a member by TCP."""
         return await self._wrapped([self.core.user_message(part)], self._label)
 
     async def _push_pull(self, *, join: bool) -> list[bytes]:
-        """This node's half of a push/pull, in pieces."""
+        """Return this node's half of a push/pull, in pieces."""
         state = await in_steps(self.channels.gathering(), self._clock.pause)
         return [self.core.push_pull_head(join, sum(map(len, state))), *state]
 
     async def _wrapped(self, pieces: list[bytes], label: bytes) -> bytes:
-        """A message as it is written to a stream."""
+        """Return a message in the form in which it is written to a stream."""
         make = partial(_wrap, pieces, label)
         return await self._run(make) if sum(map(len, pieces)) > LARGE_BYTES else make()
 
@@ -98,9 +98,9 @@ class Node:
             self.channels.receive_full_state(message.user_state)
 
     def answer(self, message: StreamMessage) -> bytes:
-        """The answer to the one message of an accepted stream. Empty means to close without an answer.
+        """Return the answer to the message of an accepted stream. An empty one closes the stream without an answer.
 
-        For a push/pull there is :meth:`answer_push_pull`.
+        A push/pull goes to :meth:`answer_push_pull` instead.
         """
         if message.kind == "ping":
             return self.core.ack_reply(message.seq_no) if message.name in ("", self.name) else b""
@@ -109,7 +109,10 @@ class Node:
         return b""
 
     async def answer_push_pull(self, message: StreamMessage) -> bytes:
-        """This node's half, which is made before the other's is merged (docs/alertmanager/gossip.md, Push and pull)."""
+        """Return this node's half of a push/pull, made before the peer's half is merged.
+
+        See docs/alertmanager/gossip.md, Push and pull.
+        """
         reply = await self._push_pull(join=message.join)
         try:
             self.take_push_pull(message)
@@ -143,16 +146,16 @@ class Node:
                 self._take_membership(event)
             case "conflict":
                 self.conflicts += 1
-                if not self._ration.allows():
+                if not self._log_limit.allows():
                     return
                 attrs = {"peer": event.name, "addr": format_address(event.ip, event.port)}
                 if event.name == self.name:
                     attrs["hint"] = "it has the name of this node: give each its own --cluster.peer-name"
                 self._log.warning("Found conflicting peer IDs", extra={"attrs": attrs})
             case _:
-                self._tell(event)
+                self._log_event(event)
 
-    def _tell(self, event: Event) -> None:
+    def _log_event(self, event: Event) -> None:
         """Log an event that changes nothing in this module."""
         attrs: dict[str, object] = {"peer": event.name}
         match event.kind:
@@ -165,7 +168,7 @@ class Node:
                 self._log.warning("peer is dead", extra={"attrs": attrs})
             case "refuted":
                 self._log.debug("refuted an accusation", extra={"attrs": {"incarnation": event.value}})
-            case _:  # suspect
+            case _:  # The only other kind is "suspect".
                 self._log.debug("peer is suspect", extra={"attrs": attrs})
 
     def _take_membership(self, event: Event) -> None:

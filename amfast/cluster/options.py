@@ -32,7 +32,7 @@ class Options:
     reconnect_interval_s: float = 10.0
     reconnect_timeout_s: float = 21_600.0
     label: str = ""
-    """At most 255 bytes. Nodes with another label are refused."""
+    """The label has at most 255 bytes. Nodes with another label are refused."""
     allow_insecure_public_advertise: bool = False
     tls: cluster_tls.ClusterTls | None = None
-    """How gossip is encrypted; None for not at all."""
+    """Gossip is encrypted with these settings, or not at all if they are None."""

@@ -50,14 +50,14 @@ _PRUNE_INTERVAL_S = 900.0
 _SETTLE_GOSSIP_INTERVALS = 10
 _GOSSIP_NODES_MIN = 3
 USER_COPIES = 4
-"""How often a node passes an update on: so many times the gossip nodes and the digits of the number of members.
+"""A node passes an update on this many times the gossip nodes times the digits of the number of members.
 
-memberlist passes it on once as often. Then one of six updates misses a node of nine, although no packet is lost, and a
-node that misses a log entry notifies again. Further copies wait behind updates that are newer.
+memberlist's factor is 1. With it, one of six updates misses a node of nine although no packet is lost, and a node that
+misses a log entry notifies again. The additional copies wait behind newer updates.
 """
 _TIMER_US_MAX = 3600 * _US
-_AGAIN_S = 1.0
-"""Seconds before the core is called again after an error."""
+_RETRY_S = 1.0
+"""After an error the core is called again in this many seconds."""
 
 
 class Peer:
@@ -108,7 +108,7 @@ class Peer:
         self._exchanges: Exchanges
         self._joining: Joining
 
-    # From start to end
+    # Life cycle
 
     async def start(self) -> None:
         """Resolve the peers, bind the addresses and begin to listen. Raises AmfastError."""
@@ -138,7 +138,7 @@ class Peer:
         self.pump()
 
     def add_state(self, key: str, state: State, merging: Merging | None = None) -> Callable[[bytes], None]:
-        """Replicate ``state`` under the name ``key``. Gives a function that sends one delimited record to every member.
+        """Replicate ``state`` under the name ``key``. Returns a function that sends one delimited record to every member.
 
         Call this after ``start`` and before ``join``. ``merging`` is for what is large.
         """
@@ -147,7 +147,7 @@ class Peer:
     async def join(self) -> int:
         """Join the initial peers and begin all background work.
 
-        Gives how many exchanges worked. If none did, that is only logged.
+        Returns how many exchanges worked. If none did, that is only logged.
         """
         joined = await self._joining.initial(self._resolved)
         self._tasks.every(self._options.reconnect_interval_s, self._joining.reconnect)
@@ -166,7 +166,7 @@ class Peer:
         await self._settled.wait()
 
     async def leave(self, timeout_s: float = 10.0) -> None:
-        """Tell the others that this node leaves, which takes at most ``timeout_s``.
+        """Announce that this node leaves, which takes at most ``timeout_s``.
 
         A second call, or one without ``start``, returns at once.
         """
@@ -182,34 +182,34 @@ class Peer:
         timer.cancel()
 
     async def close(self) -> None:
-        """Stop everything and close the sockets, without telling the others."""
+        """Stop everything and close the sockets, without announcing it to the other members."""
         self._closed = True
         if self._timer is not None:
             self._timer.cancel()
         await self._tasks.cancel()
         await self._network.close()
 
-    # What others may ask
+    # Queries
 
     @property
     def status(self) -> Literal["ready", "settling"]:
-        """``ready`` or ``settling``."""
+        """Return ``ready`` or ``settling``."""
         return "ready" if self.is_settled else "settling"
 
     def members(self) -> list[tuple[str, str]]:
-        """Name and ``ip:port`` of every member, including this node, sorted by name."""
+        """Return name and ``ip:port`` of every member, including this node, sorted by name."""
         return [(member.name, format_address(member.ip, member.port)) for member in self._node.members()]
 
     def position(self) -> int:
-        """The position of this node among the members, sorted by name, from 0."""
+        """Return the position of this node among the members, sorted by name, from 0."""
         return self._node.position()
 
     def propagated(self, key: str) -> int:
-        """How many records of a state this node did not know and passed on."""
+        """Return how many records of a state this node did not know and passed on."""
         return self._node.channels.by_key[key].propagated
 
     def metrics(self) -> Iterator[Family]:
-        """The metrics of the cluster, including those of TLS if it is used."""
+        """Return the metrics of the cluster, including those of TLS if it is used."""
         yield from families(self._node, self._joining.counters)
         if self._tls is not None:
             yield from self._tls.metrics()
@@ -218,15 +218,15 @@ class Peer:
 
     @property
     def core(self) -> Core:
-        """The membership core. A simulated network gives it the datagrams directly."""
+        """Return the membership core. A simulated network gives it the datagrams directly."""
         return self._core
 
     def datagram(self, packet: bytes, ip: bytes, port: int) -> None:
-        """Take one datagram."""
+        """Pass one datagram to the core."""
         self._core.receive(self._clock.monotonic_us(), packet, ip, port)
 
     def accept(self) -> Acceptor | None:
-        """Take a stream that a peer has opened; None if too many are open."""
+        """Return a stream for a peer that has connected, or None if too many are open."""
         return self._streams.accept()
 
     def pump(self) -> None:
@@ -354,7 +354,7 @@ class Peer:
             self._timer.cancel()
         self._armed_us = deadline_us
         wait_us = min(max(deadline_us - self._clock.monotonic_us(), 0), _TIMER_US_MAX)
-        # rounded up, as a loop that counts milliseconds would otherwise wake too early, again and again
+        # The wait is rounded up, because a loop that counts milliseconds would wake too early, again and again.
         wait_ms = -(-wait_us // 1000)
         self._timer = self._clock.call_later(wait_ms / 1000, self._on_timer)
 
@@ -369,9 +369,9 @@ class Peer:
             self._core.run(self._clock.monotonic_us())
             self.pump()
         finally:
-            # without a timer, a core that has failed would never be called again
+            # Without a timer, a core that has failed would never be called again.
             if self._timer is None and not self._closed:
-                self._timer = self._clock.call_later(_AGAIN_S, self._on_timer)
+                self._timer = self._clock.call_later(_RETRY_S, self._on_timer)
 
     async def _settle(self) -> None:
         interval_s = self._options.gossip_interval_s * _SETTLE_GOSSIP_INTERVALS
@@ -387,7 +387,7 @@ class Peer:
     async def _prune(self) -> None:
         self._node.prune()
 
-    # Updates to the others
+    # Outgoing updates
 
     def _gossip(self, part: bytes) -> None:
         self._core.broadcast(part)
@@ -406,7 +406,7 @@ class Peer:
 
 
 def _checked(text: str, flag: str) -> bytes:
-    """A name as UTF-8. Raises AmfastError if it is invalid, or too long for the protocol."""
+    """Return a name as UTF-8. Raises AmfastError if it is invalid, or too long for the protocol."""
     try:
         encoded = text.encode()
     except UnicodeEncodeError:

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from amfast.cluster.address import parse_ip, split_host_port
 
 FAILED_MAX = 1024
-"""The most missing peers. Beyond that, the one that has been missing longest is dropped.
+"""The table keeps at most this many missing peers, because anybody who reaches the port can invent peers.
 
-Anybody who reaches the port can invent peers.
+Beyond that, the peer that has been missing longest is dropped.
 """
 
 _US = 1_000_000
@@ -18,7 +18,7 @@ _US = 1_000_000
 
 @dataclass(frozen=True, slots=True)
 class FailedPeer:
-    """A peer to be tried again. Its name is empty if it has never joined."""
+    """A peer to retry. Its name is empty if it has never joined."""
 
     name: str
     since_us: int
@@ -40,15 +40,15 @@ class PeerTable:
                 self._fail(address, "", now_us)
 
     def joined(self, name: str, address: str) -> bool:
-        """A member came. True if it had been missing."""
+        """Record that a member joined, and return whether it had been missing."""
         self.joined_total += 1
         self._alive[address] = name
         return self.failed.pop(address, None) is not None
 
     def left(self, name: str, address: str, now_us: int) -> None:
-        """A member left or died, and will be tried again.
+        """Record that a member left or died, so that it is retried.
 
-        If a node was restarted under a new name and lives at the same address, there is nothing to try.
+        If a node was restarted under a new name and lives at the same address, there is nothing to retry.
         """
         successor = self._alive.get(address)
         if successor is None:
@@ -59,12 +59,12 @@ class PeerTable:
             self._fail(address, name, now_us)
 
     def updated(self, address: str) -> None:
-        """A member changed its metadata."""
+        """Count that a member changed its metadata."""
         if address in self._alive:
             self.updated_total += 1
 
     def expire(self, now_us: int, timeout_s: float) -> list[tuple[str, FailedPeer]]:
-        """Remove the peers that have been missing for ``timeout_s``, and give them."""
+        """Remove and return the peers that have been missing for ``timeout_s``."""
         old = [item for item in self.failed.items() if item[1].since_us + timeout_s * _US <= now_us]
         for address, _ in old:
             del self.failed[address]

@@ -24,7 +24,10 @@ async def system_lookup(host: str) -> list[bytes]:
 
 
 async def resolve(text: str, lookup: Lookup, timeout_s: float) -> list[tuple[bytes, int]]:
-    """All addresses of ``host:port``. Raises AmfastError if it is malformed, and OSError if the host is unknown."""
+    """Return all addresses of ``host:port``.
+
+    Raises AmfastError if it is malformed, and OSError if the host is unknown.
+    """
     host, port = split_host_port(text, "--cluster.peer")
     ip = parse_ip(host)
     ips = [ip] if ip else await asyncio.wait_for(lookup(host), timeout_s)
@@ -52,7 +55,7 @@ async def resolve_peers(peers: Iterable[str], lookup: Lookup, timeout_s: float) 
 
 
 def has_nonlocal(peers: Iterable[str]) -> bool:
-    """Whether any resolved peer is neither on the loopback nor called localhost."""
+    """Return whether any resolved peer is neither on the loopback nor called localhost."""
     for peer in peers:
         host, _ = split_host_port(peer, "--cluster.peer")
         ip = parse_ip(host)

@@ -20,7 +20,7 @@ class Settle:
         self._equal = 0
 
     def poll(self, members: int) -> bool | None:
-        """True if the cluster has settled, None if it seems so, False if the number of members has changed."""
+        """Return True if the cluster has settled, None if it seems so, False if the number of members has changed."""
         if self._equal >= _EQUAL_POLLS_NEEDED:
             return True
         self.polls += 1

@@ -13,14 +13,14 @@ from amfast.runtime.slices import RunInThread
 STREAMS_MAX = 256
 PUSH_PULLS_MAX = 127
 BUFFERED_BYTES_MAX = 256 << 20
-"""The most bytes that all open streams together may have received. Each alone may receive tens of megabytes."""
+"""All open streams together may buffer this many bytes. A single one may receive tens of megabytes."""
 
 
 class Streams:
     """The streams that peers have opened to a node.
 
-    ``begin`` starts a task for an answer that takes a while, and ``pump`` does what the node has decided since. Threads
-    ``run`` what takes long.
+    ``begin`` starts a task for an answer that takes a while, and ``pump`` carries out what the node has decided since.
+    ``run`` does long work in a thread.
     """
 
     def __init__(
@@ -44,7 +44,7 @@ class Streams:
         self.buffered_bytes = 0
 
     def accept(self) -> Acceptor | None:
-        """A new stream; None if too many are open."""
+        """Return a new stream; None if too many are open."""
         return Acceptor(self) if self.open < STREAMS_MAX else None
 
 
@@ -61,13 +61,12 @@ class Acceptor:
         streams.open += 1
 
     def feed(self, data: bytes) -> bytes | None:
-        """Take bytes.
+        """Feed received bytes, and return the answer, which may be empty. The stream closes after the answer.
 
-        Gives None if more are needed, or if :attr:`on_answer` gets the answer later; else the answer, which may be
-        empty. The stream closes after it.
+        Returns None if more bytes are needed, or if :attr:`on_answer` gets the answer later.
         """
         if self._reader.has_long():
-            return None  # it is being read, and nothing comes behind it
+            return None  # A thread is reading the message, and nothing follows it.
         self._bytes += len(data)
         self._streams.buffered_bytes += len(data)
         if self._streams.buffered_bytes > BUFFERED_BYTES_MAX:
@@ -93,7 +92,7 @@ class Acceptor:
             self.on_answer(answer)
 
     def _refused(self, error: RemoteError) -> bytes:
-        """Invalid bytes get no warning. But a node with another label is probably configured wrongly."""
+        """Log an unusable stream and return the answer. Only another label gets a warning: it suggests a wrong flag."""
         level = logging.WARNING if isinstance(error, LabelError) else logging.DEBUG
         self._streams.log.log(level, "unusable stream", extra={"attrs": {"err": str(error)}})
         return self._streams.node.core.error_reply(str(error)) if error.answer else b""
@@ -110,11 +109,11 @@ class Acceptor:
 
     async def _answer_push_pull(self, message: StreamMessage) -> None:
         answer = await self._streams.node.answer_push_pull(message)
-        self._streams.pump()  # also if the peer is gone by now
+        self._streams.pump()  # This is needed even if the peer is gone by now.
         self.on_answer(answer)
 
     def close(self) -> None:
-        """The stream has ended."""
+        """Release what the stream counted against the limits, after it has ended."""
         self._is_closed = True
         self._streams.open -= 1
         self._streams.buffered_bytes -= self._bytes

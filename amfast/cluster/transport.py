@@ -52,7 +52,7 @@ class Sockets:
         port = self._tcp.getsockname()[1]
         self._udp = bound_socket(socket.SOCK_DGRAM, ip, port)
         self._tcp.listen(socket.SOMAXCONN)
-        with suppress(OSError):  # a smaller buffer is slower, not wrong
+        with suppress(OSError):  # A smaller buffer is slower, but works.
             self._udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, _RECEIVE_BUFFER_BYTES)
         return port
 
@@ -91,7 +91,7 @@ class Sockets:
             async with asyncio.timeout(timeout_s):
                 return await read_message(reader)
         finally:
-            writer.transport.abort()  # all was sent, so there is nothing to wait for
+            writer.transport.abort()  # Everything was sent, so there is nothing to wait for.
 
     async def deliver(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> None:
         """Connect, write, and close. Raises OSError (TimeoutError included)."""
@@ -125,7 +125,7 @@ class Sockets:
 
 
 def bound_socket(kind: socket.SocketKind, ip: bytes, port: int) -> socket.socket:
-    """A socket that is bound to an address. The unspecified address stands for all, of IPv4 and IPv6 if possible.
+    """Return a bound socket. The unspecified address stands for all, of IPv4 and IPv6 if possible.
 
     Raises OSError.
     """
@@ -149,7 +149,7 @@ def bound_socket(kind: socket.SocketKind, ip: bytes, port: int) -> socket.socket
 
 
 def cannot_listen(ip: bytes, port: int, error: OSError) -> AmfastError:
-    """The error for an address that is taken, or that this machine does not have."""
+    """Return the error for an address that is taken, or that this machine does not have."""
     return AmfastError(
         f"cannot listen for the cluster on {format_address(ip, port)}: {os.strerror(error.errno or 0)}"
         " (--cluster.listen-address)"
@@ -166,7 +166,7 @@ async def _dial(ip: bytes, port: int, timeout_s: float) -> tuple[asyncio.StreamR
 
 
 async def read_message(reader: asyncio.StreamReader) -> StreamMessage:
-    """The message of a stream, as the answer to ours. Raises OSError and RemoteError."""
+    """Read the peer's answer from a stream. Raises OSError and RemoteError."""
     message_reader = StreamReader(None, apart=True)
     while data := await reader.read(_READ_BYTES):
         message = message_reader.feed(data)
@@ -188,7 +188,8 @@ class _Inbound(asyncio.Protocol):
         self._deadline: Timer | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self._transport = cast("asyncio.Transport", transport)  # uvloop's are not of asyncio's classes
+        # uvloop's transports do not subclass asyncio's.
+        self._transport = cast("asyncio.Transport", transport)
         # The event loop may hand over a connection after this server was closed.
         self._stream = None if self._sockets.is_closed else self._handler.accept()
         if self._stream is None:
@@ -215,7 +216,7 @@ class _Inbound(asyncio.Protocol):
         self._handler.pump()
 
     def connection_lost(self, exc: Exception | None) -> None:
-        del exc  # whatever the error was, the peer is gone
+        del exc  # Whatever the error was, the peer is gone.
         if self._deadline is not None:
             self._deadline.cancel()
         if self._stream is not None:

@@ -10,6 +10,6 @@ _RANDOM_BITS = 80
 
 
 def new_ulid(now_ms: int, random: randoms.Random) -> str:
-    """26 characters of Crockford's base 32: 48 bits of milliseconds since 1970, then 80 random bits."""
+    """Return 26 characters of Crockford's base 32: 48 bits of milliseconds since 1970, then 80 random bits."""
     value = now_ms << _RANDOM_BITS | random.getrandbits(_RANDOM_BITS)
     return "".join(_ALPHABET[value >> shift & 31] for shift in range(5 * (_LENGTH - 1), -1, -5))

@@ -269,7 +269,7 @@ def test_a_dial_cancelled_between_connection_and_handshake_leaves_nothing_open(o
 def test_a_connection_that_is_handed_over_after_the_end_is_cut(on_loop, tls):
     async def body(cluster):
         node = await cluster.start("a", tls=tls("a"), tcp_timeout_s=600.0)
-        await hand_over_after_the_end(node, node.peer._tls._reception.connection)
+        await hand_over_after_the_end(node, node.peer._tls._inbound.connection)
 
     on_loop(body)
 
@@ -281,7 +281,7 @@ def test_closing_leaves_no_thread_behind(on_loop, tls):
         nodes = await three(cluster, tls)
         await nodes[0].peer.close()
         await nodes[0].peer.close()
-        assert nodes[0].peer._tls._reception.open == set()
+        assert nodes[0].peer._tls._inbound.open == set()
         assert nodes[0].peer._tls._dialler.open == set()
 
     on_loop(body)
@@ -500,7 +500,7 @@ def test_silent_and_slow_connections_are_closed_in_time(on_loop, tls):
         await asyncio.gather(dripping, return_exceptions=True)
         for _, writer in (silent, idle, slow, stream):
             writer.transport.abort()
-        await until(lambda: not node.peer._tls._reception.open)
+        await until(lambda: not node.peer._tls._inbound.open)
 
     on_loop(body)
 
@@ -530,12 +530,12 @@ def test_a_flood_of_unfinished_handshakes_keeps_nobody_out(on_loop, tls):
         writers = [
             (await asyncio.open_connection(*first.udp_tcp))[1] for _ in range(inbound.HANDSHAKES_MAX + 20)
         ]
-        await until(lambda: len(first.peer._tls._reception.handshakes) == inbound.HANDSHAKES_MAX)
+        await until(lambda: len(first.peer._tls._inbound.handshakes) == inbound.HANDSHAKES_MAX)
         second = await cluster.start("b", [first], tls=tls("b"))
         await until(lambda: first.names == second.names == ["a", "b"])
         for writer in writers:
             writer.transport.abort()
-        await until(lambda: not first.peer._tls._reception.handshakes)
+        await until(lambda: not first.peer._tls._inbound.handshakes)
 
     on_loop(body)
 

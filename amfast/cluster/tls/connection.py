@@ -10,20 +10,20 @@ from amfast.cluster.tls.session import Session
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.tls_errors import TlsError, TlsRefusedError, refusal_of
 
-_GOODBYE_S = 1.0
-"""Seconds in which the other side must read the last bytes."""
+_CLOSE_S = 1.0
+"""The peer gets this many seconds to read the last bytes before the connection is cut."""
 
 
 class Connection(asyncio.Protocol):
-    """What accepted and dialled connections have in common. Subclasses say what the plain bytes mean.
+    """The base class of accepted and dialled connections. Subclasses interpret the plaintext.
 
-    After the end, ``error`` says why the connection ended; None if it ended in order.
+    After the end, ``error`` says why the connection ended, or is None if it ended in order.
     """
 
     def __init__(self, clock: Clock) -> None:
         self.error: OSError | None = None
         self.lost: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        """Done when the connection has ended; never has an exception."""
+        """This future is done when the connection has ended. It never has an exception."""
         self._clock = clock
         self._session: Session
         self._transport: asyncio.Transport | None = None
@@ -37,16 +37,16 @@ class Connection(asyncio.Protocol):
         raise NotImplementedError
 
     def on_ready(self) -> None:
-        """The handshake is complete."""
+        """Handle the completion of the handshake."""
 
-    def on_plain(self, data: bytes) -> None:
-        """Plain bytes have arrived."""
+    def on_plaintext(self, data: bytes) -> None:
+        """Handle decrypted bytes."""
 
     def on_refused(self, refusal: TlsError) -> None:
-        """One side has refused the other."""
+        """Handle that one side has refused the other."""
 
     def on_lost(self) -> None:
-        """The connection has ended."""
+        """Handle the end of the connection."""
 
     # For the owner of the connection
 
@@ -57,16 +57,16 @@ class Connection(asyncio.Protocol):
             self._flush()
 
     def buffered_bytes(self) -> int:
-        """The bytes that the other side has not read yet."""
+        """Return the bytes that the other side has not read yet."""
         return 0 if self._transport is None else self._transport.get_write_buffer_size()
 
-    def close(self, within_s: float = _GOODBYE_S) -> None:
+    def close(self, within_s: float = _CLOSE_S) -> None:
         """Send all bytes and close. If that takes too long, cut the connection."""
         if self._transport is not None and not self._closing:
             self.limit(within_s)
             self._closing = True
             if self._session.ready:
-                self._session.say_end()
+                self._session.send_close_notify()
             self._flush()
             self._transport.close()
 
@@ -88,8 +88,9 @@ class Connection(asyncio.Protocol):
     # For the event loop
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self._transport = cast("asyncio.Transport", transport)  # uvloop's are not of asyncio's classes
-        if self._closing:  # it was closed while it was being dialled
+        # uvloop's transports do not subclass asyncio's.
+        self._transport = cast("asyncio.Transport", transport)
+        if self._closing:  # The connection was closed while it was being dialled.
             self._transport.abort()
             return
         self._session = self.start()
@@ -115,22 +116,22 @@ class Connection(asyncio.Protocol):
     def _take(self, data: bytes) -> None:
         was_ready = self._session.ready
         try:
-            plain = self._session.feed(data)
+            plaintext = self._session.feed(data)
         except ssl.SSLError as error:
             self._refused(refusal_of(error))
             return
         self._flush()
         if self._session.ready and not was_ready:
             self.on_ready()
-        if plain and not self._closing:
-            self.on_plain(plain)
+        if plaintext and not self._closing:
+            self.on_plaintext(plaintext)
         if self._session.ended:
             self.close()
 
     def _refused(self, refusal: TlsError) -> None:
         self.error = TlsRefusedError(str(refusal))
         self.on_refused(refusal)
-        self.close()  # the other side still gets the reason
+        self.close()  # A graceful close still sends the reason to the peer.
 
     def _flush(self) -> None:
         if self._transport is not None and (data := self._session.outgoing()):

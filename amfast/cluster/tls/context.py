@@ -12,7 +12,7 @@ from amfast.runtime.tls import client_context
 
 
 class Contexts:
-    """The contexts for both directions. Their files are looked at before every handshake."""
+    """The contexts for both directions. Their files are checked for changes before every handshake."""
 
     def __init__(self, tls: ClusterTls, log: logging.Logger) -> None:
         """Raises AmfastError when a file cannot be used."""
@@ -20,11 +20,11 @@ class Contexts:
         self._client = _Source(_client_source(tls.client), log)
 
     def server(self) -> ssl.SSLContext:
-        """The context for the next accepted connection."""
+        """Return the context for the next accepted connection."""
         return self._server.context()
 
     def client(self) -> ssl.SSLContext:
-        """The context for the next dialled connection."""
+        """Return the context for the next dialled connection."""
         return self._client.context()
 
 
@@ -34,22 +34,22 @@ class _Source:
     def __init__(self, renewed: RenewedContext, log: logging.Logger) -> None:
         self._renewed = renewed
         self._log = log
-        self._complaint = ""
+        self._last_error = ""
 
     def context(self) -> ssl.SSLContext:
-        """The context for the files as they are now. If they are invalid, the last valid one."""
+        """Return the context for the current files, or the last valid context if they are invalid."""
         last = self._renewed.last
         try:
             context = self._renewed.get()
         except AmfastError as error:
-            if str(error) != self._complaint:
-                self._complaint = str(error)
-                attrs = {"err": self._complaint}
+            if str(error) != self._last_error:
+                self._last_error = str(error)
+                attrs = {"err": self._last_error}
                 self._log.warning(
                     "cannot use the renewed files, keeping the old ones", extra={"attrs": attrs}
                 )
             return last
-        self._complaint = ""
+        self._last_error = ""
         if context is not last:
             self._log.info("took the renewed files of the gossip TLS configuration")
         return context

@@ -24,7 +24,7 @@ class Counters:
     stream_write_errors: int = 0
 
     def families(self) -> Iterator[Family]:
-        """The counters as metrics."""
+        """Return the counters as metrics."""
         for name, help_text, value in (
             ("packet_bytes_sent_total", "Bytes of packets sent, without framing.", self.packet_bytes_sent),
             (

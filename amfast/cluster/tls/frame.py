@@ -9,7 +9,7 @@ from amfast.cluster.address import parse_ip, split_host_port
 from amfast.model.errors import AmfastError
 
 FRAME_BYTES_MAX = 65_536 + 1024
-"""The longest frame: a packet and its headers. Alertmanager has no limit."""
+"""A frame holds at most one packet and its headers. Alertmanager has no limit."""
 
 _VERSION = "v0.1.0"
 _STREAM = 0
@@ -18,7 +18,7 @@ _LENGTH_BYTES = 4
 
 
 class FrameError(ValueError):
-    """The bytes are no frame. All that follows them is unusable."""
+    """The bytes are not a valid frame, so everything after them is unusable."""
 
 
 class Packet(NamedTuple):
@@ -30,12 +30,12 @@ class Packet(NamedTuple):
 
 
 def packet_frame(packet: bytes, from_addr: str) -> bytes:
-    """The frame of one packet from the node that listens at ``from_addr`` (``ip:port``)."""
+    """Return the frame of one packet from the node that listens at ``from_addr`` (``ip:port``)."""
     return _framed(encode_gossip_frame(_VERSION, _PACKET, from_addr, packet))
 
 
 def stream_frame() -> bytes:
-    """The frame that begins a stream."""
+    """Return the frame that begins a stream."""
     return _framed(encode_gossip_frame(_VERSION, _STREAM, "", b""))
 
 
@@ -53,11 +53,11 @@ class FrameReader:
         self._from: tuple[bytes, int] = (b"", 0)
 
     def add(self, data: bytes) -> None:
-        """Take bytes."""
+        """Buffer received bytes."""
         self.rest += data
 
     def next(self) -> Packet | Literal["stream"] | None:
-        """The next frame; ``stream`` if a stream follows; None if more bytes are needed. Raises FrameError."""
+        """Return the next frame; ``stream`` if a stream follows; None if more bytes are needed. Raises FrameError."""
         if len(self.rest) < _LENGTH_BYTES:
             return None
         end = _LENGTH_BYTES + int.from_bytes(self.rest[:_LENGTH_BYTES], "little")
@@ -87,7 +87,7 @@ class FrameReader:
 
 
 def _address(text: str) -> tuple[bytes, int]:
-    """An IP address and port. Host names are refused: otherwise a stranger could have this node look up any name."""
+    """Parse an IP address and port. Host names are refused, so that no stranger can make this node look one up."""
     try:
         host, port = split_host_port(text, "the sender")
     except AmfastError as error:

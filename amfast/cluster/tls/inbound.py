@@ -17,9 +17,9 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.tls_errors import TlsError, TlsErrors
 
 HANDSHAKES_MAX: Final = 128
-"""The most connections whose handshake is not complete. One more closes the oldest: a real peer takes milliseconds."""
+"""At most this many handshakes are under way. One more closes the oldest, as a real peer takes milliseconds."""
 CONNECTIONS_MAX: Final = 1024
-"""The most connections with packets. One more closes the one that has been silent for longest."""
+"""At most this many connections carry packets. One more closes the one that has been silent for longest."""
 IDLE_S: Final = 900.0
 """How long a connection may be without packets before it is closed. It may take up to twice as long.
 
@@ -27,7 +27,7 @@ This must not be shorter: a Go node never reads from such a connection, so it no
 packets.
 """
 _UNREAD_BYTES_MAX: Final = 1 << 20
-"""The most bytes that may wait to be sent on a connection with packets. Only TLS itself answers there."""
+"""At most this many bytes may wait to be sent on a connection with packets, where only TLS itself answers."""
 
 
 class TlsServer:
@@ -61,7 +61,7 @@ class TlsServer:
         self.is_closed = False
 
     def connection(self) -> Inbound:
-        """The protocol object for the next accepted connection."""
+        """Return the protocol object for the next accepted connection."""
         return Inbound(self)
 
     async def close(self) -> None:
@@ -76,9 +76,9 @@ class TlsServer:
 class Inbound(Connection):
     """One accepted connection."""
 
-    def __init__(self, reception: TlsServer) -> None:
-        super().__init__(reception.clock)
-        self._reception = reception
+    def __init__(self, server: TlsServer) -> None:
+        super().__init__(server.clock)
+        self._server = server
         self._reader = FrameReader()
         self._stream: Stream | None = None
         self._was_stream = False
@@ -88,55 +88,53 @@ class Inbound(Connection):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         # The event loop may hand over a connection after this server was closed.
-        self._closing = self._reception.is_closed
+        self._closing = self._server.is_closed
         super().connection_made(transport)
 
     def start(self) -> Session:
-        reception = self._reception
+        server = self._server
         if self._transport is not None and (name := self._transport.get_extra_info("peername")):
             self._ip, self._port = parse_ip(str(name[0]).partition("%")[0]) or b"", name[1]
-        _make_room(reception.handshakes, HANDSHAKES_MAX)
-        reception.handshakes[self] = None
-        reception.open.add(self)
-        self.limit(reception.timeout_s)
-        return Session(reception.contexts.server(), server_side=True)
+        _make_room(server.handshakes, HANDSHAKES_MAX)
+        server.handshakes[self] = None
+        server.open.add(self)
+        self.limit(server.timeout_s)
+        return Session(server.contexts.server(), server_side=True)
 
     def on_ready(self) -> None:
-        reception = self._reception
-        reception.handshakes.pop(self, None)
-        _make_room(reception.packets, CONNECTIONS_MAX)
-        reception.packets[self] = None
-        allowed = reception.allowed_names
+        server = self._server
+        server.handshakes.pop(self, None)
+        _make_room(server.packets, CONNECTIONS_MAX)
+        server.packets[self] = None
+        allowed = server.allowed_names
         if allowed is not None and self._session.has_certificate() and not allowed & self._session.names():
             self.on_refused(TlsError("this node", "the peer's certificate has none of client_allowed_sans"))
             self.close()
 
     def on_refused(self, refusal: TlsError) -> None:
         if self._ip:
-            self._reception.refusals.accepted(
-                refusal, format_ip(self._ip), format_address(self._ip, self._port)
-            )
+            self._server.refusals.accepted(refusal, format_ip(self._ip), format_address(self._ip, self._port))
 
-    def on_plain(self, data: bytes) -> None:
+    def on_plaintext(self, data: bytes) -> None:
         if self._stream is not None:
             self._feed(self._stream, data)
         else:
             self._take_frames(data)
-        self._reception.handler.pump()
+        self._server.handler.pump()
 
     def on_lost(self) -> None:
-        reception = self._reception
-        reception.handshakes.pop(self, None)
-        reception.packets.pop(self, None)
-        reception.open.discard(self)
+        server = self._server
+        server.handshakes.pop(self, None)
+        server.packets.pop(self, None)
+        server.open.discard(self)
         if not self._was_stream:
-            reception.counters.read_errors += 1
+            server.counters.read_errors += 1
         if self._stream is not None:
             self._stream.close()
             self._stream = None
         if self.error is not None:
             attrs = {"err": str(self.error)}
-            reception.log.debug("accepted TLS connection ended", extra={"attrs": attrs})
+            server.log.debug("accepted TLS connection ended", extra={"attrs": attrs})
 
     def _take_frames(self, data: bytes) -> None:
         reader = self._reader
@@ -151,7 +149,7 @@ class Inbound(Connection):
                 self._take_packet(frame)
         except FrameError as error:
             attrs = {"err": str(error)}
-            self._reception.log.debug("unusable bytes from a peer", extra={"attrs": attrs})
+            self._server.log.debug("unusable bytes from a peer", extra={"attrs": attrs})
             self.close()
             return
         if self.buffered_bytes() > _UNREAD_BYTES_MAX:
@@ -160,23 +158,23 @@ class Inbound(Connection):
         self._wait_for_more(had_frame=had_frame)
 
     def _take_packet(self, packet: Packet) -> None:
-        reception = self._reception
-        reception.counters.packet_bytes_received += len(packet.data)
+        server = self._server
+        server.counters.packet_bytes_received += len(packet.data)
         known = packet.ip and not is_unspecified(packet.ip)
-        reception.handler.datagram(packet.data, packet.ip if known else self._ip, packet.port)
+        server.handler.datagram(packet.data, packet.ip if known else self._ip, packet.port)
 
     def _begin_stream(self) -> None:
-        reception, rest = self._reception, bytes(self._reader.rest)
+        server, rest = self._server, bytes(self._reader.rest)
         self._was_stream = True
-        reception.counters.streams_received += 1
-        reception.packets.pop(self, None)
+        server.counters.streams_received += 1
+        server.packets.pop(self, None)
         self._reader.rest.clear()
-        self._stream = reception.handler.accept()
+        self._stream = server.handler.accept()
         if self._stream is None:
             self.abort(ConnectionError("too many streams are open"))
             return
         self._stream.on_answer = self._answer
-        self.limit(reception.timeout_s)
+        self.limit(server.timeout_s)
         if rest:
             self._feed(self._stream, rest)
 
@@ -187,22 +185,22 @@ class Inbound(Connection):
 
     def _answer(self, answer: bytes) -> None:
         if self._stream is None:
-            return  # the peer is gone
+            return  # The peer is gone.
         if answer:
             self.write(answer)
-        self.close(self._reception.timeout_s)
+        self.close(self._server.timeout_s)
 
     def _wait_for_more(self, *, had_frame: bool) -> None:
         """Set the time limit. A frame that has begun must end soon, but there may be long pauses between frames."""
         if had_frame:
-            packets = self._reception.packets
+            packets = self._server.packets
             packets[self] = packets.pop(self, None)
         if not self._reader.rest:
             self._within_frame = False
             self.limit(IDLE_S, "no packets for a long time")
         elif had_frame or not self._within_frame:
             self._within_frame = True
-            self.limit(self._reception.timeout_s)
+            self.limit(self._server.timeout_s)
 
 
 def _make_room(connections: dict[Inbound, None], maximum: int) -> None:

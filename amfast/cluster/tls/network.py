@@ -38,10 +38,10 @@ class TlsNetwork:
         self._contexts: Contexts
         self._dialler: Dialler
         self._pool: Pool | None = None
-        self._reception: TlsServer | None = None
+        self._inbound: TlsServer | None = None
 
     def bind(self, ip: bytes, port: int) -> int:
-        """Read the certificates and take the address, for TCP only. Raises AmfastError."""
+        """Read the certificates and bind the address, for TCP only. Raises AmfastError."""
         self._contexts = Contexts(self._tls, self._log)
         try:
             self._socket = bound_socket(socket.SOCK_STREAM, ip, port)
@@ -70,7 +70,7 @@ class TlsNetwork:
         if self._socket is None:
             raise RuntimeError("listen comes after bind")
         allowed = self._tls.server.client_allowed_sans
-        self._reception = TlsServer(
+        self._inbound = TlsServer(
             contexts=self._contexts,
             allowed_names=None if allowed is None else frozenset(allowed),
             handler=handler,
@@ -82,7 +82,7 @@ class TlsNetwork:
         )
         loop = asyncio.get_running_loop()
         self._server = await loop.create_server(
-            self._reception.connection, sock=self._socket, backlog=socket.SOMAXCONN
+            self._inbound.connection, sock=self._socket, backlog=socket.SOMAXCONN
         )
 
     def poll(self) -> None:
@@ -131,13 +131,13 @@ class TlsNetwork:
         except OSError:
             self.counters.stream_write_errors += 1
             raise
-        # in a record of its own, because Alertmanager may lose what follows in the same record
+        # The frame gets a TLS record of its own, because Alertmanager may lose what follows it in the same record.
         connection.write(stream_frame())
         self.counters.streams_sent += 1
         return connection
 
     def metrics(self) -> Iterator[Family]:
-        """The metrics of the TLS transport."""
+        """Return the metrics of the TLS transport."""
         return self.counters.families()
 
     async def close(self) -> None:
@@ -148,8 +148,8 @@ class TlsNetwork:
             await self._pool.close()
             self._pool = None
             await self._dialler.close()
-        if self._reception is not None:
-            await self._reception.close()
+        if self._inbound is not None:
+            await self._inbound.close()
         if self._server is not None:
             await self._server.wait_closed()
             self._server = None

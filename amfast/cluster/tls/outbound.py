@@ -31,7 +31,7 @@ class Dialler:
     async def dial(
         self, ip: bytes, port: int, timeout_s: float, reader: asyncio.StreamReader | None = None
     ) -> Outbound:
-        """Connect and complete the handshake. ``reader`` gets the plain bytes, and hears of the end.
+        """Connect and complete the handshake. ``reader`` is fed the plaintext and the end of the stream.
 
         Raises OSError (TimeoutError included).
         """
@@ -40,7 +40,7 @@ class Dialler:
         connection: Outbound | None = None
         try:
             sock.setblocking(False)
-            if sys.platform == "linux":  # so that a dead path is noticed as soon as a silent peer
+            if sys.platform == "linux":  # A dead path is then noticed as soon as a silent peer is.
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, round(self.timeout_s * 1000))
             async with asyncio.timeout(timeout_s):
                 await loop.sock_connect(sock, (format_ip(ip), port))
@@ -72,9 +72,9 @@ class Outbound(Connection):
     def __init__(self, dialler: Dialler, ip: bytes, port: int, reader: asyncio.StreamReader | None) -> None:
         super().__init__(dialler.clock)
         self.opened: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-        """Whether the handshake succeeded, as soon as that is known."""
+        """This future says whether the handshake succeeded."""
         self.ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        """Done when the connection is of no more use, perhaps before it has ended; never has an exception."""
+        """This future is done when the connection is no longer usable, even if not yet closed. It has no exception."""
         self._dialler = dialler
         self._ip = ip
         self._port = port
@@ -96,7 +96,7 @@ class Outbound(Connection):
     def on_ready(self) -> None:
         self.opened.set_result(True)
 
-    def on_plain(self, data: bytes) -> None:
+    def on_plaintext(self, data: bytes) -> None:
         if self._reader is not None:
             self._reader.feed_data(data)
 

@@ -20,11 +20,11 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 
 ADDRESSES_MAX: Final = 1024
-"""The most connections that are kept. One more closes the one that was used least recently."""
+"""At most this many connections are kept. One more closes the least recently used one."""
 _QUEUED_MAX: Final = 64
-"""The most packets that wait for a connection. Further ones replace the oldest."""
+"""At most this many packets wait for a connection. Further ones replace the oldest."""
 _UNSENT_BYTES_MAX: Final = 1 << 20
-"""The most bytes that a slow peer may not have read yet. Further packets are lost."""
+"""If a slow peer has not read this many bytes, further packets are dropped."""
 
 
 class Pool:

@@ -1,4 +1,4 @@
-"""TLS without a socket: encrypted bytes on one side, plain bytes on the other."""
+"""TLS without a socket: ciphertext on one side, plaintext on the other."""
 
 from __future__ import annotations
 
@@ -29,22 +29,22 @@ class Session:
         )
 
     def feed(self, data: bytes) -> bytes:
-        """Take encrypted bytes, or none to begin a handshake. Gives the plain bytes in them.
+        """Decrypt ``data`` and return the plaintext. Empty data begins a handshake.
 
-        Raises ssl.SSLError if one side refuses the other, or if the bytes are no TLS.
+        Raises ssl.SSLError if one side refuses the other, or if the bytes are not TLS.
         """
         self._incoming.write(data)
-        plain: list[bytes] = []
+        plaintext: list[bytes] = []
         try:
             if not self.ready:
                 self._ssl.do_handshake()
                 self.ready = True
             while chunk := self._ssl.read(_READ_BYTES):
-                plain.append(chunk)
+                plaintext.append(chunk)
             self.ended = True
         except ssl.SSLWantReadError:
             pass
-        return b"".join(plain)
+        return b"".join(plaintext)
 
     def write(self, data: bytes) -> None:
         """Encrypt ``data`` so that its end is the end of a record (docs/alertmanager/gossip.md, TLS)."""
@@ -53,18 +53,18 @@ class Session:
             left = left[self._ssl.write(left) :]
 
     def outgoing(self) -> bytes:
-        """The bytes to send."""
+        """Return the bytes to send."""
         return self._outgoing.read()
 
-    def say_end(self) -> None:
-        """Tell the other side that nothing more comes."""
-        with suppress(ssl.SSLError):  # the other side has not said so yet, or the connection is broken
+    def send_close_notify(self) -> None:
+        """Send close_notify, which ends the session in order."""
+        with suppress(ssl.SSLError):  # The peer has not sent its own yet, or the connection is broken.
             self._ssl.unwrap()
 
     def names(self) -> frozenset[str]:
-        """The names in the other side's certificate, if it was asked for one and the certificate was checked."""
+        """Return the names in the other side's certificate, if it was asked for one and the certificate was checked."""
         return subject_names(self._ssl)
 
     def has_certificate(self) -> bool:
-        """Whether the other side has sent a certificate."""
+        """Return whether the other side has sent a certificate."""
         return self._ssl.getpeercert(binary_form=True) is not None

@@ -178,7 +178,7 @@ def test_a_session_carries_bytes_both_ways_and_ends_in_order(contexts, authority
     pair.run()
     assert pair.plain == {"client": bytes(100_000), "server": b"to the server"}
     assert pair.server.names() == {"127.0.0.1"}
-    pair.client.say_end()
+    pair.client.send_close_notify()
     pair.run()
     assert pair.server.ended
     assert pair.refused == {}
