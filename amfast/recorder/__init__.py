@@ -1,1 +1,1 @@
-"""What happens in the node, recorded as ``event_recorder`` says (docs/events.md)."""
+"""Records what happens in the node to the outputs of ``event_recorder`` (docs/events.md)."""

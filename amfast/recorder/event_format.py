@@ -54,7 +54,7 @@ _REASONS: Final = {
     "all alerts resolved": "NOTIFY_REASON_ALL_ALERTS_RESOLVED",
     "repeat interval elapsed": "NOTIFY_REASON_REPEAT_INTERVAL_ELAPSED",
 }
-"""In the order of their numbers, as all lists of this kind here."""
+"""The entries are in the order of their protobuf numbers, because the enumeration is built from them."""
 _NO_REASON: Final = "NOTIFY_REASON_UNSPECIFIED"
 
 _ALERT: Final = Message(
@@ -138,18 +138,18 @@ ENVELOPE: Final = Message(
     Field(3, "data", _DATA),
     Field(4, "clusterPosition", UINT32),
 )
-"""An event with its time, its host and its place in the cluster."""
+"""The envelope holds an event with its time, its host and the node's position in the cluster."""
 
 
 def kind_of(event: Event) -> str:
-    """The kind of an event, as metrics name it: ``alert_created`` and so on."""
-    return _WORDS[type(event)][0]
+    """Return the kind of an event, as metrics name it: ``alert_created`` and so on."""
+    return _KINDS[type(event)][0]
 
 
-def words_for(event: Event, at_ns: int) -> Tree:
-    """The ``data`` of an event that was recorded at a time."""
-    _, name, tell = _WORDS[type(event)]
-    return {name: tell(event, at_ns)}
+def data_of(event: Event, at_ns: int) -> Tree:
+    """Return the field ``data`` for an event that was recorded at ``at_ns``."""
+    _, name, build = _KINDS[type(event)]
+    return {name: build(event, at_ns)}
 
 
 def _started(event: Started, _at_ns: int) -> Tree:
@@ -204,7 +204,7 @@ def _inhibition_muted(event: InhibitionMuted, _at_ns: int) -> Tree:
     }
 
 
-_WORDS: Final[dict[type[Event], tuple[str, str, Callable[[Any, int], Tree]]]] = {
+_KINDS: Final[dict[type[Event], tuple[str, str, Callable[[Any, int], Tree]]]] = {
     Started: ("alertmanager_startup_event", "alertmanagerStartupEvent", _started),
     Stopped: ("alertmanager_shutdown_event", "alertmanagerShutdownEvent", _stopped),
     AlertCreated: ("alert_created", "alertCreated", _created),
@@ -282,7 +282,7 @@ def _matcher(matcher: Matcher) -> Tree:
 
 @lru_cache(1024)
 def _spec(spec: MatcherSpec) -> Tree:
-    """The matchers of a silence. One from a peer may be invalid."""
+    """Return the message for a matcher of a silence. A silence from a peer may have an invalid matcher."""
     try:
         return _matcher(Matcher(MatchType(spec.type), spec.name, spec.pattern))
     except (MatcherError, ValueError):

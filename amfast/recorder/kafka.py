@@ -23,20 +23,20 @@ MakeContext = Callable[[TlsConfig], "ssl.SSLContext"]
 MakeProducer = Callable[..., Any]
 """``aiokafka.AIOKafkaProducer``, or its replacement in tests."""
 
-_ON_THE_WAY_MAX: Final = 10_000
-"""The most events that the client has and no broker has confirmed."""
+_IN_FLIGHT_MAX: Final = 10_000
+"""At most this many events are in the client without a broker's acknowledgement."""
 _LINGER_MS: Final = 5
-_GOODBYE_S: Final = 2.0
-"""Seconds for the client to close its connections, as the brokers may be gone."""
+_STOP_S: Final = 2.0
+"""The client gets this many seconds to close its connections, because the brokers may be gone."""
 _PAUSE_S: Final = 1.0
 _PAUSE_MAX_S: Final = 30.0
-_AWAY: Final = frozenset({"timeout", "network"})
+_UNREACHABLE: Final = frozenset({"timeout", "network"})
 _ACKS: Final[dict[str, int | str]] = {"none": 0, "": 1, "leader": 1, "all": "all"}
 
 
 logging.getLogger("aiokafka").setLevel(
     logging.CRITICAL
-)  # the library writes many lines a second about what is logged here once
+)  # The library logs many lines a second about what this module logs once.
 
 
 def check_kafka() -> None:
@@ -45,7 +45,7 @@ def check_kafka() -> None:
 
 
 def producer_options(config: KafkaConfig, tls: MakeContext) -> dict[str, Any]:
-    """The options of the client. Raises AmfastError if the TLS settings cannot be used."""
+    """Return the options of the client. Raises AmfastError if the TLS settings cannot be used."""
     context = None if config.tls_config is None else tls(config.tls_config)
     if context is not None and config.tls_config is not None and config.tls_config.server_name:
         _expect(context, config.tls_config.server_name)
@@ -74,7 +74,7 @@ def _expect(context: ssl.SSLContext, name: str) -> None:
 class KafkaOutput(Queued):
     """Sends events to Kafka.
 
-    Brokers that cannot be reached are tried again and again. When the queue is full, events are dropped.
+    Unreachable brokers are retried without end. When the queue is full, events are dropped.
     """
 
     def __init__(
@@ -94,10 +94,10 @@ class KafkaOutput(Queued):
         self._is_binary = config.format == "protobuf"
         self._make_producer = make_producer
         self._clock = clock
-        self._on_the_way: dict[asyncio.Future[Any], bytes] = {}
-        self._returned: list[bytes] = []
-        """Events that were being sent when the brokers went away."""
-        self._is_away = False
+        self._in_flight: dict[asyncio.Future[Any], bytes] = {}
+        self._to_retry: list[bytes] = []
+        """These events were in flight when the brokers became unreachable, and are sent again."""
+        self._is_unreachable = False
         self._tasks = Tasks(clock)
         self._task = self._tasks.keep(self._run)
 
@@ -105,16 +105,16 @@ class KafkaOutput(Queued):
         return entry.binary() if self._is_binary else entry.json()
 
     async def close(self, within_s: float = CLOSE_S) -> None:
-        """See :class:`Output`."""
+        """Send the remaining events within the time limit, and drop what is left after it."""
         self._is_closing = True
-        self._came.set()
+        self._wakeup.set()
         try:
             await asyncio.wait([self._task], timeout=within_s)
         finally:
             self._task.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await self._task
-        left = len(self._waiting) + len(self._returned) + len(self._on_the_way)
+        left = len(self._waiting) + len(self._to_retry) + len(self._in_flight)
         if left:
             self._drop(left, "the output ends")
 
@@ -124,34 +124,34 @@ class KafkaOutput(Queued):
             return
         try:
             while await self._has_more():
-                if len(self._on_the_way) >= _ON_THE_WAY_MAX:
-                    await asyncio.wait(self._on_the_way, return_when=asyncio.FIRST_COMPLETED)
+                if len(self._in_flight) >= _IN_FLIGHT_MAX:
+                    await asyncio.wait(self._in_flight, return_when=asyncio.FIRST_COMPLETED)
                 else:
                     await self._send(producer, self._waiting.popleft())
         finally:
-            with contextlib.suppress(Exception):  # no error matters at the end
-                async with asyncio.timeout(_GOODBYE_S):
+            with contextlib.suppress(Exception):  # No error matters at shutdown.
+                async with asyncio.timeout(_STOP_S):
                     await producer.stop()
 
     async def _has_more(self) -> bool:
-        """Wait for an event to send. False if none is left and none will come."""
-        while not self._waiting or self._returned:
-            if self._returned:
+        """Wait for an event to send. Return False if none is left and none will come."""
+        while not self._waiting or self._to_retry:
+            if self._to_retry:
                 await self._clock.sleep(_PAUSE_S)
-                self._waiting.extendleft(reversed(self._returned))
-                self._returned.clear()
+                self._waiting.extendleft(reversed(self._to_retry))
+                self._to_retry.clear()
             elif not self._is_closing:
-                self._came.clear()
-                await self._came.wait()
-            elif self._on_the_way:
-                await asyncio.wait(self._on_the_way)
+                self._wakeup.clear()
+                await self._wakeup.wait()
+            elif self._in_flight:
+                await asyncio.wait(self._in_flight)
                 await self._clock.pause()
             else:
                 return False
         return True
 
     async def _connected(self) -> Any:
-        """A client that has found a broker; None if the output is closed before that."""
+        """Return a client that has found a broker; None if the output is closed before that."""
         pause_s = _PAUSE_S
         while self._waiting or not self._is_closing:
             producer = None
@@ -164,7 +164,7 @@ class KafkaOutput(Queued):
                         await producer.stop()
                 if not isinstance(error, Exception):
                     raise
-                self._goes_away(error)
+                self._log_unreachable(error)
                 await self._pause(pause_s)
                 pause_s = min(pause_s * 2, _PAUSE_MAX_S)
                 if self._is_closing:
@@ -177,10 +177,10 @@ class KafkaOutput(Queued):
         """Wait, unless the output is being closed."""
         over = self._clock.monotonic_us() + int(seconds * 1e6)
         while not self._is_closing and (left_us := over - self._clock.monotonic_us()) > 0:
-            self._came.clear()
+            self._wakeup.clear()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(left_us / 1e6):
-                    await self._came.wait()
+                    await self._wakeup.wait()
 
     async def _send(self, producer: Any, value: bytes) -> None:
         try:
@@ -188,41 +188,41 @@ class KafkaOutput(Queued):
         except Exception as error:  # noqa: BLE001 - the library's own, and it may raise anything
             self._failed(value, error)
             return
-        self._on_the_way[sent] = value
+        self._in_flight[sent] = value
         sent.add_done_callback(self._arrived)
 
     def _arrived(self, sent: asyncio.Future[Any]) -> None:
-        value = self._on_the_way.pop(sent)
+        value = self._in_flight.pop(sent)
         if sent.cancelled():
             return
         if (error := sent.exception()) is not None:
             self._failed(value, error)
-        elif self._is_away:
-            self._is_away = False
+        elif self._is_unreachable:
+            self._is_unreachable = False
             self._log.warning("Brokers take events again", extra={"attrs": {"output": self.name}})
 
     def _failed(self, value: bytes, error: BaseException) -> None:
-        """Send an event again if no broker has seen it. If one has refused it, it would be refused again."""
+        """Retry an event if no broker has seen it. An event that a broker has refused would be refused again."""
         kind = error_kind(error)
         self._counts.kafka_errors[self.name, kind] += 1
-        if kind in _AWAY or getattr(error, "retriable", False):
-            self._returned.append(value)
-            self._came.set()
-            self._goes_away(error)
+        if kind in _UNREACHABLE or getattr(error, "retriable", False):
+            self._to_retry.append(value)
+            self._wakeup.set()
+            self._log_unreachable(error)
             return
         attrs = {"output": self.name, "err": str(error) or type(error).__name__}
         self._log.warning("Kafka did not take an event", extra={"attrs": attrs})
 
-    def _goes_away(self, error: BaseException) -> None:
-        """Log once for as long as the brokers are away."""
-        if not self._is_away:
-            self._is_away = True
+    def _log_unreachable(self, error: BaseException) -> None:
+        """Log once for each outage of the brokers."""
+        if not self._is_unreachable:
+            self._is_unreachable = True
             attrs = {"output": self.name, "err": str(error) or type(error).__name__}
             self._log.warning("No broker can be reached, events wait", extra={"attrs": attrs})
 
 
 def error_kind(error: BaseException) -> str:
-    """``timeout``, ``network``, ``broker`` or ``unknown``, by the name of the library's error."""
+    """Return ``timeout``, ``network``, ``broker`` or ``unknown``, by the name of the library's error."""
     names = {cls.__name__ for cls in type(error).__mro__}
     if isinstance(error, TimeoutError | asyncio.CancelledError) or "KafkaTimeoutError" in names:
         return "timeout"

@@ -13,17 +13,17 @@ class Counts:
 
     def __init__(self) -> None:
         self.recorded: Counter[tuple[str, str, str]] = Counter()
-        """By event, output and result."""
+        """This counts events by kind, output and result."""
         self.bytes_written: Counter[tuple[str, str]] = Counter()
-        """By event and output."""
+        """This counts bytes by kind of event and output."""
         self.dropped: Counter[str] = Counter()
         """Events that were dropped because the queue was full, by kind."""
-        self.unspeakable: Counter[str] = Counter()
+        self.serialize_errors: Counter[str] = Counter()
         """Events that could not be serialized, by kind."""
         self.output_drops: Counter[str] = Counter()
         """Events that were dropped because the queue of an output was full, by output."""
         self.kafka_errors: Counter[tuple[str, str]] = Counter()
-        """By output and kind of error."""
+        """This counts errors by output and kind of error."""
 
     def wrote(self, kind: str, output: str, size: int) -> None:
         """Count an event that an output has written."""
@@ -40,7 +40,7 @@ class Counts:
             (
                 "event_serialize_errors_total",
                 "Events that could not be serialized.",
-                self.unspeakable,
+                self.serialize_errors,
                 "event_type",
             ),
             (

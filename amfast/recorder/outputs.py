@@ -16,33 +16,33 @@ from amfast.recorder.event_format import ENVELOPE
 from amfast.recorder.protobuf_json import Tree, as_json
 
 CLOSE_S = 30.0
-"""Seconds that an output has to write its last events, after a reload."""
+"""After a reload, an old output gets this many seconds to write its last events."""
 END_S = 8.0
-"""The same when the node stops, which must not take long."""
+"""When the node stops, an output gets this many seconds to write its last events."""
 
 PATIENCE_S = 5.0
-"""Seconds that other outputs wait for one that writes lines. After that it gets no events until it is done."""
+"""Other outputs wait this many seconds for one that writes lines. After that it gets no events until it is done."""
 
 
 class Entry:
-    """A recorded event for the outputs. ``tell`` makes its message, or raises ValueError."""
+    """A recorded event for the outputs. ``build`` makes its message, or raises ValueError."""
 
-    __slots__ = ("_json", "_tell", "kind")
+    __slots__ = ("_build", "_json", "kind")
 
-    def __init__(self, kind: str, tell: Callable[[], Tree]) -> None:
+    def __init__(self, kind: str, build: Callable[[], Tree]) -> None:
         self.kind = kind
-        self._tell = tell
+        self._build = build
         self._json: bytes | None = None
 
     def json(self) -> bytes:
-        """The event as JSON, made once for all outputs. Raises ValueError."""
+        """Return the event as JSON, made once for all outputs. Raises ValueError."""
         if self._json is None:
-            self._json = as_json(ENVELOPE, self._tell())
+            self._json = as_json(ENVELOPE, self._build())
         return self._json
 
     def binary(self) -> bytes:
-        """The event as protobuf. Raises ValueError."""
-        return ENVELOPE.binary(self._tell())
+        """Return the event as protobuf. Raises ValueError."""
+        return ENVELOPE.binary(self._build())
 
 
 class Output(Protocol):
@@ -50,15 +50,15 @@ class Output(Protocol):
 
     @property
     def name(self) -> str:
-        """The name in metrics and log lines, without secrets."""
+        """Return the name in metrics and log lines, without secrets."""
         ...
 
     def encode(self, entry: Entry) -> bytes:
-        """The bytes to write for an event. Raises ValueError."""
+        """Return the bytes to write for an event. Raises ValueError."""
         ...
 
     async def write(self, payloads: Sequence[bytes]) -> str:
-        """Write or queue these bytes. Gives the reason if that failed, or an empty text."""
+        """Write or queue the payloads. Return the reason if that failed, or an empty text."""
         ...
 
     async def close(self, within_s: float = CLOSE_S) -> None:
@@ -77,14 +77,14 @@ class LineOutput:
         self._loop = asyncio.get_running_loop()
         self._ended = asyncio.Event()
         self._doing: asyncio.Future[str] | None = None
-        # Python would wait for the event loop's own threads before the process ends.
+        # The thread is a daemon, because Python would wait for the event loop's executor before the process ends.
         threading.Thread(target=self._work, name=name, daemon=True).start()
 
     def encode(self, entry: Entry) -> bytes:
         return entry.json() + b"\n"
 
     async def write(self, payloads: Sequence[bytes]) -> str:
-        """See :class:`Output`."""
+        """Write the payloads in the thread. Return the reason if that failed or took too long, or an empty text."""
         if self._doing is not None and not self._doing.done():
             return "still writing what came before"
         self._doing = done = self._loop.create_future()
@@ -93,7 +93,7 @@ class LineOutput:
         return done.result() if finished else f"not written within {PATIENCE_S:g} s"
 
     async def close(self, within_s: float = CLOSE_S) -> None:
-        """See :class:`Output`."""
+        """Let the thread finish its writes, and wait for it within the time limit."""
         self._jobs.put(None)
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within_s):
@@ -113,7 +113,7 @@ class LineOutput:
         self._call(self._ended.set)
 
     def _call(self, callback: Callable[..., object], *args: object) -> None:
-        with contextlib.suppress(RuntimeError):  # the event loop has ended
+        with contextlib.suppress(RuntimeError):  # The event loop may have ended.
             self._loop.call_soon_threadsafe(callback, *args)
 
 
@@ -151,7 +151,7 @@ class _Appended:
         return descriptor
 
     def write(self, data: bytes) -> None:
-        """Raises OSError."""
+        """Append to the file that has the path now. Raises OSError."""
         if self._has_gone():
             descriptor = self._open()
             os.close(self._descriptor)

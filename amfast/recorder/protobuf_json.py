@@ -17,7 +17,7 @@ Tree = Mapping[str, Any]
 """The values of a message by JSON name."""
 
 _END_NS: Final = 253_402_300_800 * NS
-"""The year 10000, before which all times of the mapping lie."""
+"""This is the start of the year 10000. The JSON mapping has only earlier times."""
 _VARINT: Final = 0
 _BYTES: Final = 2
 _U64: Final = (1 << 64) - 1
@@ -29,19 +29,19 @@ class Kind(Protocol):
 
     @property
     def wire(self) -> int:
-        """The wire type."""
+        """Return the protobuf wire type."""
         ...
 
     def is_missing(self, value: Any) -> bool:  # noqa: ANN401 - whatever the kind holds
-        """Whether a value is left out."""
+        """Return whether a value is left out."""
         ...
 
-    def plain(self, value: Any) -> Any:  # noqa: ANN401
-        """The value in JSON. Raises ValueError."""
+    def json_value(self, value: Any) -> Any:  # noqa: ANN401
+        """Return the value in JSON. Raises ValueError."""
         ...
 
     def binary(self, value: Any) -> bytes:  # noqa: ANN401
-        """The value in binary form, without tag and length. Raises ValueError."""
+        """Return the value in binary form, without tag and length. Raises ValueError."""
         ...
 
 
@@ -55,7 +55,7 @@ class _Scalar:
     def is_missing(self, value: Any) -> bool:  # noqa: ANN401
         return not value
 
-    def plain(self, value: Any) -> Any:  # noqa: ANN401
+    def json_value(self, value: Any) -> Any:  # noqa: ANN401
         return str(value) if self._quoted else value
 
     def binary(self, value: Any) -> bytes:  # noqa: ANN401
@@ -73,7 +73,7 @@ class _Moment:
     def is_missing(self, _value: Any) -> bool:  # noqa: ANN401
         return False
 
-    def plain(self, value: int) -> str:
+    def json_value(self, value: int) -> str:
         seconds, ns = divmod(value, NS)
         if self._is_span:
             return f"{seconds}{_fraction(ns)}s"
@@ -97,7 +97,7 @@ class Enumeration:
     def is_missing(self, value: str) -> bool:
         return not self._numbers[value]
 
-    def plain(self, value: str) -> str:
+    def json_value(self, value: str) -> str:
         return value
 
     def binary(self, value: str) -> bytes:
@@ -105,14 +105,14 @@ class Enumeration:
 
 
 class _LabelSet:
-    """A list of names and values, made from labels. As there are many of them, this is a quicker way."""
+    """Labels as a list of name and value pairs. They are frequent, and this is faster than a ``Message``."""
 
     wire = _BYTES
 
     def is_missing(self, _value: Labels) -> bool:
         return False
 
-    def plain(self, value: Labels) -> dict[str, Any]:
+    def json_value(self, value: Labels) -> dict[str, Any]:
         return {"labels": [_pair(key, text) for key, text in value.items()]} if value else {}
 
     def binary(self, value: Labels) -> bytes:
@@ -152,7 +152,7 @@ class Message:
     def is_missing(self, _value: Tree) -> bool:
         return False
 
-    def plain(self, value: Tree) -> dict[str, Any]:
+    def json_value(self, value: Tree) -> dict[str, Any]:
         written = {}
         for _, name, kind, is_list in self._fields:
             found = value.get(name)
@@ -160,9 +160,9 @@ class Message:
                 continue
             if is_list:
                 if found:
-                    written[name] = [kind.plain(one) for one in found]
+                    written[name] = [kind.json_value(one) for one in found]
             elif not kind.is_missing(found):
-                written[name] = kind.plain(found)
+                written[name] = kind.json_value(found)
         return written
 
     def binary(self, value: Tree) -> bytes:
@@ -191,12 +191,12 @@ DURATION: Final = _Moment(is_span=True)
 
 
 def as_json(message: Message, value: Tree) -> bytes:
-    """One line of JSON. Raises ValueError for values that the mapping does not have."""
-    return _encoder.encode(message.plain(value)).encode()
+    """Return one line of JSON. Raises ValueError for values that the mapping does not have."""
+    return _encoder.encode(message.json_value(value)).encode()
 
 
 def varint(value: int) -> bytes:
-    """A number of up to 64 bits; a negative one in two's complement."""
+    """Encode a number of up to 64 bits as a varint, a negative one in two's complement."""
     value &= _U64
     out = bytearray()
     while value > 0x7F:  # noqa: PLR2004 - seven bits a byte
@@ -214,7 +214,7 @@ def _put(out: bytearray, number: int, wire: int, value: bytes | bytearray) -> No
 
 
 def _fraction(ns: int) -> str:
-    """The fraction of a second with 3, 6 or 9 digits; empty for whole seconds."""
+    """Return the fraction of a second with 3, 6 or 9 digits; empty for whole seconds."""
     if not ns:
         return ""
     digits = f"{ns:09d}"

@@ -19,21 +19,21 @@ class Queued:
     def __init__(self, name: str, counts: Counts, log: logging.Logger, queue_max: int = QUEUE_MAX) -> None:
         self.name = name
         self._counts = counts
-        counts.output_drops[name] += 0  # so that the series exists from the start
+        counts.output_drops[name] += 0  # The series then exists from the start.
         self._log = log
         self._queue_max = queue_max
         self._waiting: deque[bytes] = deque()
-        self._came = asyncio.Event()
-        """Set when another event waits, or when no more will come."""
+        self._wakeup = asyncio.Event()
+        """This is set when another event waits, or when no more will come."""
         self._is_closing = False
 
     async def write(self, payloads: Sequence[bytes]) -> str:
-        """See :class:`amfast.recorder.outputs.Output`."""
+        """Queue as many payloads as fit, and drop the rest. A drop is not reported as a failure."""
         room = max(self._queue_max - len(self._waiting), 0)
         self._waiting.extend(payloads[:room])
         if len(payloads) > room:
             self._drop(len(payloads) - room, "the queue is full")
-        self._came.set()
+        self._wakeup.set()
         return ""
 
     def _drop(self, count: int, why: str) -> None:

@@ -18,7 +18,7 @@ from amfast.config.observability import WebhookOutput as WebhookConfig
 from amfast.events import Event, Recording
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family, single
-from amfast.recorder.event_format import kind_of, words_for
+from amfast.recorder.event_format import data_of, kind_of
 from amfast.recorder.kafka import KafkaOutput, MakeContext, check_kafka, producer_options
 from amfast.recorder.metrics import Counts
 from amfast.recorder.outputs import CLOSE_S, END_S, PATIENCE_S, Entry, Output, file_output, stdout_output
@@ -29,9 +29,9 @@ from amfast.runtime.slices import STEP_ITEMS
 from amfast.runtime.tasks import Tasks
 
 QUEUE_MAX: Final = 8192
-"""The most events that wait. Further ones are dropped."""
+"""At most this many events wait. Further ones are dropped."""
 CHANGE_S: Final = 1.0
-"""Seconds that a reload waits for events recorded before it."""
+"""A reload waits this many seconds for the events that were recorded before it."""
 
 
 def check_can_record(config: RecorderConfig) -> None:
@@ -46,9 +46,9 @@ class Environment:
 
     post: Post
     check: Callable[[HttpConfig], None]
-    """Raises AmfastError if requests cannot be made with these settings."""
+    """This raises AmfastError if requests cannot be made with the given settings."""
     tls: MakeContext
-    """Raises AmfastError if these TLS settings cannot be used."""
+    """This makes a TLS context, or raises AmfastError if the settings cannot be used."""
 
 
 class Recorder:
@@ -77,12 +77,12 @@ class Recorder:
         self._waiting: deque[tuple[Event, int]] = deque()
         """Each event with the time at which it was recorded."""
         self._has_room = True
-        self._looked: asyncio.Handle | None = None
-        """Set while the result of the last look for room in the queue holds."""
-        self._came = asyncio.Event()
+        self._room_checked: asyncio.Handle | None = None
+        """While this is set, the last check for room in the queue still counts."""
+        self._wakeup = asyncio.Event()
         self._is_stopping = False
-        self._giving = asyncio.Lock()
-        self._handing_out: asyncio.Task[None] | None = None
+        self._delivering = asyncio.Lock()
+        self._delivery_task: asyncio.Task[None] | None = None
         self._closing: set[asyncio.Task[None]] = set()
         self._tasks = Tasks(clock)
         self.position: Callable[[], int] = lambda: 0
@@ -100,14 +100,14 @@ class Recorder:
         outputs, are_all = self._build(config)
         if not are_all:
             self._log.error("Events go where they went before, as not all new outputs can be used")
-            self._let_go(outputs)
+            self._close_outputs(outputs)
             return
-        with contextlib.suppress(TimeoutError):  # earlier events still go to the old outputs
+        with contextlib.suppress(TimeoutError):  # Earlier events still go to the old outputs.
             async with asyncio.timeout(CHANGE_S):
                 while self._waiting:
                     await self._drain_some()
         old, self._outputs, self._config = self._outputs, outputs, config
-        self._let_go(old)
+        self._close_outputs(old)
         self._begin()
         self._log.info(
             "Events go to the outputs of the configuration", extra={"attrs": {"outputs": len(outputs)}}
@@ -117,35 +117,35 @@ class Recorder:
         """Pass on all waiting events, and have the outputs write them."""
         self._recording.record = None
         self._is_stopping = True
-        self._came.set()
-        if self._handing_out is not None:
-            await asyncio.wait([self._handing_out], timeout=PATIENCE_S)
-            self._handing_out.cancel()
+        self._wakeup.set()
+        if self._delivery_task is not None:
+            await asyncio.wait([self._delivery_task], timeout=PATIENCE_S)
+            self._delivery_task.cancel()
         for event, _ in self._waiting:
             self._counts.dropped[kind_of(event)] += 1
-        self._let_go(self._outputs, END_S)
+        self._close_outputs(self._outputs, END_S)
         self._outputs = []
         if self._closing:
             _, late = await asyncio.wait(self._closing, timeout=PATIENCE_S + END_S)
-            for closing in late:  # outputs of an earlier configuration, which may have more time than is left
+            for closing in late:  # Outputs of an earlier configuration may have a longer limit than is left.
                 closing.cancel()
 
     def record(self, event: Event) -> None:
-        """Take an event, or drop it if the queue is full.
+        """Queue an event, or drop it if the queue is full.
 
-        All events of one callback of the event loop, such as those of one request, are taken or dropped together.
+        All events of one callback of the event loop, such as those of one request, are queued or dropped together.
         """
-        if self._looked is None:
+        if self._room_checked is None:
             self._has_room = len(self._waiting) < QUEUE_MAX
-            self._looked = asyncio.get_running_loop().call_soon(self._look_again)
+            self._room_checked = asyncio.get_running_loop().call_soon(self._expire_room_check)
         if not self._has_room:
             self._counts.dropped[kind_of(event)] += 1
             return
         self._waiting.append((event, self._clock.now_ns()))
-        self._came.set()
+        self._wakeup.set()
 
-    def _look_again(self) -> None:
-        self._looked = None
+    def _expire_room_check(self) -> None:
+        self._room_checked = None
 
     def metrics(self) -> Iterator[Family]:
         yield from self._counts.metrics()
@@ -158,14 +158,14 @@ class Recorder:
 
     def _begin(self) -> None:
         self._recording.record = self.record if self._outputs else None
-        if self._handing_out is None and self._outputs:
-            self._handing_out = self._tasks.keep(self._hand_out)
+        if self._delivery_task is None and self._outputs:
+            self._delivery_task = self._tasks.keep(self._deliver_all)
 
-    def _let_go(self, outputs: Sequence[Output], within_s: float = CLOSE_S) -> None:
+    def _close_outputs(self, outputs: Sequence[Output], within_s: float = CLOSE_S) -> None:
         """Close outputs in the background, after they got the events of this moment."""
 
         async def close(output: Output) -> None:
-            async with self._giving:
+            async with self._delivering:
                 pass
             await output.close(within_s)
 
@@ -174,41 +174,41 @@ class Recorder:
             self._closing.add(task)
             task.add_done_callback(self._closing.discard)
 
-    # Passing on
+    # Delivery to the outputs
 
-    async def _hand_out(self) -> None:
+    async def _deliver_all(self) -> None:
         while not self._is_stopping or self._waiting:
             if not self._waiting:
-                self._came.clear()
-                await self._came.wait()
+                self._wakeup.clear()
+                await self._wakeup.wait()
             await self._drain_some()
             await self._clock.pause()
 
     async def _drain_some(self) -> None:
-        async with self._giving:
+        async with self._delivering:
             count = min(len(self._waiting), STEP_ITEMS)
             position = self.position()
             entries = [self._entry(*self._waiting.popleft(), position) for _ in range(count)]
-            await asyncio.gather(*(self._give(output, entries) for output in self._outputs))
+            await asyncio.gather(*(self._deliver(output, entries) for output in self._outputs))
 
     def _entry(self, event: Event, at_ns: int, position: int) -> Entry:
-        def tell() -> Tree:
+        def build() -> Tree:
             return {
                 "@timestamp": at_ns,
                 "instance": self._instance,
-                "data": words_for(event, at_ns),
+                "data": data_of(event, at_ns),
                 "clusterPosition": position,
             }
 
-        return Entry(kind_of(event), tell)
+        return Entry(kind_of(event), build)
 
-    async def _give(self, output: Output, entries: Sequence[Entry]) -> None:
+    async def _deliver(self, output: Output, entries: Sequence[Entry]) -> None:
         ready: list[tuple[str, bytes]] = []
         for entry in entries:
             try:
                 ready.append((entry.kind, output.encode(entry)))
             except ValueError as error:
-                self._counts.unspeakable[entry.kind] += 1
+                self._counts.serialize_errors[entry.kind] += 1
                 self._fail(output, [entry.kind], str(error))
         if not ready:
             return
@@ -228,7 +228,7 @@ class Recorder:
     # Setup
 
     def _build(self, config: RecorderConfig) -> tuple[list[Output], bool]:
-        """The outputs that can be used, and whether these are all."""
+        """Return the outputs that can be used, and whether these are all."""
         makers: list[Callable[[], Output]] = [
             *(partial(file_output, file.path) for file in config.file_outputs),
             *(partial(self._webhook, webhook) for webhook in config.webhook_outputs),

@@ -19,7 +19,7 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 
 Post = Callable[[str, bytes, float, HttpConfig], Awaitable[str]]
-"""Posts a body to a URL within some seconds. Gives the reason if that failed, or an empty text."""
+"""This posts a body to a URL within some seconds. It returns the reason if that failed, or an empty text."""
 
 _TIMEOUT_NS: Final = 10_000_000_000
 _WORKERS: Final = 4
@@ -48,7 +48,7 @@ class WebhookOutput(Queued):
         self._post = post
         self._clock = clock
         self._turn = asyncio.Lock()
-        """Held by the worker that waits for more events for its request."""
+        """The worker that waits for more events for its request holds this lock."""
         workers = config.workers if config.workers > 0 else _WORKERS
         self._tasks = Tasks(clock)
         self._workers = [self._tasks.keep(self._work) for _ in range(workers)]
@@ -57,9 +57,9 @@ class WebhookOutput(Queued):
         return entry.json()
 
     async def close(self, within_s: float = CLOSE_S) -> None:
-        """See :class:`Output`. Attempts that are still running then are given up."""
+        """Post the remaining events within the time limit. Attempts that are still running after it are cancelled."""
         self._is_closing = True
-        self._came.set()
+        self._wakeup.set()
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within_s):
                 await asyncio.wait(self._workers)
@@ -81,12 +81,12 @@ class WebhookOutput(Queued):
             await self._deliver(body)
 
     async def _next(self) -> bytes | None:
-        """The body of the next request; None if none is left and none will come."""
+        """Return the body of the next request; None if none is left and none will come."""
         while not self._waiting:
             if self._is_closing:
                 return None
-            self._came.clear()
-            await self._came.wait()
+            self._wakeup.clear()
+            await self._wakeup.wait()
         if self._batch is None:
             return self._waiting.popleft()
         await self._wait_for_more(self._batch)
@@ -97,8 +97,8 @@ class WebhookOutput(Queued):
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(batch.wait_s):
                 while not self._is_closing and not batch.is_full(self._waiting):
-                    self._came.clear()
-                    await self._came.wait()
+                    self._wakeup.clear()
+                    await self._wakeup.wait()
 
     async def _deliver(self, body: bytes) -> None:
         pause_s = self._pause_s
@@ -131,8 +131,8 @@ class _Batching:
         return b"[" + b",".join(waiting.popleft() for _ in range(count)) + b"]"
 
     def _fitting(self, waiting: deque[bytes]) -> tuple[int, bool]:
-        """How many waiting events go into one request, and whether it is full then."""
-        size = 2  # the brackets
+        """Return how many waiting events go into one request, and whether it is full then."""
+        size = 2  # The brackets of the array take two bytes.
         for count, event in enumerate(waiting):
             more = len(event) + (count > 0)
             if count == self._events or (count and size + more > self._bytes):
@@ -142,7 +142,7 @@ class _Batching:
 
 
 def shown_url(url: str) -> str:
-    """The server of a URL. The rest may be secret, and many people can see metrics."""
+    """Return the server of a URL. The rest may be secret, and many people can see metrics."""
     try:
         parts = urlsplit(url)
     except ValueError:

@@ -21,7 +21,7 @@ _NS: Final = 1e9
 
 
 def make_exporter(config: Tracing, tls: MakeContext) -> Any:
-    """The exporter. Raises AmfastError if a setting cannot be used or a library is missing."""
+    """Return the exporter. Raises AmfastError if a setting cannot be used or a library is missing."""
     exporter = f"opentelemetry.exporter.otlp.proto.{'grpc' if config.client_type == 'grpc' else 'http'}"
     extras.load(
         "tracing", "tracing needs opentelemetry", "opentelemetry.sdk.trace", f"{exporter}.trace_exporter"
@@ -31,7 +31,7 @@ def make_exporter(config: Tracing, tls: MakeContext) -> Any:
     own_tls = TlsConfig() if config.tls_config is None else config.tls_config
     if config.client_type == "grpc":
         if not config.insecure:
-            tls(own_tls)  # this names errors in the files; gRPC would accept them and then fail
+            tls(own_tls)  # This reports errors in the files, which gRPC would accept and fail on later.
         return _grpc(config, headers, timeout_s, own_tls)
     from opentelemetry.exporter.otlp.proto.http import Compression  # noqa: PLC0415 - an extra
     from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter  # noqa: PLC0415
@@ -78,7 +78,7 @@ def _pem(text: str | Secret | None, file: str) -> bytes | None:
 
 
 def _headers(config: Tracing) -> dict[str, str]:
-    """The first value of each header, or its first secret."""
+    """Return the first value of each header, or its first secret."""
     found = {}
     for name, header in config.headers or ():
         if header.values:
@@ -91,12 +91,12 @@ def _headers(config: Tracing) -> dict[str, str]:
 
 
 def _session(context: ssl.SSLContext, server_name: str) -> Any:
-    """A session of requests that trusts only the authorities of ``tls_config``."""
+    """Return a session of requests that trusts only the authorities of ``tls_config``."""
     import requests  # noqa: PLC0415 - comes with the exporter
     import urllib3  # noqa: PLC0415 - comes with requests
     from requests.adapters import HTTPAdapter  # noqa: PLC0415
 
-    # the configuration asks for it, so a warning for each request is not needed
+    # The configuration turns verification off on purpose, so a warning for each request is not needed.
     if context.verify_mode is ssl.CERT_NONE:
         urllib3.disable_warnings(urllib3.exceptions.InsecureRequestWarning)
 

@@ -55,10 +55,10 @@ class TracingManager:
 
         def close() -> None:
             tracer.close()
-            with contextlib.suppress(RuntimeError):  # the event loop has ended
+            with contextlib.suppress(RuntimeError):  # The event loop may have ended.
                 loop.call_soon_threadsafe(closed.set)
 
-        # Python would wait for the event loop's own threads before the process ends.
+        # The thread is a daemon, because Python would wait for the event loop's executor before the process ends.
         threading.Thread(target=close, daemon=True).start()
         try:
             async with asyncio.timeout(CLOSE_S):

@@ -57,7 +57,10 @@ class OtelTracer:
         *,
         stays: bool,
     ) -> Iterator[Span]:
-        """See :meth:`amfast.runtime.tracing.Tracing.span`."""
+        """Run a block in a new span, whose parent is the current span or the one that the headers ``caller`` name.
+
+        With ``stays`` the span remains the current one after it has ended.
+        """
         from opentelemetry import context as contexts
         from opentelemetry import trace
 
@@ -72,7 +75,7 @@ class OtelTracer:
                 contexts.detach(token)
 
     def headers(self) -> Mapping[str, str]:
-        """See :meth:`amfast.runtime.tracing.Tracing.headers`."""
+        """Return the HTTP headers that propagate the current span to another service."""
         carrier: dict[str, str] = {}
         self._propagator.inject(carrier)
         return carrier

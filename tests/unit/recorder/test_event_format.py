@@ -37,7 +37,7 @@ from amfast.model.alert import Alert
 from amfast.model.labels import make_labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, ZERO, Time
-from amfast.recorder.event_format import ENVELOPE, kind_of, words_for
+from amfast.recorder.event_format import ENVELOPE, data_of, kind_of
 from amfast.recorder.protobuf_json import as_json, varint
 
 F = descriptor_pb2.FieldDescriptorProto
@@ -157,7 +157,7 @@ def envelope(event: Event, position: int = 0) -> dict[str, Any]:
     return {
         "@timestamp": NOW_NS,
         "instance": "host",
-        "data": words_for(event, NOW_NS),
+        "data": data_of(event, NOW_NS),
         "clusterPosition": position,
     }
 
@@ -203,7 +203,7 @@ def test_whatever_an_alert_says_both_forms_agree(labels, at_ns, interval_ns, num
     ],
 )
 def test_a_time_has_digits_in_threes(ns, text):
-    created = words_for(AlertCreated(replace(ALERT, starts_at=Time(ns))), 0)
+    created = data_of(AlertCreated(replace(ALERT, starts_at=Time(ns))), 0)
     assert (
         json.loads(as_json(ENVELOPE, {"data": created}))["data"]["alertCreated"]["alert"]["startsAt"] == text
     )
@@ -212,7 +212,7 @@ def test_a_time_has_digits_in_threes(ns, text):
 @pytest.mark.parametrize("ns", [ZERO.ns - 1, 253_402_300_800 * NS])
 def test_a_time_that_the_mapping_cannot_say_is_refused(ns):
     with pytest.raises(ValueError, match="years 1 to 9999"):
-        as_json(ENVELOPE, {"data": words_for(AlertCreated(replace(ALERT, starts_at=Time(ns))), 0)})
+        as_json(ENVELOPE, {"data": data_of(AlertCreated(replace(ALERT, starts_at=Time(ns))), 0)})
 
 
 def test_a_text_without_utf8_is_refused_in_both_forms():
@@ -224,7 +224,7 @@ def test_a_text_without_utf8_is_refused_in_both_forms():
 
 def test_an_alert_is_resolved_as_of_the_time_it_was_recorded():
     event = AlertCreated(replace(ALERT, ends_at=Time(NOW_NS)))
-    before, then = (words_for(event, at_ns)["alertCreated"]["alert"] for at_ns in (NOW_NS - 1, NOW_NS))
+    before, then = (data_of(event, at_ns)["alertCreated"]["alert"] for at_ns in (NOW_NS - 1, NOW_NS))
     assert (before["resolved"], then["resolved"]) == (False, True)
 
 
