@@ -102,7 +102,7 @@ def _plan(chosen: argparse.Namespace) -> Scenario:
 
 
 class _Progress:
-    """The progress in one line on standard error, written again each virtual second."""
+    """Shows the progress in one line on standard error, rewritten each virtual second."""
 
     def __init__(self, plan: Scenario) -> None:
         self._plan = plan
@@ -132,7 +132,7 @@ def _report(args: list[str]) -> int:
         raise AmfastError(f"--seeds must be at least 1 and --nodes from {_NODES_MIN} to {_NODES_MAX}")
     if chosen.plots is not None:
         chosen.plots.mkdir(parents=True, exist_ok=True)
-    data = report(sizes, chosen.seeds, chosen.nodes, _say if chosen.progress else lambda _: None)
+    data = report(sizes, chosen.seeds, chosen.nodes, _print_progress if chosen.progress else lambda _: None)
     print(json.dumps(as_json(data), indent=2) if chosen.json else tables(data))  # noqa: T201 - a command line's answer
     if chosen.plots is not None:
         write(data, chosen.plots)
@@ -145,7 +145,7 @@ def _contract(args: list[str]) -> int:
     return 0 if kept else 1
 
 
-def _say(text: str) -> None:
+def _print_progress(text: str) -> None:
     print(text, file=sys.stderr)  # noqa: T201 - asked for
 
 

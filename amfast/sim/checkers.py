@@ -30,9 +30,9 @@ class Violations:
 
 
 class FalseDeaths:
-    """No node that runs and is well is dead to a majority for longer than ``Timing.false_death_us``.
+    """Checks that no healthy node is dead to a majority for longer than ``Timing.false_death_us``.
 
-    The time begins when both are true: the majority takes the node for dead, and the node is well
+    The time begins when both are true: the majority takes the node for dead, and the node is healthy
     (``World.well_since_us``).
     """
 
@@ -47,20 +47,20 @@ class FalseDeaths:
         world.end_watchers.append(self.on_crash)
 
     def on_leave(self, observer: SimNode, event: Event) -> None:
-        """A node takes another for dead, or has forgotten it."""
+        """Record that a node takes another for dead, or has forgotten it."""
         self._dead_to.setdefault(index_of(event.name), set()).add(observer.index)
 
     def on_join(self, observer: SimNode, event: Event) -> None:
-        """A node takes another for alive."""
+        """Record that a node takes another for alive."""
         self._dead_to.get(index_of(event.name), set()).discard(observer.index)
 
     def on_crash(self, observer: SimNode) -> None:
-        """A node has crashed and forgotten everything."""
+        """Drop what a crashed node believed, as it has lost its state."""
         for observers in self._dead_to.values():
             observers.discard(observer.index)
 
     def poll(self) -> None:
-        """Look at all nodes, about once a second."""
+        """Check all nodes. Call this about once a second."""
         now_us = self._world.now_us
         running = sum(node.listening for node in self._world.nodes)
         for target, observers in self._dead_to.items():
@@ -111,7 +111,7 @@ class Refutations:
         world.end_watchers.append(self.on_crash)
 
     def on_suspect(self, observer: SimNode, event: Event) -> None:
-        """A node begins to suspect another."""
+        """Record that a node begins to suspect another."""
         target = index_of(event.name)
         self._open.add((observer.index, target))
         if not self._world.nodes[target].listening:
@@ -122,7 +122,7 @@ class Refutations:
             self._suspected_us.setdefault((target, entry.incarnation), self._world.now_us)
 
     def on_alive(self, observer: SimNode, event: Event) -> None:
-        """A node hears that another is alive, and may no longer suspect it."""
+        """Record a refutation if an alive message has ended a node's suspicion."""
         pair = (observer.index, index_of(event.name))
         if pair in self._open:
             entry = observer.entry(event.name)
@@ -131,7 +131,7 @@ class Refutations:
                 self._refuted[pair] = entry.incarnation
 
     def on_dead(self, observer: SimNode, event: Event) -> None:
-        """A node declares another dead."""
+        """Check that a declaration of death follows a long enough suspicion that was not refuted."""
         target, now_us = index_of(event.name), self._world.now_us
         pair = (observer.index, target)
         self._open.discard(pair)
@@ -152,18 +152,18 @@ class Refutations:
             self._violations.add(now_us, f"{where}, suspected {suspected}")
 
     def on_join(self, observer: SimNode, event: Event) -> None:
-        """A node takes another for alive. If it had time to forget the other, it has forgotten its refutations, too."""
+        """Drop a node's refutations of a peer that rejoins, if the node had time to forget that peer."""
         pair = (observer.index, index_of(event.name))
         since_us = self._dead_since_us.pop(pair, None)
         if since_us is not None and self._world.now_us - since_us >= _REAPED_AFTER_US:
             self._refuted.pop(pair, None)
 
     def on_refuted(self, node: SimNode, event: Event) -> None:
-        """A node has refuted a suspicion with a higher incarnation. One refutation at a time is followed."""
+        """Begin to follow the spread of a refutation, unless one of the same node is being followed."""
         self._spreading.setdefault(node.index, (self._world.now_us, event.value))
 
     def poll(self) -> None:
-        """Look at the refutations whose time is over, about once a second."""
+        """Check the refutations that should have spread by now. Call this about once a second."""
         due_us = self._world.now_us - self._known_after_us
         for target, (since_us, incarnation) in list(self._spreading.items()):
             if since_us > due_us:
@@ -187,7 +187,7 @@ class Refutations:
         return since_us is not None and since_us <= time_us
 
     def on_crash(self, node: SimNode) -> None:
-        """A node has crashed, and its incarnations begin anew."""
+        """Drop the records of a crashed node, whose incarnations begin anew."""
         self._spreading.pop(node.index, None)
         for pair in [pair for pair in self._refuted if node.index in pair]:
             del self._refuted[pair]
@@ -209,27 +209,27 @@ class MembershipChecker:
         world.end_watchers.append(self.on_crash)
 
     def on_leave(self, observer: SimNode, event: Event) -> None:
-        """A node may forget another after a while."""
+        """Record when a node took a peer for gone, because it may forget the peer after a while."""
         self._dead_since_us.setdefault(observer.index, {})[event.name] = self._world.now_us
 
     def on_join(self, observer: SimNode, event: Event) -> None:
-        """A node takes another for alive. If it had time to forget the other, any incarnation is new to it."""
+        """Accept any incarnation of a peer that rejoins, if the node had time to forget that peer."""
         since_us = self._dead_since_us.get(observer.index, {}).pop(event.name, None)
         if since_us is not None and self._world.now_us - since_us >= _REAPED_AFTER_US:
             self._seen.get(observer.index, {}).pop(event.name, None)
 
     def on_crash(self, node: SimNode) -> None:
-        """A node has crashed and forgotten everything."""
+        """Drop what a crashed node knew, as it has lost its state."""
         self._seen.pop(node.index, None)
         self._dead_since_us.pop(node.index, None)
 
     def poll(self) -> None:
-        """Compare what all nodes know with the last time."""
+        """Compare the member list of each running node with that of the previous poll."""
         for node in self._world.running():
             self.look(node, {intern(member.name): member.incarnation for member in node.core.members()})
 
     def look(self, observer: SimNode, now_known: dict[str, int]) -> None:
-        """Compare the incarnations that one node knows, by name, with the last time."""
+        """Compare the incarnations that one node knows, by name, with those of the previous poll."""
         now_us = self._world.now_us
         dead = self._dead_since_us.get(observer.index, {})
         for name, before in self._seen.get(observer.index, {}).items():
@@ -248,10 +248,10 @@ class Settling:
 
     def __init__(self, world: World, violations: Violations, end_us: int) -> None:
         self.over = False
-        """Whether both have come true, or their time is over."""
+        """This is true once the nodes agree and have all updates, or their time for that is over."""
         self.agreed_us: int | None = None
         self.complete_us: int | None = None
-        """The time from the last fault until both were true."""
+        """These are the times from the last fault until the nodes agreed, and until they had all updates."""
         self._world = world
         self._violations = violations
         self._end_us = end_us
@@ -259,7 +259,7 @@ class Settling:
         self._complete_bound_us = world.timing.complete_us(len(world.nodes))
 
     def poll(self) -> None:
-        """Look at everybody, once a second or so."""
+        """Check whether the cluster has settled. Call this about once a second."""
         world = self._world
         since_us = world.now_us - self._end_us
         if since_us < 0:
@@ -273,10 +273,10 @@ class Settling:
         if not self.over:
             return
         if self.agreed_us is None or self.agreed_us > self._agreed_bound_us:
-            self._tell("disagreements about who lives", world.disagreements(), self._agreed_bound_us)
+            self._report("disagreements about who lives", world.disagreements(), self._agreed_bound_us)
         if self.complete_us is None:
-            self._tell("updates missing", world.missing_updates(), self._complete_bound_us)
+            self._report("updates missing", world.missing_updates(), self._complete_bound_us)
 
-    def _tell(self, what: str, found: list[str], bound_us: int) -> None:
+    def _report(self, what: str, found: list[str], bound_us: int) -> None:
         text = f"{what} for more than {bound_us / MILLION:.0f}s after the last fault"
         self._violations.add(self._world.now_us, f"{text}, now {len(found)}: {', '.join(found[:5])}")

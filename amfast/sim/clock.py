@@ -7,7 +7,7 @@ from heapq import heappop, heappush
 from typing import Any, Protocol
 
 MILLION = 1_000_000
-"""Microseconds in a second, and the whole for a drift in ppm."""
+"""This is both the microseconds in a second and the denominator of a drift in ppm."""
 
 
 class Schedule(Protocol):
@@ -67,11 +67,11 @@ class NodeClock:
         self.drift_ppm = drift_ppm
 
     def local_us(self, world_us: int) -> int:
-        """What the clock shows at a time of the simulation."""
+        """Return what the clock shows at a time of the simulation."""
         return self.offset_us + world_us + world_us * self.drift_ppm // MILLION
 
     def world_us(self, local_us: int) -> int:
-        """The first time of the simulation at which the clock shows ``local_us``."""
+        """Return the first time of the simulation at which the clock shows ``local_us``."""
         if self.drift_ppm == 0:
             return local_us - self.offset_us
         world_us = (local_us - self.offset_us) * MILLION // (MILLION + self.drift_ppm) - 1

@@ -19,20 +19,20 @@ class Digest:
         self._update = self._hash.update
 
     def packet(self, now_us: int, source: int, target: int, data: bytes) -> None:
-        """A datagram, or one half of a stream, as a node gets it."""
+        """Add a datagram, or one half of a stream, as a node receives it."""
         self._update(_HEAD(now_us, source, target))
         self._update(data)
 
     def event(self, now_us: int, observer: int, event: Event) -> None:
-        """An event of a node's core."""
+        """Add an event of a node's core."""
         self._update(_HEAD(now_us, observer, event.value & 0x7FFFFFFF))
         self._update(f"{event[0]} {event[1]}".encode())
 
     def fault(self, now_us: int, text: str) -> None:
-        """A fault that was made."""
+        """Add an injected fault."""
         self._update(_HEAD(now_us, -1, len(text)))
         self._update(text.encode())
 
     def hex(self) -> str:
-        """The digest so far."""
+        """Return the digest so far."""
         return self._hash.hexdigest()

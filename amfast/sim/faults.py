@@ -19,7 +19,7 @@ LOSS_TO_BLAME = 0.3
 
 
 class Fault(Protocol):
-    """One line of a scenario."""
+    """A fault that a scenario injects."""
 
     def inject(self, world: World) -> None:
         """Plan the fault. When it ends, all that it did to links and pauses is undone."""
@@ -34,10 +34,10 @@ class Crash:
     at_s: float
     back_s: float | None = None
     orderly: bool = False
-    """Whether they leave the cluster first, as on a signal to stop."""
+    """If this is set, the nodes leave the cluster first, as they do on a signal to stop."""
 
     def inject(self, world: World) -> None:
-        """See :class:`Fault`."""
+        """Schedule the end of each process, and its restart if there is one."""
         for index in self.nodes:
             world.timeline.at(seconds(self.at_s), world.leave if self.orderly else world.crash, index)
             if self.back_s is not None:
@@ -54,7 +54,7 @@ class Pause:
     keep: bool = True
 
     def inject(self, world: World) -> None:
-        """See :class:`Fault`."""
+        """Schedule the pause of each process."""
         for index in self.nodes:
             _during(world, self.start_s, self.end_s, partial(self._begin, world, index))
 
@@ -83,7 +83,7 @@ class Slow:
     stall_s_max: float = 2.0
 
     def inject(self, world: World) -> None:
-        """See :class:`Fault`."""
+        """Draw and schedule the stalls of each process."""
         for index in self.nodes:
             draw = stream(world.random.getrandbits(64), f"slow {index}").random
             _during(world, self.start_s, self.end_s, partial(_trouble, world, index))
@@ -105,7 +105,7 @@ class Cut:
     one_way: bool = False
 
     def inject(self, world: World) -> None:
-        """See :class:`Fault`."""
+        """Schedule the cut in one or both directions."""
         _during(world, self.start_s, self.end_s, partial(world.cut, self.left, self.right))
         if not self.one_way:
             _during(world, self.start_s, self.end_s, partial(world.cut, self.right, self.left))
@@ -120,7 +120,7 @@ class LinkConditions:
     link: Link
 
     def inject(self, world: World) -> None:
-        """See :class:`Fault`."""
+        """Schedule the change of all links."""
         _during(world, self.start_s, self.end_s, partial(self._begin, world))
 
     def _begin(self, world: World) -> Callable[[], None]:

@@ -40,12 +40,12 @@ class Deaths:
         self._crashes: dict[int, tuple[int, int]] = {}
         self._declared: dict[int, dict[int, int]] = {}
         self.false_deaths = 0
-        """How often a node was declared dead whose process ran."""
+        """This counts declarations of death of nodes whose process ran."""
         self.false_deaths_of_well = 0
-        """How often neither of the two nodes was slow, paused or cut off."""
+        """This counts the false deaths in which neither of the two nodes was slow, paused or cut off."""
         self.false_names: set[str] = set()
         self.suspicions = 0
-        """How often a node was suspected whose process ran."""
+        """This counts suspicions of nodes whose process ran."""
         world.watchers.setdefault("dead", []).append(self._on_dead)
         world.watchers.setdefault("suspect", []).append(self._on_suspect)
         world.end_watchers.append(self._on_crash)
@@ -69,7 +69,7 @@ class Deaths:
         self.false_deaths_of_well += well(target) is not None and well(observer.index) is not None
 
     def detections(self) -> list[Detection]:
-        """The crashes that all nodes have declared which ran the whole time. Restarted nodes are left out."""
+        """Return the crashes that every node that ran throughout has detected. Restarted nodes are left out."""
         found = []
         for target, (crashed_us, life) in self._crashes.items():
             declared = self._declared[target]
@@ -105,7 +105,7 @@ class Updates:
         self._had_us[key].setdefault(node.index, self._world.now_us)
 
     def spreads(self) -> list[Spread]:
-        """The updates that all nodes have which ran when they were written."""
+        """Return the spread of each update that has reached all nodes that have run since it was written."""
         found = []
         for key, issued_us in self._issued_us.items():
             had = self._had_us[key]
@@ -117,7 +117,7 @@ class Updates:
 
 
 def _marks(times_us: list[int], since_us: int, shares: Iterable[float]) -> list[float]:
-    """The seconds until each share of the nodes was reached."""
+    """Return the seconds until each share of the nodes was reached."""
     times_us.sort()
     last = len(times_us) - 1
     return [
@@ -127,6 +127,6 @@ def _marks(times_us: list[int], since_us: int, shares: Iterable[float]) -> list[
 
 
 def middle(values: Iterable[float]) -> float | None:
-    """The median; None if there are no values."""
+    """Return the median; None if there are no values."""
     values = list(values)
     return median(values) if values else None

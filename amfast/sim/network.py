@@ -35,23 +35,23 @@ class Target(Protocol):
 
     @property
     def listening(self) -> bool:
-        """Whether the process has its port open."""
+        """Return whether the process has its port open."""
         ...
 
     def packet(self, source: int, data: bytes) -> None:
-        """Take one datagram."""
+        """Receive one datagram."""
         ...
 
     def stream(self, request: bytes, answer: Callable[[bytes], None]) -> None:
-        """Take what a node that connected has written.
+        """Receive the request of a stream.
 
-        Call ``answer`` once, now or later; empty closes without an answer.
+        Call ``answer`` once, now or later. An empty answer closes the stream without one.
         """
         ...
 
 
 Filter = Callable[[int, int, bytes], bool]
-"""Whether a datagram, or one half of a stream, gets through. It gets source, target and data."""
+"""A filter gets source, target and data, and says whether a datagram or one half of a stream gets through."""
 
 
 class Network:
@@ -65,7 +65,7 @@ class Network:
         """The streams that were opened, and the bytes that both sides wrote."""
         self.delivered = 0
         self.filter: Filter | None = None
-        """For experiments: a network that treats some packets worse than others."""
+        """An experiment can set this to treat some packets worse than others."""
         self.targets: dict[bytes, Target] = {}
         self._cuts: list[tuple[frozenset[int], frozenset[int]]] = []
         self._delay_draw = stream(seed, "delay").random
@@ -77,13 +77,16 @@ class Network:
     # Changes
 
     def cut(self, sources: Iterable[int], targets: Iterable[int]) -> Callable[[], None]:
-        """Stop everything that goes from one node to another. Gives a function that ends this."""
+        """Stop everything that goes from one node to another. Returns a function that ends this."""
         pair = (frozenset(sources), frozenset(targets))
         self._cuts.append(pair)
         return lambda: self._cuts.remove(pair)
 
     def barred(self, index: int) -> int:
-        """The number of nodes with which a node cannot talk in at least one direction. Overlapping cuts count twice."""
+        """Return the number of nodes with which a node cannot talk in at least one direction.
+
+        Overlapping cuts count twice.
+        """
         return sum(
             len(far)
             for sources, targets in self._cuts
@@ -94,7 +97,7 @@ class Network:
     # Delivery
 
     def delay_us(self) -> int:
-        """The delay of the next packet."""
+        """Return the delay of the next packet."""
         link = self.link
         delay_us = link.floor_us + int(-log(1.0 - self._delay_draw()) * link.jitter_us)
         if link.reorder and self._reorder_draw() < link.reorder:
@@ -102,7 +105,7 @@ class Network:
         return delay_us
 
     def passes(self, source: int, target: int, data: bytes) -> bool:
-        """Whether a packet gets through."""
+        """Return whether a packet gets through."""
         for sources, targets in self._cuts:
             if source in sources and target in targets:
                 return False

@@ -39,17 +39,17 @@ log = logging.getLogger("amfast.sim")
 
 
 def name_of(index: int) -> str:
-    """A node's name."""
+    """Return a node's name."""
     return f"node{index}"
 
 
 def index_of(name: str) -> int:
-    """The node of that name."""
+    """Return the index of the node with that name."""
     return int(name[4:])
 
 
 def ip_of(index: int) -> bytes:
-    """A node's address: 10.x.y.z."""
+    """Return a node's address, which is 10.x.y.z."""
     return (10 << 24 | index).to_bytes(4, "big")
 
 
@@ -70,15 +70,15 @@ class SimContext:
     watchers: dict[str, list[EventWatch]]
     """The watchers of each kind of event."""
     on_news: NewsWatch
-    """Called when a node gets a new user update, by gossip or push/pull."""
+    """This is called when a node gets a new user update, by gossip or push/pull."""
     on_end: Callable[[SimNode], None]
-    """A node's process ended."""
+    """This is called when a node's process has ended."""
 
 
 class SimNode:
     """One member of the cluster. It can crash, start again with nothing but its name, pause, or leave."""
 
-    def __init__(self, index: int, around: SimContext, clock: NodeClock, seeds: Random) -> None:
+    def __init__(self, index: int, context: SimContext, clock: NodeClock, seeds: Random) -> None:
         self.index = index
         self.name = name_of(index)
         self.ip = ip_of(index)
@@ -89,9 +89,9 @@ class SimNode:
         self.up_since_us = 0
         self.core: Core
         self.state: LastWriterWins
-        self._around = around
-        self._network = around.network
-        self._timeline = around.timeline
+        self._context = context
+        self._network = context.network
+        self._timeline = context.timeline
         self._seeds = seeds
         self._reset()
 
@@ -106,14 +106,14 @@ class SimNode:
         self._due_us = self._queued_us = _NEVER
         self._ticking_since_us = 0
 
-    # From start to end
+    # Life cycle
 
     def start(self, phase_us: int = 0) -> None:
         """Start a process with an empty state. It has not joined yet. Its periodic work began ``phase_us`` ago."""
-        timing = self._around.timing
+        timing = self._context.timing
         self.life += 1
         self._reset()
-        self._missing = dict.fromkeys(ip for ip in self._around.seed_peers if ip != self.ip)
+        self._missing = dict.fromkeys(ip for ip in self._context.seed_peers if ip != self.ip)
         self.core = Core(
             name=self.name,
             ip=self.ip,
@@ -128,7 +128,7 @@ class SimNode:
             tcp_timeout_us=timing.tcp_timeout_us,
         )
         self._channels = Channels(self._gossip, self._send_oversize, log, lambda: True)
-        self.state = LastWriterWins(lambda key: self._around.on_news(self, key))
+        self.state = LastWriterWins(lambda key: self._context.on_news(self, key))
         self._channel = self._channels.add(CHANNEL, self.state)
         self.listening = True
         self.up_since_us = self._timeline.now_us
@@ -138,22 +138,22 @@ class SimNode:
 
     def join(self) -> None:
         """Join the configured peers. Later try again and again to join those that are missing."""
-        self._join(iter([ip for ip in self._around.seed_peers if ip != self.ip]), self.begin_rejoining)
+        self._join(iter([ip for ip in self._context.seed_peers if ip != self.ip]), self.begin_rejoining)
 
     def begin_rejoining(self) -> None:
         """Try from now on to join missing members (docs/alertmanager/gossip.md, Missing peers)."""
-        self._later(self._around.timing.reconnect_interval_us, self._reconnect)
-        self._later(self._around.timing.refresh_interval_us, self._refresh)
+        self._later(self._context.timing.reconnect_interval_us, self._reconnect)
+        self._later(self._context.timing.refresh_interval_us, self._refresh)
 
     def crash(self) -> None:
         """End the process at once, and lose its state."""
         self.life += 1
         self.listening = False
         self._reset()
-        self._around.on_end(self)
+        self._context.on_end(self)
 
     def leave(self) -> None:
-        """Tell the others that this node leaves, and then end."""
+        """Announce that this node leaves, and then end the process."""
         self._leaving = True
         self.core.leave(self._now_us())
         self._later(_LEAVE_US, self.crash)
@@ -162,7 +162,7 @@ class SimNode:
     def pause(self, *, keep: bool) -> int:
         """Do nothing until :meth:`resume`. Input is kept, as the buffers of the system do, or lost.
 
-        Pauses may overlap. Gives what :meth:`resume` needs.
+        Pauses may overlap. Returns what :meth:`resume` needs.
         """
         self._pauses += 1
         self._dropping = self._dropping or not keep
@@ -187,7 +187,7 @@ class SimNode:
 
     @property
     def paused(self) -> bool:
-        """Whether the process is paused."""
+        """Return whether the process is paused."""
         return self._pauses > 0
 
     def update(self, key: str, stamp: int, value: bytes) -> None:
@@ -196,11 +196,11 @@ class SimNode:
         self.pump()
 
     def living_members(self) -> list[Member]:
-        """The members that this node takes for alive or suspects."""
+        """Return the members that this node takes for alive or suspects."""
         return [member for member in self.core.members() if member.state in (ALIVE, SUSPECT)]
 
     def entry(self, name: str) -> Member | None:
-        """What the node knows of one member."""
+        """Return what the node knows of one member."""
         return next((member for member in self.core.members() if member.name == name), None)
 
     # Time
@@ -221,7 +221,7 @@ class SimNode:
     def _arm(self) -> None:
         """Run the core at its next deadline, rounded up to a millisecond as the event loop does."""
         deadline_us = self.core.next_deadline_us()
-        timing = self._around.timing
+        timing = self._context.timing
         if timing.idle_ticks:
             interval_us = timing.gossip_interval_us
             ticks = (self._now_us() - self._ticking_since_us) // interval_us
@@ -257,7 +257,7 @@ class SimNode:
     # Input
 
     def packet(self, source: int, data: bytes) -> None:
-        """Take one datagram."""
+        """Receive one datagram, or buffer it during a pause."""
         if not self.listening:
             return
         if self._pauses:
@@ -266,12 +266,12 @@ class SimNode:
                 self._inbox.append((self.packet, (source, data)))
             return
         now_us = self._timeline.now_us
-        self._around.digest.packet(now_us, source, self.index, data)
+        self._context.digest.packet(now_us, source, self.index, data)
         self.core.receive(self.clock.local_us(now_us), data, ip_of(source), PORT)
         self.pump()
 
     def stream(self, request: bytes, answer: Callable[[bytes], None]) -> None:
-        """Take what a dialling node wrote."""
+        """Answer the request of a stream, at once or after a pause."""
         life = self.life
 
         def take() -> None:
@@ -306,26 +306,26 @@ class SimNode:
             self.crash()
 
     def _take(self, events: list[Event]) -> None:
-        around = self._around
+        context = self._context
         now_us = self._timeline.now_us
         for event in events:
             kind = event[0]
-            around.digest.event(now_us, self.index, event)
+            context.digest.event(now_us, self.index, event)
             if kind == "user":
                 self._channels.receive_update(event[4])
             elif kind == "join":
                 self._missing.pop(event[2], None)
             elif kind == "leave" and event[2] != self.ip:
                 self._missing[event[2]] = None
-            if kind in around.watchers:
-                for watch in around.watchers[kind]:
+            if kind in context.watchers:
+                for watch in context.watchers[kind]:
                     watch(self, event)
 
     # Streams
 
     def _answer(self, request: bytes) -> bytes:
-        """The side that accepts. In a push/pull, its own half is made before the other's is merged."""
-        self._around.digest.packet(self._timeline.now_us, -1, self.index, request)
+        """Return the answer to a stream. In a push/pull, this node's half is made before the peer's is merged."""
+        self._context.digest.packet(self._timeline.now_us, -1, self.index, request)
         message = StreamReader(_NO_BYTES).feed(request)
         if message is None:
             return _NO_BYTES
@@ -359,7 +359,7 @@ class SimNode:
 
         def ended(reply: bytes | None) -> None:
             if reply is not None:
-                self._around.digest.packet(self._timeline.now_us, -2, self.index, reply)
+                self._context.digest.packet(self._timeline.now_us, -2, self.index, reply)
             on_reply(StreamReader(None).feed(reply) if reply else None)
             self.pump()
 
@@ -378,7 +378,7 @@ class SimNode:
                 then()
 
         request = self.core.push_pull_request(join, self._channels.local_state())
-        self._dial(ip, request, self._around.timing.tcp_timeout_us, on_reply)
+        self._dial(ip, request, self._context.timing.tcp_timeout_us, on_reply)
 
     def _ping(self, ip: bytes, name: str, seq_no: int, deadline_us: int) -> None:
         def on_reply(message: StreamMessage | None) -> None:
@@ -398,7 +398,7 @@ class SimNode:
             request = self.core.user_request(channel.oversize.popleft())
             for member in self.living_members():
                 if member.name != self.name:
-                    self._dial(member.ip, request, self._around.timing.tcp_timeout_us, _ignore)
+                    self._dial(member.ip, request, self._context.timing.tcp_timeout_us, _ignore)
 
     # Joining, one peer after the other
 
@@ -410,15 +410,15 @@ class SimNode:
             self._push_pull(ip, join=True, then=lambda: self._join(ips, then))
 
     def _reconnect(self) -> None:
-        interval_us = self._around.timing.reconnect_interval_us
+        interval_us = self._context.timing.reconnect_interval_us
         self._join(iter(tuple(self._missing)), lambda: self._later(interval_us, self._reconnect))
 
     def _refresh(self) -> None:
         """Join the configured peers that are not members. They all count as missing."""
-        interval_us = self._around.timing.refresh_interval_us
-        absent = [ip for ip in self._around.seed_peers if ip in self._missing]
+        interval_us = self._context.timing.refresh_interval_us
+        absent = [ip for ip in self._context.seed_peers if ip in self._missing]
         self._join(iter(absent), lambda: self._later(interval_us, self._refresh))
 
 
 def _ignore(_: StreamMessage | None) -> None:
-    """A user message has no answer."""
+    """Do nothing, because a user message has no answer."""

@@ -26,7 +26,7 @@ _HOUR_S = 3600.0
 _NO_UPDATES = float("inf")
 _TIMING = Timing()
 
-Say = Callable[[str], None]
+Progress = Callable[[str], None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ class SizeRow:
     """Updates that all nodes had within the time for gossip. The others waited for a push/pull."""
     ticking_half_s: float | None
     ticking_all_s: float | None
-    """The same with ``Timing.idle_ticks``."""
+    """These are the times until half and all of the nodes had an update, with ``Timing.idle_ticks``."""
     death_first_s: float | None
     death_all_s: float | None
     deaths: int
@@ -78,9 +78,9 @@ class Report:
     violations: int
 
 
-def report(sizes: Sequence[int], seeds: int, nodes_for_faults: int, say: Say) -> Report:
-    """Run everything. ``say`` is called for each run."""
-    runs = _Runs(seeds, say)
+def report(sizes: Sequence[int], seeds: int, nodes_for_faults: int, progress: Progress) -> Report:
+    """Run all scenarios of the report. ``progress`` gets a line for each run."""
+    runs = _Runs(seeds, progress)
     size_rows = tuple(_size_row(nodes, runs) for nodes in sizes)
     loss = tuple(_false_row(share, _lossy(nodes_for_faults, share), runs) for share in LOSSES)
     slow = tuple(_false_row(share, _slow(nodes_for_faults, share), runs) for share in SLOW_SHARES)
@@ -90,15 +90,15 @@ def report(sizes: Sequence[int], seeds: int, nodes_for_faults: int, say: Say) ->
 class _Runs:
     """Runs a scenario once for each seed."""
 
-    def __init__(self, seeds: int, say: Say) -> None:
+    def __init__(self, seeds: int, progress: Progress) -> None:
         self.violations = 0
         self._seeds = seeds
-        self._say = say
+        self._progress = progress
 
     def of(self, make: Callable[[int], Scenario]) -> Iterator[Result]:
         for seed in range(1, self._seeds + 1):
             scenario = make(seed)
-            self._say(f"{scenario.name}, {scenario.nodes} nodes, seed {seed}")
+            self._progress(f"{scenario.name}, {scenario.nodes} nodes, seed {seed}")
             result = run(scenario, seed)
             self.violations += result.violations
             yield result
@@ -163,7 +163,7 @@ def _false_row(share: float, make: Callable[[int], Scenario], runs: _Runs) -> Fa
 
 
 def tables(data: Report) -> str:
-    """The tables of the report."""
+    """Return the tables of the report."""
     sizes = [
         ("nodes", "half", "99%", "all", "by gossip", "half*", "all*", "death", "all", "packets", "UDP", "TCP")
     ]
@@ -207,7 +207,7 @@ def _false_table(what: str, rows: Sequence[FalseRow]) -> list[tuple[str, ...]]:
 
 
 def plots(data: Report) -> dict[str, str]:
-    """SVG files by name."""
+    """Return the text of each SVG file by its name."""
     return {
         "gossip-updates.svg": chart(
             "Time until an update has reached the nodes",
@@ -255,7 +255,7 @@ def plots(data: Report) -> dict[str, str]:
 
 
 def expected_death_s(nodes: int) -> float:
-    """The average time from a crash to the first declaration, if others confirm the suspicion in time.
+    """Return the average time from a crash to the first declaration, if others confirm the suspicion in time.
 
     All nodes probe one node at random times, once an interval together. So the first probe comes after one interval,
     and fails after another. The suspicion then lasts four times max(1, log10 n) intervals.
@@ -286,5 +286,5 @@ def write(data: Report, folder: Path) -> list[Path]:
 
 
 def as_json(data: Report) -> dict[str, object]:
-    """The data for programs."""
+    """Return the report as values for JSON."""
     return asdict(data)

@@ -36,7 +36,7 @@ Maker = Callable[[int, float, Random], Scenario]
 
 
 def _some(nodes: int, share: float, random: Random) -> tuple[int, ...]:
-    """Some nodes: at least one, and never all."""
+    """Draw a share of the nodes: at least one, and never all."""
     return tuple(sorted(random.sample(range(nodes), max(1, min(nodes - 1, round(nodes * share))))))
 
 
@@ -200,11 +200,11 @@ SCENARIOS: dict[str, Maker] = {
     "swarm": _swarm,
     "heal-and-check": _heal_and_check,
 }
-"""By name; what a maker does not fix it draws from the seed. Any ``loss-N`` is possible."""
+"""A scenario draws from the seed whatever its maker does not fix. Any ``loss-N`` is possible, too."""
 
 
 def scenario(name: str, nodes: int, duration_s: float, seed: int) -> Scenario:
-    """The scenario of that name. Raises AmfastError when there is none."""
+    """Return the scenario of that name. Raises AmfastError when there is none."""
     maker = SCENARIOS.get(name)
     loss = re.fullmatch(r"loss-([0-9]{1,2})", name)
     if maker is None and loss is not None:

@@ -6,7 +6,7 @@ import random
 
 
 def stream(seed: int, use: str) -> random.Random:
-    """The random number generator for one use.
+    """Return the random number generator for one use.
 
     It depends on the seed and the name only, never on the hash seed of the process. So one more number in one place
     does not change the numbers in another.

@@ -15,16 +15,16 @@ class LastWriterWins:
         self._on_news = on_news
 
     def put(self, key: str, stamp: int, value: bytes) -> bytes:
-        """Write a value, and give the record for the others."""
+        """Write a value, and return the record for the other nodes."""
         self.values[key] = (stamp, value)
         return _encode({key: (stamp, value)})
 
     def marshalling(self) -> Iterator[bytes]:
-        """Give all records, in the order of the keys."""
+        """Yield all records, in the order of the keys."""
         yield _encode(dict(sorted(self.values.items())))
 
     def merge(self, data: bytes) -> int:
-        """Take the records that are newer, and give their number. Raises ValueError."""
+        """Merge the records that are newer, and return their number. Raises ValueError."""
         changed = 0
         for key, (stamp, value) in msgpack.unpackb(data).items():
             if key not in self.values or stamp > self.values[key][0]:

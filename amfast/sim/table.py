@@ -9,7 +9,7 @@ from amfast.sim.run import Result
 
 
 def aligned(rows: Sequence[Sequence[str]]) -> str:
-    """Columns as wide as needed. The first one is aligned to the left, the others to the right."""
+    """Return rows as a table. The first column is aligned to the left, the others to the right."""
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     return "\n".join(
         "  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:])]).rstrip() for row in rows
@@ -17,12 +17,12 @@ def aligned(rows: Sequence[Sequence[str]]) -> str:
 
 
 def number(value: float | None, digits: int = 2) -> str:
-    """A number; a dash for None."""
+    """Format a number, or a dash for None."""
     return "-" if value is None else f"{value:.{digits}f}"
 
 
 def summary(result: Result) -> str:
-    """All about one run."""
+    """Return the result of one run as a table, followed by its violations."""
     node_seconds = result.nodes * result.virtual_s
     sent_bytes = result.packet_bytes + result.stream_bytes
     found, spread = result.detections, result.spreads

@@ -24,7 +24,7 @@ _VERSIONS = b"\x01\x05\x02\x00\x00\x00"
 
 
 class World:
-    """``nodes`` nodes that have not started yet. Times are microseconds of the world's clock."""
+    """A cluster whose nodes have not started yet. Times are microseconds of the simulation."""
 
     def __init__(self, nodes: int, seed: int, timing: Timing, link: Link, drift_ppm: int = 0) -> None:
         self.timing = timing
@@ -42,7 +42,7 @@ class World:
         self._troubles = [0] * nodes
         self._well_since_us = [0] * nodes
         self._reachable = [True] * nodes
-        around = SimContext(
+        context = SimContext(
             timeline=self.timeline,
             network=self.network,
             digest=self.digest,
@@ -56,7 +56,7 @@ class World:
         self.nodes = [
             SimNode(
                 index,
-                around,
+                context,
                 NodeClock(clocks.randrange(MILLION, _OFFSET_US_MAX), clocks.randint(-drift_ppm, drift_ppm)),
                 stream(seed, f"core {index}"),
             )
@@ -66,19 +66,19 @@ class World:
 
     @property
     def now_us(self) -> int:
-        """The world's time."""
+        """Return the world's time."""
         return self.timeline.now_us
 
     def running(self) -> list[SimNode]:
-        """The nodes whose process exists."""
+        """Return the nodes whose process exists."""
         return [node for node in self.nodes if node.listening]
 
-    # What can be done to nodes.
+    # Operations on nodes
 
     def start_warm(self) -> None:
-        """Start all at once, with everybody knowing everybody, tickers out of step, and nothing left to be told.
+        """Start all nodes as a settled cluster, with tickers out of step and empty gossip queues.
 
-        Each merges the list of all; what it then has to gossip leaves piggybacked on answers to pings of nobody.
+        Each node merges the full member list. Its queue is then drained by pings, whose answers are discarded.
         """
         everybody = [Member(name_of(i), ip_of(i), PORT, ALIVE, 1) for i in range(len(self.nodes))]
         phases = stream(self.random.getrandbits(64), "phases")
@@ -122,7 +122,7 @@ class World:
             node.leave()
 
     def pause(self, index: int, *, keep: bool) -> Callable[[], None]:
-        """Stop a node for a while; returns what ends that."""
+        """Pause a node. Returns a function that resumes it."""
         node = self.nodes[index]
         if not node.listening:
             return lambda: None
@@ -136,7 +136,7 @@ class World:
         return resume
 
     def update(self, index: int, size: int) -> str:
-        """Have a node write a new key with so many bytes; returns the key."""
+        """Have a node write a new key with a value of ``size`` bytes, and return the key."""
         self._updates += 1
         key = f"update{self._updates}"
         node = self.nodes[index]
@@ -146,10 +146,10 @@ class World:
         node.update(key, self._updates, self._values.randbytes(size))
         return key
 
-    # What can be done to the network.
+    # Operations on the network
 
     def cut(self, sources: Iterable[int], targets: Iterable[int]) -> Callable[[], None]:
-        """Stop what goes from the first to the second; returns what ends that."""
+        """Drop all traffic from ``sources`` to ``targets``. Returns a function that ends this."""
         sources, targets = frozenset(sources), frozenset(targets)
         self._note(f"cut {sorted(sources)} to {sorted(targets)}")
         mend = self.network.cut(sources, targets)
@@ -163,7 +163,7 @@ class World:
         return end
 
     def change_links(self, link: Link) -> Callable[[], None]:
-        """Change what all links are like, for the latest change to hold; returns what takes this one back."""
+        """Change the properties of all links; the latest change wins. Returns a function that undoes this change."""
         self._note(f"{link}")
         self._links.append(link)
         self.network.link = link
@@ -182,25 +182,25 @@ class World:
                 self._reachable[index] = reachable
                 (self.relieve if reachable else self.trouble)(index)
 
-    # The truth.
+    # The true state
 
     def trouble(self, index: int) -> None:
-        """From now on nobody may expect of this node that it is taken for alive."""
+        """Record a fault that allows other nodes to take this node for dead."""
         self._troubles[index] += 1
 
     def relieve(self, index: int) -> None:
-        """One reason for that is gone."""
+        """Record that a fault which :meth:`trouble` recorded has ended."""
         self._troubles[index] -= 1
         self._well_since_us[index] = self.now_us
 
     def well_since_us(self, index: int) -> int | None:
-        """Since when a node has been running, reachable by a majority and untroubled; None if it is not."""
+        """Return since when a node has run without a fault and been reachable by a majority, or None."""
         if not self.nodes[index].listening or self._troubles[index]:
             return None
         return max(self._well_since_us[index], self.nodes[index].up_since_us)
 
     def agreed(self) -> bool:
-        """Whether all running nodes hold each other alive, and nobody else."""
+        """Return whether each running node takes exactly the running nodes for alive."""
         running = self.running()
         names = {node.name for node in running}
         if any(node.core.alive_count() != len(running) for node in running):
@@ -208,7 +208,7 @@ class World:
         return all({m.name for m in node.core.members() if m.state == ALIVE} == names for node in running)
 
     def disagreements(self) -> list[str]:
-        """What running nodes believe that is wrong."""
+        """Return a text for each wrong belief of a running node about who lives."""
         running = {node.name for node in self.running()}
         found = []
         for node in self.running():
@@ -218,9 +218,9 @@ class World:
         return found
 
     def missing_updates(self) -> list[str]:
-        """Updates that some running nodes have and others do not, with one that lacks it.
+        """Return a text for each update that a running node lacks although another has it.
 
-        What only nodes knew that have crashed is lost, and nobody's fault.
+        An update that only crashed nodes had is lost, which is no violation.
         """
         running = self.running()
         known = {key for node in running for key in node.state.values}
@@ -245,5 +245,5 @@ class World:
 
 
 def seconds(value: float) -> int:
-    """Microseconds of a number of seconds."""
+    """Convert seconds to microseconds."""
     return round(value * MILLION)

@@ -67,7 +67,7 @@ class Nodes:
 
     def _receiver(self, name: str) -> Receiver:
         receiver = Receiver(name, lambda: self.loop.now_us, Random(1))
-        receiver.on_told = self.told.append
+        receiver.on_notification = self.told.append
         return receiver
 
     def __enter__(self) -> Self:

@@ -30,16 +30,16 @@ class AgreementChecker:
         self._clock = ProcessClock(world.loop, Process(world.loop), WallClock())
 
     def equal(self) -> bool:
-        """Whether all nodes have the same silences and log now."""
+        """Return whether all nodes have the same silences and log now."""
         return len({self._states(log_blob, silences) for log_blob, silences in self._blobs()}) <= 1
 
     def poll(self, end_s: float) -> None:
-        """Look once a second, after the last fault."""
+        """Record when the nodes became equal. Call this once a second after the last fault."""
         if self.equal_s is None and self.equal():
             self.equal_s = self._world.now_s - end_s
 
     def finish(self) -> None:
-        """Report what was not kept."""
+        """Add a violation if the nodes did not become equal in time."""
         promised_s = self._world.promises.equal_s
         if self.equal_s is None or self.equal_s > promised_s:
             text = f"the nodes have not become equal within {promised_s:.0f}s after the last fault"
@@ -69,7 +69,7 @@ class AgreementChecker:
         )
 
     def _merged(self, logs: Iterable[bytes], silences: Iterable[bytes]) -> States:
-        """The state of a new node after it merged these."""
+        """Return the state of a new node after it merged these."""
         merged_log = NotificationLog(clock=self._clock, retention_ns=MILLION)
         merged = Silences(clock=self._clock, retention_ns=MILLION, new_id=str, log=log)
         for blob in logs:

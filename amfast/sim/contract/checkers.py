@@ -13,12 +13,9 @@ from amfast.sim.contract.receiver import UNCONFIRMED, Notification
 from amfast.sim.contract.world import World
 
 _REASONS_A_MEETING = 20
-"""Turns of two nodes meet rarely: one copy is allowed for so many reasons, and one more."""
+"""Turns of two nodes rarely coincide. A run may have one such duplicate, and one more per this many reasons."""
 _POLLED_S = 2
-"""Seconds between two looks at what nodes know.
-
-Something may have become true so much earlier, or ended so much later.
-"""
+"""The nodes' state is polled at this interval, so a change may be seen this many seconds late."""
 
 
 @dataclass(slots=True)
@@ -32,9 +29,9 @@ class _Known:
 
 
 class StaleNewsChecker:
-    """No notification is wrong about an alert if its node has known better for longer than a flush may last.
+    """Checks that no notification contradicts what its node has known for longer than a flush may last.
 
-    It is wrong if it says that an ended alert fires, or that a firing one has ended, or if a silence mutes the alert.
+    It does so if it has a resolved alert as firing, a firing alert as resolved, or a silenced alert.
     """
 
     def __init__(self, world: World, violations: Violations) -> None:
@@ -45,10 +42,10 @@ class StaleNewsChecker:
         """For each node, what it knows, by the fingerprint of the alert."""
         self._lives = [0] * len(world.nodes)
         self._stale_us = round((world.promises.flush_s + 2 * _POLLED_S) * MILLION)
-        world.told_watchers.append(self.on_told)
+        world.notification_watchers.append(self.on_notification)
 
     def poll(self) -> None:
-        """Look at what every node knows, every :data:`_POLLED_S`."""
+        """Read the alerts and silences of every node, every :data:`_POLLED_S` seconds."""
         self._polls += 1
         if self._polls % _POLLED_S:
             return
@@ -61,7 +58,7 @@ class StaleNewsChecker:
 
     def _look(self, node: Node) -> None:
         now_ns, now_us, before = node.now_ns(), self._world.now_us, self._known[node.index]
-        all_known = self._known[node.index] = {}  # alerts that the node has removed are no longer known
+        all_known = self._known[node.index] = {}  # Alerts that the node has removed are no longer known.
         silencing = node.app.silences.silencing
         for stored in node.app.store:
             fingerprint = stored.fingerprint
@@ -74,56 +71,56 @@ class StaleNewsChecker:
             if known.is_silenced != is_silenced:
                 known.is_silenced, known.silenced_us = is_silenced, now_us
 
-    def on_told(self, told: Notification) -> None:
+    def on_notification(self, notification: Notification) -> None:
         """Compare a notification with what its node knows."""
-        node = self._world.nodes[told.node]
+        node = self._world.nodes[notification.node]
         if node.serving:
             self._look(node)
-        for fingerprint in sorted(told.firing | told.resolved):
-            known = self._known[told.node].get(int(fingerprint, 16))
+        for fingerprint in sorted(notification.firing | notification.resolved):
+            known = self._known[notification.node].get(int(fingerprint, 16))
             if known is None:
                 continue
-            fires = fingerprint in told.firing
+            fires = fingerprint in notification.firing
             if known.is_over == fires:
-                self._compare(told, known.over_us, f"{fingerprint} {'fires' if fires else 'is over'}")
+                self._compare(notification, known.over_us, f"{fingerprint} {'fires' if fires else 'is over'}")
             if known.is_silenced:
-                self._compare(told, known.silenced_us, f"{fingerprint} is not silenced")
+                self._compare(notification, known.silenced_us, f"{fingerprint} is not silenced")
 
-    def _compare(self, told: Notification, since_us: int, said: str) -> None:
-        if told.time_us - since_us > self._stale_us:
-            text = f"node{told.node} tells {told.receiver} that {said}"
+    def _compare(self, notification: Notification, since_us: int, claim: str) -> None:
+        if notification.time_us - since_us > self._stale_us:
+            text = f"node{notification.node} tells {notification.receiver} that {claim}"
             self._violations.add(
-                told.time_us, f"{text}, and has known better since {since_us / MILLION:.3f}s"
+                notification.time_us, f"{text}, and has known better since {since_us / MILLION:.3f}s"
             )
 
 
 @dataclass(slots=True)
 class _Last:
-    told: Notification
+    notification: Notification
     since_us: int
-    """When the reason was first notified."""
+    """The reason was first notified at this time."""
     starts: int
-    """How many processes had started before that."""
+    """This many processes had started before the reason was first notified."""
     copies: Counter[str] = field(default_factory=Counter)
-    """For each alert, how often it was notified since."""
+    """This counts the duplicates of each alert since the reason was first notified."""
     doubtful: int = 0
-    """The number of copies to a receiver that did not confirm them. These are counted separately."""
+    """Duplicates to a receiver that did not confirm them are counted separately, here."""
     crossed: tuple[Notification, ...] = ()
-    """Notifications before ``told`` that had not been confirmed by then, or only just. The log may have one of them."""
+    """These earlier notifications were not yet confirmed, or only just, so the log may have any of them."""
 
 
 class RepeatedNotifications:
-    """No reason is notified more often than promised, and in a calm cluster once.
+    """Checks that no reason is notified more often than promised, and only once in a calm cluster.
 
     The receiver's last notification for a group decides what is a reason for another. If two notifications crossed,
     nodes may take either for the last one, so what is new after either of them is a reason. If a node missed a
-    notification with several changes, it may send these one by one. So copies are counted for each alert.
+    notification with several changes, it may send these one by one. So duplicates are counted for each alert.
     """
 
     def __init__(self, world: World, violations: Violations, skew_s: float) -> None:
         self.reasons = self.copies = self.worst = 0
         self._met = 0
-        """How often the turns of two nodes met while all was calm."""
+        """This counts how often the turns of two nodes coincided without any fault."""
         self._world = world
         self._violations = violations
         self._skew_us = round(skew_s * MILLION)
@@ -132,10 +129,10 @@ class RepeatedNotifications:
         self._firing: dict[str, frozenset[str]] = defaultdict(frozenset)
         """For each receiver, the alerts that fire as far as it knows."""
         self._nobody_us = 0
-        """When there was last no running process at all."""
+        """This is the last time at which no process was running."""
         self._unconfirmed_us: dict[str, int] = {}
         """When each receiver last accepted a notification without confirming it."""
-        world.told_watchers.append(self.on_told)
+        world.notification_watchers.append(self.on_notification)
 
     def poll(self) -> None:
         """Note which receivers do not confirm, and whether any node runs."""
@@ -146,58 +143,60 @@ class RepeatedNotifications:
             if late or receiver.mode in UNCONFIRMED:
                 self._unconfirmed_us[receiver.name] = self._world.now_us
 
-    def on_told(self, told: Notification) -> None:
-        """Count a notification as a reason or as a copy."""
-        key = (told.receiver, told.group)
-        fired = self._firing[told.receiver]
-        self._firing[told.receiver] = (fired | told.firing) - told.resolved
+    def on_notification(self, notification: Notification) -> None:
+        """Count a notification as a new reason or as a duplicate, and check the number of duplicates."""
+        key = (notification.receiver, notification.group)
+        fired = self._firing[notification.receiver]
+        self._firing[notification.receiver] = (fired | notification.firing) - notification.resolved
         last = self._last.get(key)
-        before = () if last is None else (last.told, *last.crossed)
-        logged = self._world.receivers[told.receiver].logged
+        before = () if last is None else (last.notification, *last.crossed)
+        logged = self._world.receivers[notification.receiver].logged
         crossed = tuple(
-            word
-            for word in before
-            if word.number not in logged
-            or (word.node != told.node and told.time_us - word.time_us < self._met_us)
+            earlier
+            for earlier in before
+            if earlier.number not in logged
+            or (earlier.node != notification.node and notification.time_us - earlier.time_us < self._met_us)
         )
-        if last is None or any(self._is_news(word, told, fired) for word in before):
+        if last is None or any(self._is_news(earlier, notification, fired) for earlier in before):
             self.reasons += 1
-            self._last[key] = _Last(told, told.time_us, self._world.starts, crossed=crossed)
+            self._last[key] = _Last(notification, notification.time_us, self._world.starts, crossed=crossed)
             return
         self.copies += 1
-        doubtful = self._is_doubtful(told)
+        doubtful = self._is_doubtful(notification)
         last.doubtful += doubtful
-        alerts = told.firing | told.resolved
+        alerts = notification.firing | notification.resolved
         last.copies.update(() if doubtful else alerts)
         copies, allowed = (
-            (last.doubtful, self._allowed_in_doubt(last, told))
+            (last.doubtful, self._allowed_in_doubt(last, notification))
             if doubtful
-            else (min(last.copies[alert] for alert in alerts), self._allowed(last, told))
+            else (min(last.copies[alert] for alert in alerts), self._allowed(last, notification))
         )
         self.worst = max(self.worst, copies)
-        last.told, last.crossed = told, crossed
+        last.notification, last.crossed = notification, crossed
         if copies > allowed:
-            what = f"node{told.node} tells {told.receiver} of {told.group} for {told.reason!r}"
-            self._violations.add(told.time_us, f"{what}: copy {copies}, allowed are {allowed}")
+            what = f"node{notification.node} tells {notification.receiver} of {notification.group}"
+            what += f" for {notification.reason!r}"
+            self._violations.add(notification.time_us, f"{what}: copy {copies}, allowed are {allowed}")
 
-    def _is_news(self, last: Notification, told: Notification, fired: frozenset[str]) -> bool:
+    def _is_news(self, last: Notification, notification: Notification, fired: frozenset[str]) -> bool:
         repeat_us = round(self._world.promises.repeat_interval_s * MILLION) - self._skew_us
         return (
-            not told.firing <= last.firing
-            or (not told.firing and not last.firing.isdisjoint(told.resolved))
-            or not (told.resolved if told.firing else told.resolved & fired) <= last.resolved
-            or told.time_us - last.time_us >= repeat_us
+            not notification.firing <= last.firing
+            or (not notification.firing and not last.firing.isdisjoint(notification.resolved))
+            or not (notification.resolved if notification.firing else notification.resolved & fired)
+            <= last.resolved
+            or notification.time_us - last.time_us >= repeat_us
         )
 
-    def _allowed(self, last: _Last, told: Notification) -> int:
+    def _allowed(self, last: _Last, notification: Notification) -> int:
         world, promises = self._world, self._world.promises
         calm_us = world.troubles.calm_since_us()
         # If a node died before it logged a notification, or if the log is lost, others may notify the same at any later
         # time.
-        is_recent = told.time_us - last.told.time_us <= promises.at_once_s * MILLION
-        is_logged = is_recent or last.told.number in world.receivers[told.receiver].logged
-        is_logged = is_logged and last.told.time_us > self._nobody_us
-        if is_logged and calm_us is not None and told.time_us - calm_us > promises.quiet_s * MILLION:
+        is_recent = notification.time_us - last.notification.time_us <= promises.at_once_s * MILLION
+        is_logged = is_recent or last.notification.number in world.receivers[notification.receiver].logged
+        is_logged = is_logged and last.notification.time_us > self._nobody_us
+        if is_logged and calm_us is not None and notification.time_us - calm_us > promises.quiet_s * MILLION:
             if not is_recent:
                 return 0
             self._met += 1
@@ -205,13 +204,13 @@ class RepeatedNotifications:
             return promises.copies_meeting if self._met <= meetings * promises.copies_meeting else 0
         return promises.copies_handover + world.starts - last.starts
 
-    def _is_doubtful(self, told: Notification) -> bool:
-        """Whether a flush may still be running that the receiver has accepted and not confirmed."""
-        unconfirmed_us = self._unconfirmed_us.get(told.receiver)
+    def _is_doubtful(self, notification: Notification) -> bool:
+        """Return whether a flush may still be running that the receiver has accepted and not confirmed."""
+        unconfirmed_us = self._unconfirmed_us.get(notification.receiver)
         window_us = 2 * self._world.promises.flush_s * MILLION
-        return unconfirmed_us is not None and told.time_us - unconfirmed_us < window_us
+        return unconfirmed_us is not None and notification.time_us - unconfirmed_us < window_us
 
-    def _allowed_in_doubt(self, last: _Last, told: Notification) -> int:
+    def _allowed_in_doubt(self, last: _Last, notification: Notification) -> int:
         promises = self._world.promises
-        flushes = 2 + int((told.time_us - last.since_us) / MILLION / promises.group_interval_s)
+        flushes = 2 + int((notification.time_us - last.since_us) / MILLION / promises.group_interval_s)
         return promises.nodes * promises.attempts * flushes

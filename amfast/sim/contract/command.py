@@ -13,7 +13,7 @@ from amfast.sim.contract.run import Result, run
 
 
 def parser(make: type[argparse.ArgumentParser]) -> argparse.ArgumentParser:
-    """What the command takes."""
+    """Return the parser of the command's arguments."""
     classes = "".join(f"  {name:12} {faults[0].__doc__}\n" for name, faults in FAULTS.items() if faults)
     made = make(
         prog="python -m amfast.sim contract",
@@ -31,7 +31,7 @@ def parser(make: type[argparse.ArgumentParser]) -> argparse.ArgumentParser:
 
 
 def contract(chosen: argparse.Namespace) -> tuple[str, bool]:
-    """What is to be printed, and whether all promises were kept. Raises AmfastError."""
+    """Run the chosen classes. Return the text to print, and whether all promises were kept. Raises AmfastError."""
     if chosen.seeds < 1:
         raise AmfastError(f"--seeds must be at least 1, not {chosen.seeds}")
     results = []
@@ -39,7 +39,7 @@ def contract(chosen: argparse.Namespace) -> tuple[str, bool]:
         for seed in range(chosen.first, chosen.first + chosen.seeds):
             results.append(run(faults, seed))
             if chosen.progress:
-                _say(results[-1])
+                _print_progress(results[-1])
     if chosen.json:
         printed = json.dumps(as_json(results), indent=2)
     else:
@@ -47,7 +47,7 @@ def contract(chosen: argparse.Namespace) -> tuple[str, bool]:
     return printed, not any(result.violations for result in results)
 
 
-def _say(result: Result) -> None:
+def _print_progress(result: Result) -> None:
     line = (
         f"{result.faults} {result.seed}: {result.nodes} nodes, {result.virtual_s:.0f} s, {result.told} told"
     )

@@ -26,7 +26,7 @@ _MORE = ', {{receiver: log, matchers: [service="none-{reloads}"]}}'
 
 
 def config_text(promises: Promises, reloads: int) -> str:
-    """The configuration file after so many changes. The changes concern no alert of the simulation."""
+    """Return the configuration file after ``reloads`` changes, none of which concerns a simulated alert."""
     return _TEXT.format(
         group_wait_s=promises.group_wait_s,
         group_interval_s=promises.group_interval_s,

@@ -14,7 +14,7 @@ from typing import BinaryIO, Literal, TypeVar
 from amfast.sim.contract.loop import Process
 
 Loss = Literal["nothing", "unsynced", "everything"]
-"""What a disk loses when its process ends: because it was killed, had no power, or the disk was replaced."""
+"""A disk loses nothing if its process is killed, unsynced changes without power, and everything if replaced."""
 
 _BUSY_S_MAX = 0.005
 _ZEROS_MAX = 64
@@ -65,7 +65,7 @@ class Machine:
         """The names in the folder at the last sync, and after each change since."""
 
     def changed(self) -> None:
-        """Note the present names."""
+        """Record the current names as a state that a power loss may leave."""
         self._since.append(dict(self.names))
 
     def sync(self) -> None:
@@ -84,7 +84,7 @@ class Machine:
             self.sync()
 
     def copy(self) -> Machine:
-        """A copy with the same files, to see what another process would read."""
+        """Return a copy with the same files, to see what another process would read."""
         other = Machine(Random(0))  # noqa: S311 - nothing is drawn from it
         other.names = {name: _File(file.data, file.data) for name, file in self.names.items()}
         other.sync()
@@ -101,14 +101,14 @@ class Disk:
     def __init__(self, machine: Machine, process: Process, random: Random) -> None:
         self.calls_left = 0
         self.cut: Callable[[], None] | None = None
-        """Ends the process."""
+        """This callback ends the process."""
         self._machine = machine
         self._process = process
         self._random = random
         self._open: dict[int, _File | None] = {}
         self._opened = 0
 
-    # The same functions as in the module ``os``
+    # The functions of the module ``os``
 
     def open(self, path: Path, flags: int, _mode: int = 0o777, /) -> int:
         self._step()
@@ -191,7 +191,7 @@ class Disk:
         return opened
 
     def _step(self, half: Callable[[], None] | None = None) -> None:
-        """Called before each change: the process may have ended, or end now."""
+        """Raise Gone if the process has ended, or ends in this call. Every change calls this first."""
         if self._process.alive and self.cut is not None:
             self.calls_left -= 1
             if self.calls_left < 0:
@@ -201,7 +201,7 @@ class Disk:
         if not self._process.alive:
             raise Gone
 
-    # The same as ``asyncio.to_thread``
+    # The replacement for ``asyncio.to_thread``
 
     async def run(self, work: Callable[[], _T], /) -> _T:
         """Do the work after a moment, also if nobody waits for it any more."""

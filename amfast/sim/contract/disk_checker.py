@@ -26,9 +26,9 @@ log = logging.getLogger("amfast.sim")
 
 
 class DiskChecker:
-    """Silences and log entries are on disk as soon as somebody was told so, and alerts within ``Promises.saved_s``.
+    """Checks that confirmed silences and log entries are on disk at once, and alerts within ``Promises.saved_s``.
 
-    After a stop in order, all alerts and the times of all groups are there.
+    After an orderly stop, all alerts and the timers of all groups must be there.
     """
 
     def __init__(self, world: World, violations: Violations) -> None:
@@ -49,7 +49,7 @@ class DiskChecker:
         world.serving_watchers.append(self.on_serving)
 
     def poll(self) -> None:
-        """Note from time to time what all nodes know."""
+        """Record the state of all nodes from time to time."""
         self._polls += 1
         if self._polls % _LOOK_S == 0:
             for node in self._world.nodes:
@@ -68,7 +68,7 @@ class DiskChecker:
         self._firing[node.index] = {one: before.get(one, now_us) for one in _firing(node)}
 
     def on_end(self, node: Node) -> None:
-        """A process is about to end, or begins to stop."""
+        """Record what the next process must find, before a process ends or begins to stop."""
         if node.serving:
             self._look(node)
             limit_us = self._world.now_us - round(self._world.promises.saved_s * MILLION)
@@ -77,12 +77,12 @@ class DiskChecker:
             self._timers[node.index] = {}
 
     def on_stopped(self, node: Node, timers: dict[GroupName, int]) -> None:
-        """A process has stopped in order. These are the times of its groups from before."""
+        """Expect all alerts and these group timers of the next process, after an orderly stop."""
         self._alerts[node.index] = set(self._firing[node.index])
         self._timers[node.index] = timers
 
     def on_loss(self, node: Node, loss: Loss) -> None:
-        """A disk has lost something, or nothing. See what another process would read from it."""
+        """Check what a new process would read from a disk after a crash."""
         if loss == "everything":
             for known in (self._settled, self._alerts, self._timers):
                 known.pop(node.index, None)
@@ -115,7 +115,7 @@ class DiskChecker:
         return silences.marshal(), entries.marshal()
 
     def on_serving(self, node: Node) -> None:
-        """A process begins to serve. See what it knows."""
+        """Check that a process that begins to serve has the alerts and timers of the previous one."""
         self._firing[node.index] = {}
         missing = self._alerts.pop(node.index, set()) - {stored.fingerprint for stored in node.app.store}
         for fingerprint in sorted(missing):

@@ -21,7 +21,7 @@ _PROMETHEUS_WRONG_S_MAX = 3.0
 
 
 def draw_promises(random: Random, nodes: int | None = None) -> Promises:
-    """Draw flags and configuration. About half of the runs have a start delay that is long enough for all ends."""
+    """Draw flags and configuration. About half of the runs have a start delay that covers all resolutions."""
     drawn = Promises(
         nodes=nodes or random.choice((2, 3, 3, 3, 4, 5, 6, 7, 9)),
         group_wait_s=random.choice((0.0, 5.0, 30.0)),
@@ -37,7 +37,7 @@ def draw_promises(random: Random, nodes: int | None = None) -> Promises:
 
 
 def add_senders(world: World, random: Random, end_s: float) -> None:
-    """Two Prometheus servers, out of step, whose alerts share their groups."""
+    """Add two Prometheus servers that evaluate out of step, and whose alerts share groups."""
     for server in range(2):
         rules = [
             Rule(
@@ -55,7 +55,7 @@ def add_senders(world: World, random: Random, end_s: float) -> None:
 
 
 def _changes(random: Random, end_s: float) -> Callable[[float], bool]:
-    """Times at which an alert begins and ends in turn."""
+    """Return a function of time that says whether an alert fires. It fires and resolves in turn."""
     times_s = [60 + random.random() * 200]
     while times_s[-1] < end_s:
         times_s.append(times_s[-1] + 10 + random.expovariate(1 / _STATE_S_MEAN))

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable
 
 Trouble = tuple[object, ...]
-"""A fault: ``("node", 2)``, or ``("heard", 0, 2)`` if Prometheus 0 does not reach node 2, and so on."""
+"""A fault is a tuple such as ``("node", 2)``, or ``("heard", 0, 2)`` if Prometheus 0 does not reach node 2."""
 
 
 class ActiveFaults:
@@ -19,21 +19,21 @@ class ActiveFaults:
         self._last_us = 0
 
     def begin(self, *trouble: object) -> None:
-        """A fault begins."""
+        """Record that a fault begins."""
         self._running[trouble] += 1
         self._last_us = self._now_us()
 
     def end(self, *trouble: object) -> None:
-        """A fault ends."""
+        """Record that a fault ends."""
         self._running[trouble] -= 1
         if not self._running[trouble]:
             del self._running[trouble]
         self._well_since_us[trouble] = self._last_us = self._now_us()
 
     def well_since_us(self, *trouble: object) -> int | None:
-        """Since when there has been no such fault; None if there is one."""
+        """Return since when this fault has been absent, or None while it is active."""
         return None if trouble in self._running else self._well_since_us[trouble]
 
     def calm_since_us(self) -> int | None:
-        """Since when there has been no fault at all; None if there is one."""
+        """Return since when no fault has been active, or None while one is."""
         return None if self._running else self._last_us

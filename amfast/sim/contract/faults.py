@@ -18,7 +18,7 @@ _BOTH_WAYS = 0.7
 _DOUBTLESS: tuple[Mode, ...] = ("refuses", "fails", "hangs", "late")
 
 Fault = Callable[[World, Random, float], None]
-"""Begins a fault at once. The fault is over, and mended, after so many seconds at the latest."""
+"""A function that begins a fault at once, and ends it after the given seconds at the latest."""
 
 
 def _crash(world: World, random: Random, lasts_s: float) -> None:
@@ -48,18 +48,18 @@ def _crash_sending(world: World, random: Random, lasts_s: float) -> None:
     """End the next process that sends, just after the receiver has accepted its notification."""
     armed = [True]
 
-    def on_told(told: Notification) -> None:
+    def on_notification(notification: Notification) -> None:
         if armed[0]:
             armed[0] = False
-            world.crash(told.node, "unsynced")
-            world.later(random.random() * (end_s - world.now_s), world.start, told.node)
+            world.crash(notification.node, "unsynced")
+            world.later(random.random() * (end_s - world.now_s), world.start, notification.node)
 
     def disarm() -> None:
         armed[0] = False
-        world.told_watchers.remove(on_told)
+        world.notification_watchers.remove(on_notification)
 
     end_s = world.now_s + lasts_s
-    world.told_watchers.append(on_told)
+    world.notification_watchers.append(on_notification)
     world.later(lasts_s, disarm)
 
 

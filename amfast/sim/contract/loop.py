@@ -53,7 +53,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
 
     @property
     def now_us(self) -> int:
-        """Microseconds since the start."""
+        """Return microseconds since the start."""
         return self._jumping.now_us
 
     def at(self, when_us: int, call: Callable[..., object], *args: object) -> None:
@@ -69,14 +69,14 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         self._failures.append(f"{found.get('message')}: {type(error).__name__}: {error}")
 
     def failures(self) -> list[str]:
-        """The errors that no code has caught."""
+        """Return the errors that no code has caught."""
         return self._failures + [
             f"a task failed: {type(error).__name__}: {error}" for error in unheard(self.tasks)
         ]
 
 
 def unheard(tasks: Iterable[asyncio.Task[Any]]) -> list[BaseException]:
-    """The errors of tasks whose result nobody has asked for.
+    """Return the errors of tasks whose result nobody has asked for.
 
     asyncio reports such an error when the task is destroyed. That may never happen without a garbage collection,
     because the error refers to frames whose objects refer to the task.
@@ -106,7 +106,7 @@ class Process:
     def own(self, task: asyncio.Task[Any]) -> None:
         """Keep a reference to a task until it has ended."""
         self._tasks[task] = None
-        task.add_done_callback(self._let_go)
+        task.add_done_callback(self._forget)
 
     def kill(self) -> None:
         """End all tasks and timers.
@@ -117,14 +117,14 @@ class Process:
         for task in tuple(self._tasks):
             task.cancel()
 
-    def _let_go(self, task: asyncio.Task[Any]) -> None:
+    def _forget(self, task: asyncio.Task[Any]) -> None:
         self._tasks.pop(task, None)
 
 
 _PROCESS: contextvars.ContextVar[Process] = contextvars.ContextVar("process")
 
 
-def _make_task(  # asyncio calls it like this
+def _make_task(  # asyncio dictates this signature.
     loop: Any,  # noqa: ANN401
     work: Any,  # noqa: ANN401
     **options: Any,  # noqa: ANN401
@@ -147,7 +147,7 @@ class WallClock:
         self.wrong_ns = 0
 
     def now_ns(self, loop: VirtualLoop) -> int:
-        """The time that it shows."""
+        """Return the time that the clock shows."""
         return START_NS + loop.now_us * 1000 + self.wrong_ns
 
 

@@ -35,7 +35,7 @@ class SimContext:
     promises: Promises
     receivers: Mapping[str, Receiver]
     config: Callable[[], str]
-    """Gives the present text of the configuration file."""
+    """This returns the current text of the configuration file."""
     seed: int
     on_serving: Callable[[Node], None]
     on_failure: Callable[[Node, str], None]
@@ -44,52 +44,52 @@ class SimContext:
 class Node:
     """One machine with its processes, one after the other."""
 
-    def __init__(self, index: int, around: SimContext, port: Port) -> None:
+    def __init__(self, index: int, context: SimContext, port: Port) -> None:
         self.index = index
         self.wall = WallClock()
-        self.machine = Machine(Random(f"{around.seed}/disk {index}"))  # noqa: S311 - repeatable on purpose
+        self.machine = Machine(Random(f"{context.seed}/disk {index}"))  # noqa: S311 - repeatable on purpose
         self.disk: Disk
         """The disk, as the present process sees it."""
         self.serving = False
-        """Whether the node takes alerts."""
+        """This is true while the node accepts alerts."""
         self.process: Process | None = None
         self.app: App
         self.lives = 0
         self.started_us = 0
         """When the process began."""
-        self._around = around
+        self._context = context
         self._port = port
         self._apps: list[App] = []
         """The applications of all processes, including ended ones."""
 
     @property
     def running(self) -> bool:
-        """Whether there is a process."""
+        """Return whether the node has a process."""
         return self.process is not None
 
     def now_ns(self) -> int:
-        """The time of its wall clock."""
-        return self.wall.now_ns(self._around.loop)
+        """Return the time of the node's wall clock."""
+        return self.wall.now_ns(self._context.loop)
 
     def start(self) -> None:
         """Start a process. It joins the others, and then serves."""
-        around, loop = self._around, self._around.loop
+        context, loop = self._context, self._context.loop
         self.lives += 1
         self.started_us = loop.now_us
         self.process = process = Process(loop)
         self._port.open(process)
-        rng = Random(f"{around.seed}/node {self.index}/life {self.lives}")  # noqa: S311 - repeatable on purpose
-        disk_rng = Random(f"{around.seed}/disk {self.index}/life {self.lives}")  # noqa: S311
+        rng = Random(f"{context.seed}/node {self.index}/life {self.lives}")  # noqa: S311 - repeatable on purpose
+        disk_rng = Random(f"{context.seed}/disk {self.index}/life {self.lives}")  # noqa: S311
         self.disk = Disk(self.machine, process, disk_rng)
         environment = Environment(
             network=self._port,
-            http=Client(self.index, around.receivers, process),
+            http=Client(self.index, context.receivers, process),
             read_config=self._read_config,
             take_folder=lambda _folder: -1,
             disk=self.disk,
             run=self.disk.run,
         )
-        began_us = Random(f"{around.seed}/boot {self.index}/life {self.lives}").randrange(_UPTIME_US_MAX)  # noqa: S311
+        began_us = Random(f"{context.seed}/boot {self.index}/life {self.lives}").randrange(_UPTIME_US_MAX)  # noqa: S311
         clock = ProcessClock(loop, process, self.wall, began_us)
         self.app = process.run(App, self._options(), clock, rng, environment)
         self._apps.append(self.app)
@@ -99,11 +99,11 @@ class Node:
         try:
             await self.app.start()
         except AmfastError as error:
-            self._around.on_failure(self, str(error))
+            self._context.on_failure(self, str(error))
             return
         if process.alive:
             self.serving = True
-            self._around.on_serving(self)
+            self._context.on_serving(self)
 
     def crash(self) -> None:
         """End the process at once."""
@@ -125,7 +125,7 @@ class Node:
             self.crash()
             then()
 
-    def let_go(self) -> None:
+    def close(self) -> None:
         """Free the memory of all processes, once nothing runs any more."""
         for app in self._apps:
             app.store.close()
@@ -136,7 +136,7 @@ class Node:
             self.process.run(self.app.reload_soon)
 
     def post(self, body: bytes) -> None:
-        """Take the body of a request that posts alerts."""
+        """Store the alerts of a request body, if the node serves."""
         if self.process is not None and self.serving:
             self.process.run(self.app.store.post, body, _RESOLVE_TIMEOUT_NS)
 
@@ -146,10 +146,10 @@ class Node:
         mode: MatcherMode,
         template_problem: TemplateProblem,
     ) -> Config:
-        return loads(self._around.config(), str(path), mode, template_problem)
+        return loads(self._context.config(), str(path), mode, template_problem)
 
     def _options(self) -> Options:
-        promises, timing = self._around.promises, self._around.promises.timing
+        promises, timing = self._context.promises, self._context.promises.timing
         others = [index for index in range(promises.nodes) if index != self.index]
         return Options(
             web_listen_address=(),
@@ -171,5 +171,5 @@ class Node:
 
 
 def address_of(index: int) -> str:
-    """A node's address as text."""
+    """Return a node's address as text."""
     return f"10.{index >> 16}.{index >> 8 & 255}.{index & 255}"

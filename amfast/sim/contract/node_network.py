@@ -27,7 +27,7 @@ class Port:
         network.targets[ip] = self
 
     def open(self, process: Process) -> None:
-        """Belong to another process. It listens when its peer asks for that."""
+        """Give the address to a new process. It accepts traffic once that process calls :meth:`listen`."""
         self._process, self._handler = process, None
 
     # Called by the network
@@ -37,7 +37,7 @@ class Port:
         return self._handler is not None and self._process is not None and self._process.alive
 
     def packet(self, source: int, data: bytes) -> None:
-        """Take one datagram."""
+        """Pass a datagram to the process, if it listens."""
         if self._process is not None and self._handler is not None and self._process.alive:
             self._digest.packet(self._network.timeline.now_us, source, self.index, data)
             self._process.run(self._take, self._handler, source, data)
@@ -47,7 +47,7 @@ class Port:
         handler.pump()
 
     def stream(self, request: bytes, answer: Callable[[bytes], None]) -> None:
-        """Take what a node that connected has written."""
+        """Pass the request of a stream to the process, if it listens."""
         if self._process is not None and self._handler is not None and self._process.alive:
             self._digest.packet(self._network.timeline.now_us, -1, self.index, request)
             self._process.run(self._answer, self._process, self._handler, request, answer)

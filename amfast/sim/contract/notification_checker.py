@@ -1,4 +1,4 @@
-"""Checks that every receiver hears the truth about every alert within the promised time."""
+"""Checks that every receiver is notified of the true state of every alert within the promised time."""
 
 from __future__ import annotations
 
@@ -11,11 +11,12 @@ from amfast.sim.contract.world import World
 
 
 class MissedNotifications:
-    """What a receiver last heard of an alert is not wrong for longer than ``Promises.notified_s``.
+    """Checks that a receiver's last notification of an alert is not wrong for longer than ``Promises.notified_s``.
 
     That is promised while there is a *witness*. This is a node that has run all the time, has been reached by the
-    Prometheus and has reached the receiver. It has also heard from every node that may take the alert for ended because
-    it does not hear of it. The time begins when all this is true, and when the alert and its mutes have last changed.
+    Prometheus and has reached the receiver. It also gossips with every node that may take the alert for resolved
+    because Prometheus does not reach it. The time begins when all this is true, and when the alert and its mutes have
+    last changed.
     """
 
     def __init__(self, world: World, violations: Violations) -> None:
@@ -28,39 +29,39 @@ class MissedNotifications:
         """For each receiver and alert, whether the last notification said that it fires, and that notification."""
         self._unknown_us: dict[str, int] = {}
         """For each alert, when a process last served that had never known it, not even from its disk."""
-        self._unheard: dict[int, set[str]] = {}
+        self._unknown: dict[int, set[str]] = {}
         """For each node, the alerts that its process has never known."""
         self._wrong_since_us: dict[str, int] = {}
         self._deaf_us = -1
-        """When some node last did not hear a Prometheus."""
+        """This is the last time at which a Prometheus did not reach some node."""
         self._nobody_us = 0
-        """When there was last no running process at all. What was notified is then forgotten."""
-        world.told_watchers.append(self.on_told)
+        """This is the last time at which no process was running. Earlier notifications may be forgotten."""
+        world.notification_watchers.append(self.on_notification)
         world.serving_watchers.append(self.on_serving)
 
     def on_serving(self, node: Node) -> None:
         """Note which alerts a new process does not know."""
-        self._unheard[node.index] = {rule.fingerprint for rule in self._world.rules()}
-        self._listen(node)
+        self._unknown[node.index] = {rule.fingerprint for rule in self._world.rules()}
+        self._note_known_alerts(node)
 
-    def _listen(self, node: Node) -> None:
-        unheard = self._unheard[node.index]
-        if unheard:
-            unheard -= {f"{stored.fingerprint:016x}" for stored in node.app.store}
-            self._unknown_us.update(dict.fromkeys(unheard, self._world.now_us))
+    def _note_known_alerts(self, node: Node) -> None:
+        unknown = self._unknown[node.index]
+        if unknown:
+            unknown -= {f"{stored.fingerprint:016x}" for stored in node.app.store}
+            self._unknown_us.update(dict.fromkeys(unknown, self._world.now_us))
 
-    def on_told(self, told: Notification) -> None:
+    def on_notification(self, notification: Notification) -> None:
         """Keep the last notification of each alert."""
-        for fires, fingerprints in ((True, told.firing), (False, told.resolved)):
+        for fires, fingerprints in ((True, notification.firing), (False, notification.resolved)):
             for fingerprint in fingerprints:
-                self._last[told.receiver, fingerprint] = (fires, told)
+                self._last[notification.receiver, fingerprint] = (fires, notification)
 
     def poll(self) -> None:
         """Compare the last notifications with the truth."""
         world = self._world
         serving = [node for node in world.nodes if node.serving]
         for node in serving:
-            self._listen(node)
+            self._note_known_alerts(node)
         if not serving:
             self._nobody_us = world.now_us
         pairs = ((sender.index, node.index) for sender in world.senders for node in world.nodes)
@@ -79,8 +80,8 @@ class MissedNotifications:
             return
         wrong_us = max(self._wrong_since_us.setdefault(rule.fingerprint, now_us), clear_us)
         if now_us - wrong_us <= self.longest_us:
-            return  # not late yet, so no witness is needed
-        witness_us = self._witness_since_us(sender.index, receiver, is_end=not rule.fires)
+            return  # This is no new longest delay, so no witness is needed.
+        witness_us = self._witness_since_us(sender.index, receiver, is_resolved=not rule.fires)
         if witness_us is None:
             return
         if not rule.fires and witness_us > self._known_until_us(receiver, rule):
@@ -97,19 +98,19 @@ class MissedNotifications:
             self._wrong_since_us[rule.fingerprint] = now_us
 
     def _known_until_us(self, receiver: str, rule: Rule) -> int:
-        """Until when some node must know the alert, so that its end is notified.
+        """Return the time by which some node must know the alert for its resolution to be notified.
 
-        After that, its Prometheus no longer repeats the end, or the log has forgotten that the alert was notified. If a
-        node may have notified that all alerts it knew were resolved, that node must have known this one.
+        After that, its Prometheus no longer resends the resolution, or the log has forgotten that the alert was
+        notified. If a node may have notified that all alerts it knew were resolved, that node must have known this one.
         """
         promises = self._world.promises
-        told_us = self._last[receiver, rule.fingerprint][1].time_us
+        notified_us = self._last[receiver, rule.fingerprint][1].time_us
         sent_us = round((rule.changed_s + RESOLVED_KEPT_S - promises.heard_s) * MILLION)
-        logged_us = told_us + round(promises.logged_s * MILLION)
+        logged_us = notified_us + round(promises.logged_s * MILLION)
         known_us = min(sent_us, logged_us - self._bound_us)
         if (
             promises.start_delay_s < promises.learned_s
-            and self._unknown_us.get(rule.fingerprint, -1) > told_us
+            and self._unknown_us.get(rule.fingerprint, -1) > notified_us
         ):
             heard_us = round((rule.changed_s - promises.heard_s) * MILLION)
             known_us = min(known_us, max(round(rule.fired_s * MILLION), heard_us))
@@ -118,21 +119,21 @@ class MissedNotifications:
     def _is_wrong(self, receiver: str, rule: Rule) -> bool:
         last = self._last.get((receiver, rule.fingerprint))
         if last is not None and last[1].number not in self._world.receivers[receiver].logged:
-            return False  # the node died before the answer, so the log has the notification before this one
+            return False  # The node died before the answer, so the log still has the previous notification.
         if rule.fires:
             return last is None or not last[0]
         if last is None or not last[0]:
             return False
-        # Ends are not promised while no node runs, or while nodes hear different things.
+        # Resolutions are not promised while no node runs, or while nodes receive different alerts.
         return last[1].time_us > max(self._nobody_us, self._deaf_us)
 
     def _knows_of_mute(self, rule: Rule, witness_us: int) -> bool:
-        """Whether a node has run since before the alert was muted. Then it must notify the end."""
+        """Return whether a node has run since before the alert was muted. It must then notify the resolution."""
         spans_us = [start_us for start_us, _ in self._mutes(rule)]
         return witness_us < min(spans_us, default=0)
 
     def _clear_since_us(self, rule: Rule) -> int | None:
-        """Since when nothing has changed about the alert; None while it is muted."""
+        """Return since when the alert and its mutes have been unchanged, or None while it is muted."""
         now_us = self._world.now_us
         since_us = round(rule.changed_s * MILLION)
         for start_us, end_us in self._world.muted[rule.fingerprint]:
@@ -146,11 +147,11 @@ class MissedNotifications:
         return since_us
 
     def _was_muted(self, rule: Rule) -> bool:
-        """Whether the alert may have ended while it was muted."""
+        """Return whether the alert may have resolved while it was muted."""
         return bool(self._mutes(rule))
 
     def _mutes(self, rule: Rule) -> list[tuple[int, int]]:
-        """The recent periods in which the alert was muted."""
+        """Return the recent periods in which the alert was muted."""
         margin_s = self._world.promises.corrected_s
         spans = list(self._world.muted[rule.fingerprint])
         for source in self._sources(rule):
@@ -159,7 +160,7 @@ class MissedNotifications:
         return [(start_us, end_us) for start_us, end_us in spans if end_us >= from_us]
 
     def _sources(self, rule: Rule) -> list[Rule]:
-        """The alerts that inhibit it when they fire."""
+        """Return the alerts that inhibit ``rule`` when they fire."""
         if rule.labels["severity"] != "warning":
             return []
         service = rule.labels["service"]
@@ -169,10 +170,10 @@ class MissedNotifications:
             if other.labels["severity"] == "critical" and other.labels["service"] == service
         ]
 
-    def _witness_since_us(self, sender: int, receiver: str, *, is_end: bool) -> int | None:
+    def _witness_since_us(self, sender: int, receiver: str, *, is_resolved: bool) -> int | None:
         world = self._world
-        # A node whose clock is behind may not see the end yet, and notify that the alert fires.
-        clocks = [("behind", node.index) for node in world.nodes] if is_end else []
+        # A node whose clock is behind may not see the resolution yet, and notify that the alert fires.
+        clocks = [("behind", node.index) for node in world.nodes] if is_resolved else []
         well_us = [world.troubles.well_since_us(*one) for one in (("receiver", receiver), *clocks)]
         if None in well_us:
             return None
@@ -181,14 +182,14 @@ class MissedNotifications:
         return max(min(times_us), *(us for us in well_us if us is not None)) if times_us else None
 
     def _since_us(self, index: int, sender: int, receiver: str) -> int | None:
-        """Since when a node can be a witness."""
+        """Return since when a node qualifies as a witness, or None if it does not."""
         world = self._world
         reasons: list[tuple[object, ...]] = [
             ("heard", sender, index),
             ("out", index, receiver),
         ]
         for other in range(world.promises.nodes):
-            # A node that does not hear of the alert may notify its end, and this node must learn of that.
+            # A node that does not receive the alert may notify it as resolved, and this node must learn of that.
             heard_us = world.troubles.well_since_us("heard", sender, other)
             recent_us = world.now_us - 2 * self._bound_us
             if other != index and (heard_us is None or heard_us > recent_us):

@@ -15,7 +15,7 @@ from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.promises import RESENT_WITHIN
 
 RESOLVED_KEPT_S = 900.0
-"""Seconds during which Prometheus repeats that an alert has ended."""
+"""Prometheus resends a resolved alert for this many seconds."""
 
 
 @dataclass(slots=True)
@@ -24,11 +24,11 @@ class Rule:
 
     labels: dict[str, str]
     holds: Callable[[float], bool]
-    """Whether the alert fires, by the seconds since the start."""
+    """This says whether the alert fires at a time, in seconds since the start."""
     fingerprint: str = field(init=False)
     fires: bool = False
     changed_s: float = 0.0
-    """When Prometheus last saw it begin or end."""
+    """Prometheus last saw the alert fire or resolve at this time."""
     known: bool = False
     sent_s: float = -1e9
     fired_s: float = 0.0

@@ -17,10 +17,10 @@ from amfast.sim.timing import Timing
 from amfast.storage.alerts import APART_S
 
 RESENT_WITHIN = 4
-"""The end that Prometheus gives an alert lies so many resend delays (or evaluations) ahead."""
+"""Prometheus sets ``endsAt`` this many resend delays (or evaluations) ahead."""
 
 WRITE_S = 1.0
-"""The longest time in which the alerts are written."""
+"""Writing the alerts to disk takes at most this long."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,41 +34,41 @@ class Promises:
     peer_timeout_s: float = 15.0
     settle_timeout_s: float = 60.0
     start_delay_s: float = 0.0
-    """``--dispatch.start-delay``."""
+    """This is ``--dispatch.start-delay``."""
     maintenance_s: float = 900.0
-    """``--data.maintenance-interval``."""
+    """This is ``--data.maintenance-interval``."""
     answer_s: float = 10.0
     """The longest time of an attempt: the receiver's ``timeout``."""
     usual_answer_s: float = 0.5
-    """The longest time in which a receiver answers that works."""
+    """A working receiver answers within this time."""
     evaluation_s: float = 60.0
-    """Prometheus: the interval of the rule group."""
+    """This is the interval of Prometheus' rule group."""
     resend_s: float = 60.0
-    """Prometheus: ``--rules.alert.resend-delay``."""
+    """This is Prometheus' ``--rules.alert.resend-delay``."""
     transit_s: float = 1.0
-    """The longest way of an alert from Prometheus to a node."""
+    """An alert takes at most this long from Prometheus to a node."""
     timing: Timing = Timing()  # noqa: RUF009 - frozen
 
     # Parts of the promises
 
     @property
     def period_s(self) -> float:
-        """How often Prometheus repeats an alert: the first evaluation *after* the resend delay has passed."""
+        """The interval at which Prometheus resends an alert: at the first evaluation *after* the resend delay."""
         return self.evaluation_s * (floor(self.resend_s / self.evaluation_s) + 1)
 
     @property
     def heard_s(self) -> float:
-        """The longest time until a node that runs and is reached has heard of an alert."""
+        """The longest time until a node that runs and is reachable has received an alert."""
         return self.period_s + self.transit_s
 
     @property
     def wait_s(self) -> float:
-        """The longest turn, which is that of the last node."""
+        """The longest wait for a node's turn to notify, which is that of the last node."""
         return (self.nodes - 1) * self.peer_timeout_s
 
     @property
     def turn_s(self) -> float:
-        """The longest turn of a node that has something to notify. It waits a tenth longer, and looks again."""
+        """The longest wait of a node that has something to notify. It waits a tenth longer, and checks again."""
         return self.wait_s * (1 + STAGGER)
 
     @property
@@ -93,29 +93,28 @@ class Promises:
 
     @property
     def notified_s(self) -> float:
-        """How long an alert may fire, or be over, before the receiver knows.
+        """The longest time from when an alert fires or resolves until the receiver is notified.
 
-        A node hears of the alert. Then comes the group's next flush, which may have to wait for the end of one that is
+        A node receives the alert. Then comes the group's next flush, which may have to wait for the end of one that is
         running. Then comes the node's turn, and the receiver answers.
         """
         return self.heard_s + max(self.group_wait_s, self.flush_s) + self.turn_s + self.answer_s
 
     @property
     def corrected_s(self) -> float:
-        """The same if nodes may have notified different things, which one more flush corrects."""
+        """The longest time until the receiver is right if nodes notified different states: one flush more."""
         return self.notified_s + self.flush_s + self.turn_s + self.answer_s
 
     @property
     def ready_s(self) -> float:
-        """From the start of a process until its flushes run: it has joined, and the cluster counts as settled."""
+        """The time from the start of a process until it flushes: it has joined, and the cluster counts as settled."""
         return max(self.start_s + self.settle_timeout_s, self.start_delay_s)
 
     @property
     def learned_s(self) -> float:
-        """From the start of a process until it has heard of all alerts.
+        """The time from the start of a process until it has received all alerts.
 
-        Only with a start delay of this length, it never notifies that a whole group is resolved while it knows only a
-        part of it.
+        Only a start delay of this length keeps it from notifying a whole group as resolved while it knows a part of it.
         """
         return self.start_s + self.heard_s
 
@@ -132,19 +131,19 @@ class Promises:
 
     @property
     def saved_s(self) -> float:
-        """From when a node has heard of an alert until its next process will know it, however this one ends."""
+        """The time from when a node receives an alert until the alert survives any end of the process."""
         return min(self.maintenance_s, APART_S) + WRITE_S
 
-    # How many copies there can be
+    # How many duplicates there can be
 
     @property
     def copies_handover(self) -> int:
-        """The most copies of one reason while nodes come, go or do not hear each other: one from each other node."""
+        """The most duplicates of one reason while nodes come, go or cannot gossip: one from each other node."""
         return self.nodes - 1
 
     @property
     def copies_meeting(self) -> int:
-        """The most copies in a calm cluster, within ``at_once_s``; more if turns outlast the group interval."""
+        """The most duplicates in a calm cluster, within ``at_once_s``; more if turns outlast the group interval."""
         return 1 if self.is_sound else self.copies_handover
 
     @property
@@ -166,7 +165,7 @@ class Promises:
 
     @property
     def quiet_s(self) -> float:
-        """From the last fault until nothing is notified twice any more.
+        """The time from the last fault until nothing is notified twice any more.
 
         All nodes agree on who lives. Then a flush that had begun before ends, and each node has flushed once more.
         """
@@ -174,5 +173,5 @@ class Promises:
 
     @property
     def equal_s(self) -> float:
-        """From the last fault until all nodes have the same silences and the same log."""
+        """The time from the last fault until all nodes have the same silences and the same log."""
         return self.timing.complete_us(self.nodes) / MILLION

@@ -52,17 +52,17 @@ class Receiver:
         self.name = name
         self.mode: Mode = "well"
         self.late_s = 0.0
-        self.on_told: Callable[[Notification], None] = lambda _told: None
+        self.on_notification: Callable[[Notification], None] = lambda _notification: None
         self.logged: set[int] = set()
         """The numbers of notifications that were accepted, and whose sender knows that."""
         self.cut_off: set[int] = set()
-        """The nodes that cannot reach it."""
+        """These nodes cannot reach the receiver."""
         self._now_us = now_us
         self._random = random
         self._taken = 0
 
     async def take(self, node: int, body: bytes) -> int:
-        """Take one request of a node. Gives the status. Raises HttpError."""
+        """Handle one request of a node, and return the status. Raises HttpError."""
         await asyncio.sleep(_WAY_S)
         if node in self.cut_off or self.mode == "hangs":
             await asyncio.Event().wait()
@@ -72,20 +72,22 @@ class Receiver:
         if mode == "fails":
             await asyncio.sleep(work_s)
             return _UNAVAILABLE
-        told = self._read(node, body)
-        self.on_told(told)
+        notification = self._read(node, body)
+        self.on_notification(notification)
         if mode == "swallows":
             await asyncio.Event().wait()
         await asyncio.sleep(self.late_s if mode == "late" else work_s)
         if mode == "denies":
             return _UNAVAILABLE
-        self.logged.add(told.number)  # the sender still runs, otherwise its end would have cancelled this
+        self.logged.add(
+            notification.number
+        )  # The sender still runs, or its end would have cancelled this task.
         return _OK
 
     def _read(self, node: int, body: bytes) -> Notification:
-        said = json.loads(body)
+        message = json.loads(body)
         by_status: dict[str, set[str]] = {"firing": set(), "resolved": set()}
-        for alert in said["alerts"]:
+        for alert in message["alerts"]:
             by_status[alert["status"]].add(alert["fingerprint"])
         firing, resolved = map(frozenset, (by_status["firing"], by_status["resolved"]))
         self._taken += 1
@@ -94,10 +96,10 @@ class Receiver:
             self._now_us(),
             node,
             self.name,
-            said["groupKey"],
+            message["groupKey"],
             firing,
             resolved,
-            said["notification_reason"],
+            message["notification_reason"],
         )
 
 
@@ -124,7 +126,7 @@ class Client:
         sign: Sign | None = None,  # noqa: ARG002
         once: bool = False,  # noqa: ARG002
     ) -> Answer:
-        """See :meth:`amfast.client.http.HttpClient.request`."""
+        """Send the body to the simulated receiver that the URL's host names. Raises HttpError."""
         if not self._process.alive:
             raise HttpError("the process is gone", retry=False)
         try:

@@ -23,7 +23,7 @@ HEAD = (
 
 
 def rows(results: Iterable[Result]) -> list[tuple[str, ...]]:
-    """A row for each class of faults, and one for all together.
+    """Return a row for each class of faults, and one for all together.
 
     ``latest`` is the longest delay of a correct notification, as a part of the promised time. ``equal after`` is the
     longest time in seconds from the last fault until all nodes had the same silences and log.
@@ -54,18 +54,18 @@ def _row(name: str, runs: Sequence[Result]) -> tuple[str, ...]:
 
 
 def text(results: Sequence[Result]) -> str:
-    """The table for a terminal, and the violations."""
+    """Return the table for a terminal, and the violations."""
     return "\n".join([aligned([HEAD, *rows(results)]), *violations(results)])
 
 
 def markdown(results: Sequence[Result]) -> str:
-    """The table for docs/guarantees.md."""
+    """Return the table for docs/guarantees.md."""
     lines = ["| " + " | ".join(row) + " |" for row in (HEAD, ("---",) * len(HEAD), *rows(results))]
     return "\n".join([*lines, *violations(results)])
 
 
 def violations(results: Iterable[Result]) -> list[str]:
-    """The violations, each with the command that repeats it."""
+    """Return the violations, each with the command that repeats it."""
     return [
         f"VIOLATION at {found}\n  again: {again(result)}"
         for result in results
@@ -74,10 +74,10 @@ def violations(results: Iterable[Result]) -> list[str]:
 
 
 def again(result: Result) -> str:
-    """The command that repeats a run."""
+    """Return the command that repeats a run."""
     return f"python -m amfast.sim contract {result.faults} --first {result.seed} --seeds 1"
 
 
 def as_json(results: Iterable[Result]) -> list[dict[str, object]]:
-    """All results, for programs."""
+    """Return all results as values for JSON."""
     return [{**asdict(result), "command": again(result)} for result in results]

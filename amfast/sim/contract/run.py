@@ -38,10 +38,10 @@ class Result:
     told: int
     """Notifications that receivers accepted."""
     reasons: int
-    """How many of them said something new, or repeated what was due."""
+    """This many notifications had a change, or were a repeat that was due."""
     copies: int
     worst: int
-    """The most copies of one reason."""
+    """This is the highest number of duplicates of one reason."""
     late_s: float
     """The longest time for which a receiver was wrong although some node could have corrected it."""
     late_s_promised: float
@@ -138,7 +138,7 @@ class _Run:
             nodes=world.promises.nodes,
             digest=world.digest.hex(),
             virtual_s=world.now_s,
-            told=len(world.told),
+            told=len(world.notifications),
             reasons=self._copies.reasons,
             copies=self._copies.copies,
             worst=self._copies.worst,

@@ -34,13 +34,13 @@ class World:
         self.digest = Digest()
         self.network = Network(self.loop, seed, link)
         self.random = stream(seed, "world")
-        self.told: list[Notification] = []
-        self.told_watchers: list[Callable[[Notification], None]] = []
+        self.notifications: list[Notification] = []
+        self.notification_watchers: list[Callable[[Notification], None]] = []
         self.serving_watchers: list[Callable[[Node], None]] = []
         self.end_watchers: list[Callable[[Node], None]] = []
-        """Called before a process ends, or begins to stop."""
+        """These are called before a process ends or begins to stop."""
         self.stopped_watchers: list[Callable[[Node, dict[GroupName, int]], None]] = []
-        """Called after a process has stopped in order, with the timers that its groups had before."""
+        """These are called after an orderly stop, with the timers that the groups had before it."""
         self.loss_watchers: list[Callable[[Node, Loss], None]] = []
         self.failures: list[str] = []
         self.starts = 0
@@ -52,11 +52,11 @@ class World:
         self._reloads = 0
         self._deaf: set[tuple[int, int]] = set()
         self.receivers = {name: self._receiver(name, seed) for name in RECEIVERS}
-        around = SimContext(
+        context = SimContext(
             self.loop, promises, self.receivers, self._config, seed, self._on_serving, self._on_failure
         )
         self.nodes = [
-            Node(index, around, Port(index, ip_of(index), self.network, self.digest))
+            Node(index, context, Port(index, ip_of(index), self.network, self.digest))
             for index in range(promises.nodes)
         ]
         for node in self.nodes:
@@ -64,12 +64,12 @@ class World:
 
     @property
     def now_us(self) -> int:
-        """The time of the simulation in microseconds."""
+        """Return the time of the simulation in microseconds."""
         return self.loop.now_us
 
     @property
     def now_s(self) -> float:
-        """The same in seconds."""
+        """Return the time of the simulation in seconds."""
         return self.loop.now_us / MILLION
 
     def later(self, wait_s: float, call: Callable[..., object], *args: object) -> None:
@@ -106,7 +106,7 @@ class World:
     def crash_writing(
         self, index: int, calls: int, loss: Loss, then: Callable[[], None]
     ) -> Callable[[], None]:
-        """End a process in one of its next calls to the disk. Gives a function that prevents it."""
+        """End a process in one of its next calls to the disk. Returns a function that prevents it."""
         node = self.nodes[index]
         if not node.running:
             return lambda: None
@@ -159,7 +159,7 @@ class World:
     # Network
 
     def cut(self, sources: Sequence[int], targets: Sequence[int]) -> Callable[[], None]:
-        """Stop gossip from one node to another. Gives a function that ends this."""
+        """Stop gossip from one node to another. Returns a function that ends this."""
         self.note(f"cut {list(sources)} to {list(targets)}")
         mend = self.network.cut(sources, targets)
         pairs = [("gossip", *sorted((one, other))) for one in sources for other in targets]
@@ -175,7 +175,7 @@ class World:
         return end
 
     def weather(self, link: Link) -> Callable[[], None]:
-        """Change the properties of all links between nodes. Gives a function that ends this."""
+        """Change the properties of all links between nodes. Returns a function that ends this."""
         self.note(f"{link}")
         before, self.network.link = self.network.link, link
         self.troubles.begin("weather")
@@ -188,7 +188,7 @@ class World:
         return end
 
     def deafen(self, sender: int, index: int) -> Callable[[], None]:
-        """Have a node not hear a Prometheus. Gives a function that ends this."""
+        """Keep a Prometheus from reaching a node. Returns a function that ends this."""
         self.note(f"deaf {sender} {index}")
         self._deaf.add((sender, index))
         self.troubles.begin("heard", sender, index)
@@ -216,11 +216,11 @@ class World:
 
     def _receiver(self, name: str, seed: int) -> Receiver:
         receiver = Receiver(name, lambda: self.now_us, stream(seed, f"receiver {name}"))
-        receiver.on_told = self._on_told
+        receiver.on_notification = self._on_notification
         return receiver
 
     def trouble_receiver(self, name: str, mode: Mode, late_s: float = 0.0) -> Callable[[], None]:
-        """Change what a receiver does. Gives a function that ends this."""
+        """Change what a receiver does. Returns a function that ends this."""
         self.note(f"{name} {mode} {late_s}")
         receiver = self.receivers[name]
         receiver.mode, receiver.late_s = mode, late_s
@@ -234,7 +234,7 @@ class World:
         return end
 
     def cut_off(self, name: str, index: int) -> Callable[[], None]:
-        """Keep a node from reaching a receiver. Gives a function that ends this."""
+        """Keep a node from reaching a receiver. Returns a function that ends this."""
         self.note(f"{index} cannot reach {name}")
         receiver = self.receivers[name]
         receiver.cut_off.add(index)
@@ -247,17 +247,19 @@ class World:
 
         return end
 
-    def _on_told(self, told: Notification) -> None:
-        said = " ".join([*sorted(told.firing), "/", *sorted(told.resolved)])
-        self.note(f"{told.node} tells {told.receiver} {told.group} {told.reason}: {said}")
-        self.told.append(told)
-        for watch in self.told_watchers:
-            watch(told)
+    def _on_notification(self, notification: Notification) -> None:
+        alerts = " ".join([*sorted(notification.firing), "/", *sorted(notification.resolved)])
+        self.note(
+            f"{notification.node} tells {notification.receiver} {notification.group} {notification.reason}: {alerts}"
+        )
+        self.notifications.append(notification)
+        for watch in self.notification_watchers:
+            watch(notification)
 
     # Senders
 
     def add_sender(self, rules: Iterable[Rule], phase_s: float, wrong_s: float) -> None:
-        """A Prometheus that begins to evaluate after ``phase_s``."""
+        """Add a Prometheus that begins to evaluate after ``phase_s``."""
         sender = Prometheus(
             len(self.senders),
             tuple(rules),
@@ -282,7 +284,7 @@ class World:
             node.post(body)
 
     def rules(self) -> list[Rule]:
-        """All alerts that may fire."""
+        """Return the rules of all Prometheus servers."""
         return [rule for sender in self.senders for rule in sender.rules]
 
     # People
@@ -332,7 +334,7 @@ class World:
         self.loop.run_forever()
         self.loop.close()
         for node in self.nodes:
-            node.let_go()
+            node.close()
 
 
 def _clock_troubles(wrong_ns: int) -> tuple[str, ...]:

@@ -208,7 +208,7 @@ def test_what_turns_that_met_contradicted_each_other_about_may_be_told_again(apa
     for number, (at_s, node, *said) in enumerate(
         [(2000, 0, alert, none), (2000 + apart_s, 1, none, alert), (2300, 0, none, alert)], 1
     ):
-        copies.on_told(Notification(number, at_s * MILLION, node, "page", "{}:{}", *said, "any"))
+        copies.on_notification(Notification(number, at_s * MILLION, node, "page", "{}:{}", *said, "any"))
     world.close()
     assert found.count == violations
 
