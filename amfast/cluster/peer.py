@@ -138,7 +138,7 @@ class Peer:
         self.pump()
 
     def add_state(self, key: str, state: State, merging: Merging | None = None) -> Callable[[bytes], None]:
-        """Replicate ``state`` under the name ``key``. Returns a function that sends one delimited record to every member.
+        """Replicate ``state`` under the name ``key``. Return a function that broadcasts one delimited record.
 
         Call this after ``start`` and before ``join``. ``merging`` is for what is large.
         """

@@ -26,8 +26,8 @@ _NIL: Final = "nil pointer evaluating {type}.{field}"
 _UNEXPORTED: Final = "{field} is an unexported field of struct type {type}"
 
 
-class FieldFault(Exception):  # noqa: N818 - it is not yet an error: that needs to be told which value it was
-    """A field that cannot be had; the generated code adds its local variables to it."""
+class FieldFault(Exception):  # noqa: N818 - it becomes an error only once its value is known
+    """A field that cannot be evaluated. The generated code turns it into an error, using its local variables."""
 
     def __init__(self, chain: Chain, index: int, reason: str) -> None:
         super().__init__(reason)
@@ -36,13 +36,13 @@ class FieldFault(Exception):  # noqa: N818 - it is not yet an error: that needs 
         self._reason = reason
 
     def located(self, variables: Mapping[str, Any]) -> TemplateError:
-        """The error, given the local variables of the code that looked for the field."""
+        """Return the error, given the local variables of the code that looked for the field."""
         return self._chain.error(self._index, self._reason, variables)
 
 
 @dataclasses.dataclass(slots=True)
 class Chain:
-    """``X.A.B``: the names, and which local variables hold X and, if X is an item of a range, what it ranges over."""
+    """The names of ``X.A.B``, with the local variables that hold X and, if X is an item of a range, its container."""
 
     tree: Tree
     node: Node
@@ -56,12 +56,12 @@ class Chain:
     fields: list[Fields] = dataclasses.field(default_factory=list)
 
     def field(self, index: int) -> Fields:
-        """What finds the field of that number; they are asked for in order."""
+        """Add and return the getter of the field at ``index``. Fields must be added in order."""
         self.fields.append(Fields(self, index))
         return self.fields[index]
 
     def walk(self, value: Value) -> Value:
-        """The value of the whole chain."""
+        """Return the value of the whole chain."""
         if value is None and self.container is None:
             return None
         for field in self.fields:
@@ -69,7 +69,7 @@ class Chain:
         return value
 
     def error(self, index: int, reason: str, variables: Mapping[str, Any]) -> TemplateError:
-        """The error for the field of that number; what is before it is looked up again for its type."""
+        """Return the error for the field at ``index``. The fields before it are evaluated again to find its type."""
         value = variables[self.root]
         in_interface = self.container is not None and type_of(variables[self.container]).elem is ANY
         for field in self.fields[:index]:
@@ -80,7 +80,7 @@ class Chain:
 
 
 class Fields(dict[type, Getter]):
-    """One name of a chain: what gets it from a value, by the value's Python type."""
+    """The getters for one name of a chain, by the Python type of the value."""
 
     def __init__(self, chain: Chain, index: int) -> None:
         super().__init__()
@@ -100,7 +100,7 @@ class Fields(dict[type, Getter]):
         return getter
 
     def gives_interface(self, go_type: Type) -> bool:
-        """Whether what is found in a value of this type is declared as ``interface {}``."""
+        """Return whether what is found in a value of this type is declared as ``interface {}``."""
         method = find_method(go_type, self._name)
         if method is not None:
             return method.result is ANY
@@ -108,11 +108,11 @@ class Fields(dict[type, Getter]):
         return found.type is ANY if found is not None else go_type.elem is ANY
 
     def fault(self, reason: str) -> FieldFault:
-        """The error that this field is not to be had."""
+        """Return the fault that this field cannot be evaluated."""
         return FieldFault(self._chain, self._index, reason)
 
     def is_in_interface(self) -> bool:
-        """Whether a nil here has a type, so that asking it for something is an error."""
+        """Return whether a nil here has a type, so that asking it for something is an error."""
         return self._index > 0 or self._chain.container is not None
 
     def _of_nil(self, _: Value) -> Value:
@@ -120,7 +120,7 @@ class Fields(dict[type, Getter]):
             raise self.fault(_NIL)
 
     def _of_each(self, value: Value) -> Value:
-        """Get it from a value whose Python class stands for many Go types."""
+        """Get the field from a value whose Python class stands for many Go types."""
         getter = self._by_type.get(value.go_type)
         if getter is None:
             getter = self._by_type[value.go_type] = self._getter(value.go_type)
@@ -138,7 +138,7 @@ class Fields(dict[type, Getter]):
         return self._refusing(_NO_FIELD)
 
     def calling(self, method: Function) -> Getter:
-        """What calls a method without arguments."""
+        """Return a getter that calls a method without arguments."""
         chain, name = self._chain, self._name
         wrong = wrong_call(name, method, 0, 0)
         if wrong:
@@ -168,17 +168,17 @@ class Fields(dict[type, Getter]):
 
 
 def no_field(chain_field: Fields) -> FieldFault:
-    """The error that there is neither a field nor a method of the name."""
+    """Return the fault that there is neither a field nor a method of the name."""
     return chain_field.fault(_NO_FIELD)
 
 
 def nil_receiver(chain_field: Fields) -> FieldFault:
-    """The error that nil has no fields."""
+    """Return the fault that nil has no fields."""
     return chain_field.fault(_NIL)
 
 
 def type_of_all(python_type: type) -> Type | None:
-    """The Go type of all objects of a Python class; None where each has its own."""
+    """Return the Go type of all objects of a Python class; None where each has its own."""
     if python_type in TYPES:
         return TYPES[python_type]
     declared = inspect.getattr_static(python_type, "go_type", None)
@@ -192,7 +192,7 @@ def type_of_all(python_type: type) -> Type | None:
 
 
 def find_method(go_type: Type, name: str) -> Function | None:
-    """A method of a type, or of what it points at."""
+    """Return a method of a type, or of what it points at."""
     found = go_type.methods.get(name)
     if found is None and go_type.kind is Kind.POINTER and go_type.elem is not None:
         return go_type.elem.methods.get(name)
@@ -200,18 +200,18 @@ def find_method(go_type: Type, name: str) -> Function | None:
 
 
 def find_field(go_type: Type, name: str) -> Field | None:
-    """A field of a struct, or of the one that it points at."""
+    """Return a field of a struct, or of the one that it points at."""
     struct = go_type.elem if go_type.kind is Kind.POINTER and go_type.elem is not None else go_type
     return next((one for one in struct.fields if one.name == name), None)
 
 
 def is_unexported(field: Field) -> bool:
-    """Whether other packages, as templates are, cannot see the field."""
+    """Return whether other packages, as templates are, cannot see the field."""
     return not field.name[:1].isupper()
 
 
 def is_keyed_by_strings(go_type: Type) -> bool:
-    """Whether a name can be a key of it."""
+    """Return whether the type is a map that a field name can index."""
     return go_type.kind is Kind.MAP and (go_type.key is STRING or go_type.key is ANY)
 
 
@@ -224,7 +224,7 @@ def _looking_up(name: str, declared: Type) -> Getter:
 
 
 def _typing(get: Getter, declared: Type) -> Getter:
-    """What gives what ``get`` finds the type that is declared where it is found."""
+    """Wrap a getter so that its result has the declared type."""
     if not needs_typing(declared):
         return get
 

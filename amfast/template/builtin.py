@@ -84,7 +84,7 @@ def _position(index: Value, capacity: int) -> int:
 
 
 def _prepared(value: Value, target: Type) -> Value:
-    """An argument that fits the type, or is a number of another size."""
+    """Return an argument for a parameter of type ``target``, converting between sizes of integers."""
     if value is None:
         if not is_nillable(target):
             raise FunctionError(f"value is nil; should be of type {target}")
@@ -121,7 +121,7 @@ def _slice(item: Value, *indexes: Value) -> Value:
 
 
 def _length(item: Value, in_interface: bool = False) -> int:
-    """``in_interface`` says that a nil has the type ``interface {}``."""
+    """Implement ``len``. ``in_interface`` says that a nil has the type ``interface {}``."""
     if isinstance(item, str):
         return len(item) if item.isascii() else len(bytes_of(item))
     if isinstance(item, list | dict):
@@ -161,7 +161,7 @@ _WHOLE: Final = ("int", "uint")
 
 
 def _class(value: Value) -> str | None:
-    """Which kinds of values it can be compared with."""
+    """Return the class of kinds within which a value can be compared, or None if it is not a basic value."""
     return _CLASSES.get(type_of(value).kind)
 
 
@@ -246,7 +246,7 @@ _JS: Final = {
 
 
 def _shown(values: tuple[Value, ...]) -> str:
-    """The values as they would be put out, one after the other."""
+    """Return the values as they would be printed, one after the other."""
     if len(values) == 1 and type(values[0]) is str:
         return values[0]
     parts: list[str] = []

@@ -9,11 +9,11 @@ from typing import Final
 from .quoting import valid
 
 _IGNORED_MAX: Final = 31
-"""So many characters that have no case are looked at after a sigma."""
+"""At most this many caseless characters after a sigma decide whether it ends a word."""
 _MIDDLE: Final = frozenset(
     "':.\u00b7\u0387\u055f\u05f4\u2018\u2019\u2024\u2027\ufe13\ufe52\ufe55\uff07\uff0e\uff1a"
 )
-"""One of them between letters does not part a word, two do."""
+"""One of these characters between letters does not split a word, but two do."""
 _JOINING_CATEGORIES: Final = frozenset(
     ("Lu", "Ll", "Lt", "Lm", "Lo", "Mn", "Mc", "Me", "Nd", "Nl", "Pc", "Cf")
 )
@@ -21,24 +21,24 @@ _JOINING: Final = re.compile(
     "[\u02c2-\u02c5\u02d2-\u02d7\u02de\u02df\u02e5-\u02eb\u02ed\u02ef-\u02ff\u055a-\u055c\u055e\u058a\u05f3\u066b\u202f"
     "\ua708-\ua716\ua720\ua721\ua789\ua78a\uab5b\U0001f3fb-\U0001f3ff]"
 )
-"""Signs that are parts of words."""
+"""These signs count as parts of words."""
 _PARTING_LETTERS: Final = re.compile(
     "[\u0e01-\u0e30\u0e32\u0e33\u0e40-\u0e46\u0e81-\u0eb3\u0ebd-\u0ec6\u0edc-\u0edf\u1000-\u103f\u1050-\u108f\u1780-\u17b3"
     "\u17d7\u17dc\u1950-\u19cf\u1a20-\u1a54\u1aa7\u200b\u3006\u3007\u3021-\u3029\u3031-\u3035\u3038-\u303a\u3041-\u3098"
     "\u309b-\u30ff\u31f0-\u31ff\u3400-\u4dbf\u4e00-\u9fff\ua9e0-\ua9ef\ua9fa-\ua9ff\uaa60-\uaadd\uf900-\ufaff\uff66-\uff9d"
     "\U00011700-\U0001171a\U00011740-\U0001174f\U00017000-\U00018d08\U0001aff0-\U0001b2fb\U00020000-\U0003134a]"
 )
-"""Letters of scripts that do not part words by spaces; each is one."""
+"""In these scripts words have no spaces between them, so each letter counts as a word."""
 _SIGMA: Final = "\u03a3"
 
 
 def upper(text: str) -> str:
-    """Go's ``strings.ToUpper``: one character for one."""
+    """Implement Go's ``strings.ToUpper``, which maps one character to one."""
     return text.upper() if text.isascii() else "".join(map(_upper, valid(text)))
 
 
 def lower(text: str) -> str:
-    """Go's ``strings.ToLower``: one character for one."""
+    """Implement Go's ``strings.ToLower``, which maps one character to one."""
     return text.lower() if text.isascii() else "".join(map(_lower, valid(text)))
 
 
@@ -54,7 +54,7 @@ def _lower(char: str) -> str:
 
 
 def title(text: str) -> str:
-    """Every word with a capital at its first letter that has a case, and all its other letters small."""
+    """Capitalize the first cased letter of every word, and lower all its other letters."""
     parts: list[str] = []
     inside = after_middle = False
     for position, char in enumerate(text):
@@ -77,7 +77,7 @@ def _has_case(char: str) -> bool:
 
 
 def _small(text: str, position: int) -> str:
-    """A letter inside a word; a sigma has a form of its own at the end of a word."""
+    """Lower a letter inside a word. A sigma has a form of its own at the end of a word."""
     char = text[position]
     if char != _SIGMA:
         return char.lower()
@@ -85,7 +85,7 @@ def _small(text: str, position: int) -> str:
 
 
 def _parts_words(char: str) -> bool:
-    """Whether a character without a case ends a word (Unicode's Word_Break, by what x/text has a class for)."""
+    """Return whether a caseless character ends a word, by Unicode's Word_Break as x/text classifies it."""
     if _PARTING_LETTERS.match(char):
         return unicodedata.category(char)[0] != "M"
     return not (unicodedata.category(char) in _JOINING_CATEGORIES or _JOINING.match(char))

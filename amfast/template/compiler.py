@@ -20,15 +20,15 @@ from .sites import entering, looping, printing
 from .values import INT, STRING, Function, Kind, Type
 
 NESTING_MAX: Final = 90
-"""Brackets in each other in one line of code; Python takes 200."""
+"""A generated line may nest this many brackets. Python's own limit is 200."""
 
 
 def compiled(
     tree: Tree, functions: Mapping[str, Function], meter: Meter, dot_type: Type | None = None
 ) -> Callable[..., None]:
-    """A function of the run and the dot that executes ``tree``. Raises TemplateError.
+    """Return a function of the run and the dot that executes ``tree``. Raises TemplateError.
 
-    ``dot_type`` is the type of all dots that it will be given, if that is known; they are not nil then.
+    ``dot_type`` is the type of every dot that it will get, if that is known. The dot is then never nil.
     """
     return _Body(tree, functions, meter, dot_type).function()
 
@@ -43,7 +43,7 @@ class _Body(Expressions):
         self._lines: list[str] = []
         self._indent = 0
         self._waiting: list[str] = []
-        """Texts that are put out together with what follows."""
+        """These texts are not yet emitted, so that adjacent ones are written by one call."""
 
     def function(self) -> Callable[..., None]:
         self._emit("def execute(run, d0):")
@@ -70,10 +70,10 @@ class _Body(Expressions):
         return function
 
     def _emit(self, line: str) -> None:
-        self._put_out()
+        self._emit_texts()
         self._lines.append(" " * self._indent + line)
 
-    def _put_out(self) -> None:
+    def _emit_texts(self) -> None:
         texts, self._waiting = self._waiting, []
         if texts:
             joined = texts[0] if len(texts) == 1 else f'f"{"".join(f"{{{text}}}" for text in texts)}"'
@@ -90,7 +90,10 @@ class _Body(Expressions):
 
     @contextmanager
     def _block(self, charge_from: int = 4) -> Iterator[None]:
-        """Indented lines, the first of which takes the steps of all if there are so many."""
+        """Emit an indented block.
+
+        Its first line charges the steps of the block, if they are ``charge_from`` or more.
+        """
         self._indent += 1
         start = len(self._lines)
         self._emit("pass")
@@ -106,7 +109,7 @@ class _Body(Expressions):
 
     @contextmanager
     def _scope(self) -> Iterator[None]:
-        """Variables that are gone at its end, and the dot that is back."""
+        """Open a scope. At its end its variables are dropped, and the dot is restored."""
         known, dot = len(self.variables), self.dot
         yield
         del self.variables[known:]
@@ -134,7 +137,7 @@ class _Body(Expressions):
                     self._emit("continue")
                 case nodes.Call():
                     self._call(node)
-        self._put_out()
+        self._emit_texts()
 
     def _action(self, node: nodes.Action) -> None:
         self.node = node
@@ -161,12 +164,12 @@ class _Body(Expressions):
         self.node = node
         enter = self.name("k", entering(self.place(), node.name, DEPTH_MAX))
         dot = self.pipe(node.pipe) if node.pipe is not None else NIL
-        if not dot.is_sure:  # Go looks for the template first
+        if not dot.is_sure:  # Go looks up the template before it evaluates the argument.
             self._emit(f"{enter}.check(run)")
         self._emit(f"{enter}(run, {dot.text})")
 
     def _branch(self, node: nodes.If | nodes.With) -> None:
-        """An ``if`` or ``with`` and the branches in its ``else``, as flat as they are written."""
+        """Emit an ``if`` or ``with`` and the branches in its ``else``, as a flat chain of ``elif``."""
         keyword = "if"
         outer_dot = self.dot
         branch: nodes.If | nodes.With | None = node
@@ -240,7 +243,7 @@ class _Body(Expressions):
     def _loop_variable(
         self, pipe: Pipe, name: str, number: int, targets: list[str], after: list[str]
     ) -> None:
-        """Set a variable at each turn: number 0 to the item, 1 to its index."""
+        """Bind a variable in each iteration: number 0 to the item, number 1 to its index."""
         target = targets[-1]
         if number:
             target = self.local("v")
@@ -257,7 +260,7 @@ class _Body(Expressions):
             self.variables.append(Variable(name, target, self.dot.container, self.dot.static))
 
     def _otherwise_of_range(self, pipe: Pipe, listing: Listing, container: str) -> None:
-        """The variables of the range are what it ranges over."""
+        """Emit the ``else`` of a range, in which the range's variables hold the empty container."""
         self._emit("else:")
         with self._block():
             if not pipe.assigns:

@@ -38,12 +38,12 @@ _UNNAMED: Final = ("[]", "map[", "*", "func")
 
 
 def is_nillable(go_type: Type) -> bool:
-    """Whether ``nil`` is a value of the type."""
+    """Return whether ``nil`` is a value of the type."""
     return go_type.kind in _NILLABLE or go_type is VALUE
 
 
 def zero(go_type: Type) -> Value:
-    """The zero value of a type; None for those that have none here."""
+    """Return the zero value of a type; None for those that have none here."""
     match go_type.kind:
         case Kind.STRING:
             return typed("", go_type)
@@ -59,12 +59,12 @@ def zero(go_type: Type) -> Value:
 
 
 def needs_typing(go_type: Type) -> bool:
-    """Whether ``typed`` may change a value that was found where this type is declared."""
+    """Return whether ``typed`` may change a value that was found where this type is declared."""
     return not (go_type in _NATURAL or go_type.kind in _AS_IT_IS)
 
 
 def typed(value: Value, go_type: Type) -> Value:  # noqa: PLR0911 - a case for each kind
-    """A value from where ``go_type`` is declared, with that type."""
+    """Return a value with the type ``go_type``, which is declared for the place where it was found."""
     kind = go_type.kind
     if kind in _AS_IT_IS or go_type in _NATURAL:
         return value
@@ -84,7 +84,7 @@ def typed(value: Value, go_type: Type) -> Value:  # noqa: PLR0911 - a case for e
 
 
 def is_assignable(source: Type, target: Type) -> bool:
-    """Whether Go lets a value of one type be assigned to another."""
+    """Return whether Go lets a value of one type be assigned to another."""
     if source is target or target.kind is Kind.INTERFACE:
         return True
     return (
@@ -97,9 +97,9 @@ def is_assignable(source: Type, target: Type) -> bool:
 
 
 def conversion(tree: Tree, node: Node, target: Type) -> Callable[[Value, bool], Value]:
-    """What checks a value for a parameter of type ``target``.
+    """Return a function that checks a value for a parameter of type ``target``, or raises TemplateError.
 
-    The second argument says whether a nil comes from a place of type ``interface {}``. It raises TemplateError.
+    Its second argument says whether a nil comes from a place of type ``interface {}``.
     """
     fits: set[Type] = set()
 
@@ -126,7 +126,7 @@ def conversion(tree: Tree, node: Node, target: Type) -> Callable[[Value, bool], 
 
 
 def constant(tree: Tree, node: Node, target: Type) -> Value:  # noqa: C901, PLR0911 - a case for each kind
-    """The value of a constant as an argument of type ``target``. Raises TemplateError."""
+    """Return the value of a constant as an argument of type ``target``. Raises TemplateError."""
     kind = target.kind
     if isinstance(node, nodes.Nil):
         if not is_nillable(target):
@@ -166,14 +166,14 @@ _BITS: Final = {"8": 8, "16": 16, "32": 32}
 
 
 def _wrapped(value: int, kind: Kind) -> int:
-    """What is left of a number in the bits of its kind."""
+    """Wrap a number around to the width of its kind, as Go does."""
     bits = _BITS.get(kind.value.lstrip("uint"), 64)
     value &= (1 << bits) - 1
     return value - (1 << bits) if kind in INTS and value >> (bits - 1) else value
 
 
 def ideal(tree: Tree, node: Node) -> Value:
-    """The value of a constant where nothing says what type it should have. Raises TemplateError."""
+    """Return the value of a constant for which no type is required. Raises TemplateError."""
     match node:
         case nodes.Bool(value=truth):
             return truth
@@ -202,12 +202,15 @@ def _looks_like_float(text: str) -> bool:
 
 
 def parameter_type(function: Function, index: int) -> Type:
-    """The type of an argument; further arguments of a variadic function have that of its last parameter."""
+    """Return the type of an argument; further arguments of a variadic function have that of its last parameter."""
     return function.parameters[min(index, len(function.parameters) - 1)]
 
 
 def wrong_call(name: str, function: Function, written: int, number: int) -> str:
-    """Why it cannot be called with that many arguments, of which ``written`` are not from a pipe; else empty."""
+    """Return why a function cannot be called with ``number`` arguments, or an empty text if it can.
+
+    ``written`` counts the arguments that do not come from a pipe.
+    """
     wanted = len(function.parameters) - function.variadic
     if function.variadic:
         if number < wanted:

@@ -35,7 +35,7 @@ TYPES[Pair] = PAIR
 
 
 class Words(list[str]):
-    """Names or values."""
+    """A list of label names or label values."""
 
     __slots__ = ()
     go_type = WORDS
@@ -86,7 +86,7 @@ KV.methods.update(
 
 @dataclass(frozen=True, slots=True)
 class Alert:
-    """One alert; while it fires it has no end, which is the zero time."""
+    """One alert. While it fires, ``ends_at`` is the zero time."""
 
     go_type: ClassVar[Type]
 
@@ -119,7 +119,7 @@ Alert.go_type = ALERT
 
 
 class PlainAlerts(list[Alert]):
-    """Some of the alerts."""
+    """A selection of alerts, as ``Firing`` and ``Resolved`` return it. It has no methods."""
 
     __slots__ = ()
     go_type = PLAIN_ALERTS
@@ -142,12 +142,12 @@ ALERTS.methods.update(
 )
 
 
-# All of it.
+# The whole notification.
 
 
 @dataclass(slots=True, kw_only=True)
 class Data:
-    """The dot of a template: to Go it is a pointer, which only errors tell. Nobody changes one, as with pairs."""
+    """The dot of a template, which must not be changed. In Go it is a pointer, which shows only in errors."""
 
     go_type: ClassVar[Type]
 
@@ -161,14 +161,14 @@ class Data:
     route_labels: KeyValues = field(default_factory=KeyValues)
     external_url: str = ""
     route_labels_rendered: bool = False
-    """Whether ``route_labels`` are texts already; else they are templates."""
+    """If this is true, ``route_labels`` are already rendered. Otherwise they are templates."""
     mark: object = field(default_factory=object, init=False, compare=False, repr=False)
-    """What others do not have, by which templates know what they have said of it."""
+    """This object identifies the data, so that a template can reuse its last output for it."""
 
 
 @dataclass(slots=True, kw_only=True)
 class DataItself(Data):
-    """The data where Go has no pointer to it, as in amtool."""
+    """The dot of a template where Go passes the struct and not a pointer, as amtool does."""
 
 
 DATA: Final = Type(
@@ -218,17 +218,17 @@ def data_in_steps(
 
 
 class AlertsAsked(Exception):  # noqa: N818 - no error, but a reason to begin anew
-    """A template asks for the alerts of an outline."""
+    """A template needs the alerts, which an :class:`Outline` does not have."""
 
 
 class Outline(Data):
-    """What templates see of a notification apart from its alerts, which take longest to make."""
+    """The data of a notification without its alerts, which take longest to make."""
 
     __slots__ = ()
 
     @classmethod
     def of(cls, notification: Notification) -> Outline:
-        """The data of a notification whose route labels are still templates."""
+        """Return the data of a notification whose route labels are still templates."""
         labels, annotations = notification.alerts.common()
         return cls(
             receiver=receiver_seen(notification.receiver),
@@ -247,7 +247,7 @@ class Outline(Data):
 
     @alerts.setter
     def alerts(self, _none: Alerts) -> None:
-        """Take what the constructor gives."""
+        """Ignore the default that the constructor assigns."""
 
 
 def _alert(

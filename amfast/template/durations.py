@@ -29,12 +29,12 @@ WEEKDAY: Final = Type("time.Weekday", Kind.INT)
 
 
 def duration(ns: int) -> Integer:
-    """A duration; what does not fit into 64 bits is the longest one."""
+    """Return a duration, clamped to 64 bits."""
     return Integer(max(MIN, min(MAX, ns)), DURATION)
 
 
 def wrapped(value: int) -> int:
-    """``value`` as a signed number of 64 bits, as it overflows in Go."""
+    """Return ``value`` as a signed number of 64 bits, overflowing as in Go."""
     return (value - MIN) % (1 << 64) + MIN
 
 
@@ -52,7 +52,7 @@ def _truncate(ns: int, unit: int) -> Integer:
 
 
 def _round(ns: int, unit: int) -> Integer:
-    """To the nearest multiple, away from zero where two are as near."""
+    """Round to the nearest multiple of ``unit``, halves away from zero."""
     if unit <= 0:
         return duration(ns)
     size, rest = abs(ns), abs(ns) % unit

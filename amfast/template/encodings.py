@@ -17,12 +17,12 @@ _PERCENT: Final = re.compile(rb"\+|%(?:([0-9a-fA-F]{2})|(.{0,2}))", re.DOTALL)
 
 
 def base64_encode(text: str) -> str:
-    """The alphabet for URLs, padded."""
+    """Encode in base64 with the alphabet for URLs, padded."""
     return base64.urlsafe_b64encode(bytes_of(text)).decode()
 
 
 def base64_decode(text: str) -> str:
-    """Raises FunctionError that names the first byte that is wrong; line ends are ignored."""
+    """Decode base64, ignoring line ends. Raises a FunctionError that names the first wrong byte."""
     data = bytes_of(text)
     digits = data.translate(None, _BLANKS)
     if _WHOLE.fullmatch(digits) is None:
@@ -31,7 +31,7 @@ def base64_decode(text: str) -> str:
 
 
 def _first_wrong(data: bytes) -> int:
-    """The position at which Go's decoder stops."""
+    """Return the position at which Go's decoder stops."""
     in_quantum = 0
     for position, byte in enumerate(data):
         if byte in _BLANKS:
@@ -43,7 +43,7 @@ def _first_wrong(data: bytes) -> int:
 
 
 def _wrong_padding(data: bytes, position: int, in_quantum: int) -> int:
-    """What is wrong from the first ``=`` on, with two or three digits before it."""
+    """Return the position of the error at or after the first ``=``, which follows two or three digits."""
     position = _next(data, position)
     if in_quantum == 2:  # noqa: PLR2004 - one more is due
         if position == len(data):
@@ -62,7 +62,7 @@ def _next(data: bytes, position: int) -> int:
 
 
 def query_unescape(text: str) -> str:
-    """``%41`` and ``+`` of a query as what they stand for. Raises FunctionError that shows a wrong escape."""
+    """Decode ``%41`` and ``+`` in a query. Raises a FunctionError that shows a wrong escape."""
     return text_of(_PERCENT.sub(_byte, bytes_of(text)))
 
 

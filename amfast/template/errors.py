@@ -14,11 +14,11 @@ _SHOWN_MAX: Final = 4_000
 class TemplateError(AmfastError):
     """A template that cannot be parsed or executed: ``template: NAME:LINE:COLUMN: executing "NAME" at <.X>: …``.
 
-    What is too long to be read is cut in its middle.
+    A very long message is cut in its middle.
     """
 
     written = ""
-    """What had been rendered before."""
+    """This is the output that was rendered before the error."""
 
     def __init__(self, text: str) -> None:
         if len(text) > _SHOWN_MAX:
@@ -27,7 +27,7 @@ class TemplateError(AmfastError):
 
 
 def at(tree: nodes.Tree, node: nodes.Node, message: str) -> TemplateError:
-    """What went wrong while ``node`` of ``tree`` was executed."""
+    """Return the error for a failure while ``node`` of ``tree`` was executed."""
     before = tree.source[: node.position]
     start = before.rfind("\n") + 1
     line, column = before.count("\n") + 1, len(quoting.bytes_of(before[start:]))

@@ -18,7 +18,7 @@ from .sites import Argument, Method, Place, calling, failing
 from .values import ANY, BOOL, INT, STRING, Function, Kind, Type, Value, type_of
 
 _WALKED_MIN = 5
-"""Names of a chain from which on it is walked and not written out."""
+"""A chain of this many names is walked by a loop and not written out."""
 
 
 _YES, _NO = "True", "False"
@@ -31,53 +31,53 @@ class Code:
 
     text: str
     static: Type | None = None
-    """Its type, where that is known before; then it is not nil."""
+    """This is the type of the value if it is known at compile time. The value is then not nil."""
     is_local: bool = False
     is_constant: bool = False
     is_read: bool = False
-    """Whether it reads something of a value whose type is known."""
+    """This is true if the expression only reads a field or key of a value whose type is known."""
     in_interface: str = _NO
-    """Code for whether a nil is one of type ``interface {}``; asked after the value."""
+    """This code says whether a nil has the type ``interface {}``. It is evaluated after the value."""
 
     @property
     def is_simple(self) -> bool:
-        """Whether it may be evaluated earlier or later and more than once."""
+        """Whether the expression may be evaluated earlier, later or more than once."""
         return self.is_local or self.is_constant
 
     @property
     def is_sure(self) -> bool:
-        """Whether nothing can go wrong with it."""
+        """Whether the expression cannot fail."""
         return self.is_simple or self.is_read
 
 
 @dataclass(frozen=True, slots=True)
 class Dot:
-    """Which local variable is the dot, and which one it is an item of."""
+    """The local variable that holds the dot, and the one that holds its container if it is an item of a range."""
 
     local: str
     container: str | None = None
     static: Type | None = None
-    """See :class:`Code`."""
+    """This is the type of the dot if it is known at compile time. The dot is then not nil."""
 
 
 @dataclass(slots=True)
 class Variable:
-    """A variable of the template, the local one that holds it, and which one that is an item of."""
+    """A variable of the template, with the local variables that hold it and, for an item of a range, its container."""
 
     name: str
     local: str
     container: str | None = None
     static: Type | None = None
-    """See :class:`Code`; None for a variable that is set again."""
+    """This is the type if it is known at compile time. It is None for a variable that is reassigned."""
     may_be_unset: bool = False
-    """Whether the pipeline that declares it may not have been executed."""
+    """This is true if the pipeline that declares the variable may be skipped."""
 
 
 NIL = Code("None", is_constant=True)
 
 
 class Expressions:
-    """Turns what is in actions into code; ``node`` is where Go would say that an error is."""
+    """Compiles the contents of actions into code. ``node`` is where Go would report an error."""
 
     def __init__(
         self, tree: Tree, functions: Mapping[str, Function], meter: Meter, dot_type: Type | None
@@ -102,51 +102,51 @@ class Expressions:
     # Names.
 
     def place(self) -> Place:
-        """The position that an error would have here."""
+        """Return the position that an error would have here."""
         return Place(self.tree, self.node, self.meter)
 
     def name(self, letter: str, value: object) -> str:
-        """The name of an object in the code."""
+        """Put an object into the code's namespace, and return its name."""
         name = f"{letter}{len(self.namespace)}"
         self.namespace[name] = value
         return name
 
     def constant(self, value: Value) -> str:
-        """The name of a constant."""
+        """Return the name of a constant."""
         key = (type(value), value) if type(value) in (str, int, bool) else (object, len(self.namespace))
         if key not in self._constants:
             self._constants[key] = self.name("c", value)
         return self._constants[key]
 
     def local(self, letter: str) -> str:
-        """The name of a new local variable."""
+        """Return the name of a new local variable."""
         self._locals += 1
         return f"{letter}{self._locals}"
 
     def temporary(self) -> str:
-        """The name of a local variable for the rest of the statement."""
+        """Return the name of a local variable for the rest of the statement."""
         self._temporaries += 1
         return f"t{self._temporaries}"
 
     def free_temporaries(self) -> None:
-        """A statement begins."""
+        """Make all temporary variables available again, at the start of a statement."""
         self._temporaries = 0
 
     def fail(self, message: str) -> Code:
-        """Code that raises an error here."""
+        """Return code that raises an error at the current node."""
         return self._raising(at(self.tree, self.node, message))
 
     def _raising(self, error: TemplateError) -> Code:
         return Code(f"{self.name('k', failing(error))}()")
 
     def _after(self, first: Code | None, code: Code) -> Code:
-        """``code`` once ``first`` has been evaluated."""
+        """Return code that evaluates ``first`` and then has the value of ``code``."""
         if first is None or first.is_simple:
             return code
         return Code(f"({first.text}, {code.text})[1]", code.static)
 
     def saved(self, code: Code) -> tuple[str, Code]:
-        """What to write where the value is needed first, and later."""
+        """Return the code for the first use of a value, which saves it, and the code for later uses."""
         if code.is_simple:
             return code.text, code
         name = self.temporary()
@@ -155,7 +155,7 @@ class Expressions:
     # Pipelines and commands.
 
     def pipe(self, pipe: Pipe, stands_at: Pipe | None = None) -> Code:
-        """The value of a pipeline, which its variables get."""
+        """Return the code for the value of a pipeline, which also sets the pipeline's variables."""
         self.node = stands_at or pipe
         first, *rest = pipe.commands
         value = replace(self._command(first, None), in_interface=_NO)
@@ -167,7 +167,7 @@ class Expressions:
         return value
 
     def lasting(self, name: str, static: Type | None) -> Type | None:
-        """The type of a variable, as far as the type of its first value tells."""
+        """Return the static type of a variable: that of its first value, unless it is reassigned."""
         return None if name in self.assigned else static
 
     def _declaration(self, name: str, value: Code) -> Code:
@@ -176,14 +176,14 @@ class Expressions:
         return Code(f"({variable.local} := {value.text})", value.static)
 
     def assignment(self, name: str, value: Code) -> Code:
-        """Code that sets a variable to a value, which it gives."""
+        """Return code that assigns a value to a variable, and has that value."""
         for variable in reversed(self.variables):
             if variable.name == name:
                 return Code(f"({variable.local} := {value.text})", value.static)
         return self._after(value, self.fail(f"undefined variable: {name}"))
 
     def _variable(self, name: str) -> tuple[Code, str | None]:
-        """The value of a variable, and what it is an item of."""
+        """Return the code for the value of a variable, and the name of its container if it is an item of a range."""
         unsure: list[str] = []
         code, container = None, None
         for variable in reversed(self.variables):
@@ -269,21 +269,21 @@ class Expressions:
         final: Code | None,
         container: str | None,
     ) -> Code:
-        """``root.A.B``, where B may be a method that takes arguments."""
+        """Return the code for ``root.A.B``, where B may be a method that takes arguments."""
         self.steps += len(names)
         first, root = (root.text, root) if root.is_local else self._kept(root)
         chain = Chain(self.tree, self.node, node, self.meter, names, root.text, container)
         if len(arguments) > 1 or final is not None:
             return self._method(chain, first, root, arguments, final)
         in_interface = _YES if container else f"{root.text} is not None"
-        return replace(self._plain(chain, first, root, len(names)), in_interface=in_interface)
+        return replace(self._fields_of(chain, first, root, len(names)), in_interface=in_interface)
 
     def _kept(self, code: Code) -> tuple[str, Code]:
         name = self.temporary()
         return f"({name} := {code.text})", Code(name, code.static, is_local=True)
 
-    def _plain(self, chain: Chain, first: str, root: Code, count: int) -> Code:
-        """The first ``count`` names of a chain, as fields or methods without arguments."""
+    def _fields_of(self, chain: Chain, first: str, root: Code, count: int) -> Code:
+        """Return the code for the first ``count`` names of a chain, as fields or methods without arguments."""
         code = Code(first, root.static, is_read=first == root.text)
         known = 0
         while known < count and (found := self._known(chain, known, code)) is not None:
@@ -303,7 +303,7 @@ class Expressions:
         return Code(f"({text} if {first} is not None else None)" if is_checked else text)
 
     def _known(self, chain: Chain, index: int, code: Code) -> Code | None:
-        """A field, or what a method without arguments gives, of a value whose type is known."""
+        """Return the code for a field, or a method without arguments, of a value whose type is known, or None."""
         name, owner = chain.names[index], code.static
         if owner is None:
             return None
@@ -343,7 +343,7 @@ class Expressions:
         self, chain: Chain, first: str, root: Code, arguments: list[Node], final: Code | None
     ) -> Code:
         name = chain.names[-1]
-        receiver = self._plain(chain, first, root, len(chain.names) - 1)
+        receiver = self._fields_of(chain, first, root, len(chain.names) - 1)
         if receiver.static is not None and final is None:
             known = self._called_on(receiver, chain, arguments[1:])
             if known is not None:
@@ -361,7 +361,7 @@ class Expressions:
         return self._invoked(f"{self.name('m', method)}({receiver.text})", codes, final, None)
 
     def _called_on(self, receiver: Code, chain: Chain, arguments: list[Node]) -> Code | None:
-        """A call of a method of a value whose type is known; None if it cannot be called so."""
+        """Return the code for a method call on a value whose type is known, or None if the call does not fit."""
         name, owner = chain.names[-1], receiver.static
         method = None if owner is None else find_method(owner, name)
         if owner is None or method is None or wrong_call(name, method, len(arguments), len(arguments)):
@@ -374,7 +374,7 @@ class Expressions:
 
     @contextmanager
     def _unsure(self) -> Iterator[None]:
-        """What is declared meanwhile may not have been executed."""
+        """Mark the variables that are declared in the block as possibly unset."""
         known = len(self.variables)
         yield
         for variable in self.variables[known:]:
@@ -382,7 +382,7 @@ class Expressions:
             self.unset.append(variable.local)
 
     def _untyped(self, node: Node) -> tuple[Code, Argument]:
-        """An argument whose parameter's type is known only when the method is."""
+        """Compile an argument whose parameter type is known only at run time, with the method."""
         if isinstance(node, nodes.Bool | nodes.Number | nodes.String | nodes.Nil):
             self.node = node
             return NIL, Argument(node, is_constant=True)
@@ -390,7 +390,7 @@ class Expressions:
         return code, Argument(self.node, in_interface=code.in_interface != _NO)
 
     def _invoked(self, callee: str, arguments: list[Code], final: Code | None, static: Type | None) -> Code:
-        """A call whose last argument comes from the pipe and is evaluated first."""
+        """Return the code for a call. The argument ``final`` comes from the pipe: it is last, but evaluated first."""
         texts = [code.text for code in arguments]
         if final is None:
             return Code(f"{callee}({', '.join(texts)})", static)
@@ -461,7 +461,7 @@ class Expressions:
         return Code(f"{call}({', '.join(code.text for code in codes)})", static)
 
     def _compared(self, function: Function, codes: list[Code]) -> Code | None:
-        """A comparison that is Python's: that of two integers, or whether two texts are the same."""
+        """Return a Python comparison for two integers or for the equality of two strings, and otherwise None."""
         if function not in _SIGNS or len(codes) != 2:  # noqa: PLR2004 - a pair
             return None
         first, second = codes
@@ -485,7 +485,7 @@ class Expressions:
         return Code(text if final_first is None else f"({final_first}, {text})[1]")
 
     def _argument(self, node: Node, target: Type) -> Code:
-        """A value for a parameter of type ``target``."""
+        """Return the code for an argument of type ``target``."""
         self.node = node
         self.steps += 1
         match node:
@@ -523,12 +523,12 @@ class Expressions:
 
 
 def _given(owner: Type, result: Type) -> Type | None:
-    """The type of what a method gives, if it can be relied on."""
+    """Return the result type of a method if it can be relied on, and otherwise None."""
     return result if owner.is_exact or result in (STRING, BOOL) else None
 
 
 def _assigned(root: Any) -> frozenset[str]:  # noqa: ANN401 - any part of a tree
-    """The names of the variables that are set again after their declaration."""
+    """Return the names of the variables that are set again after their declaration."""
     found: set[str] = set()
     waiting = [root]
     while waiting:

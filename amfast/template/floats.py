@@ -7,16 +7,16 @@ import struct
 from typing import Final
 
 _SHORTEST_DIGITS_32: Final = 9
-"""With so many digits every 32-bit number is told from its neighbours."""
+"""This many digits distinguish every 32-bit number from its neighbours."""
 _MANTISSA_BITS: Final = {32: 24, 64: 53}
 _EXPONENT_MIN: Final = {32: -149, 64: -1074}
 _LARGE_EXPONENT: Final = 6
-"""From here on the shortest text has an exponent."""
+"""From this decimal exponent on, the shortest form is written with an exponent."""
 _SMALL_EXPONENT: Final = -4
 
 
 def format_float(value: float, verb: str, precision: int | None = None, bits: int = 64) -> str:
-    """``value`` by one of the verbs ``e E f g G b x X``.
+    """Format ``value`` by one of the verbs ``e E f g G b x X``.
 
     Without a precision there are as many digits as it takes to read the same number back. ``bits`` is 64 or 32.
     """
@@ -39,9 +39,9 @@ def _positive(value: float, verb: str, precision: int | None, bits: int) -> str:
         return f"{value:.{precision}{verb}}"
     digits, point = _shortest(value, bits)
     if verb == "f":
-        return _plain(digits, point)
+        return _positional(digits, point)
     if verb in "gG" and _SMALL_EXPONENT <= point - 1 < _LARGE_EXPONENT:
-        return _plain(digits, point)
+        return _positional(digits, point)
     letter = "E" if verb in "EG" else "e"
     fraction = "." + digits[1:] if len(digits) > 1 else ""
     exponent = point - 1 if value else 0
@@ -49,7 +49,7 @@ def _positive(value: float, verb: str, precision: int | None, bits: int) -> str:
 
 
 def _shortest(value: float, bits: int) -> tuple[str, int]:
-    """The digits that tell a number from all others, and how many of them stand before the point."""
+    """Return the fewest digits that identify a number, and how many of them stand before the point."""
     if value == 0:
         return "0", 1
     text = f"{value!r}" if bits == 64 else _shortest_32(value)  # noqa: PLR2004
@@ -73,8 +73,8 @@ def _packs_to(text: str, packed: bytes) -> bool:
         return False
 
 
-def _plain(digits: str, point: int) -> str:
-    """``digits`` with the point after so many of them, and zeros where none are."""
+def _positional(digits: str, point: int) -> str:
+    """Return ``digits`` with the decimal point after ``point`` of them, padded with zeros."""
     if point <= 0:
         return "0." + "0" * -point + digits if digits != "0" else "0"
     if len(digits) <= point:
@@ -83,7 +83,7 @@ def _plain(digits: str, point: int) -> str:
 
 
 def _parts(value: float, bits: int) -> tuple[int, int]:
-    """The mantissa as it is stored, its hidden bit included, and the exponent of its last bit."""
+    """Return the mantissa as it is stored, its hidden bit included, and the exponent of its last bit."""
     smallest = _EXPONENT_MIN[bits]
     exponent = max(math.frexp(value)[1] - _MANTISSA_BITS[bits], smallest) if value else smallest
     numerator, denominator = value.as_integer_ratio()
@@ -92,7 +92,7 @@ def _parts(value: float, bits: int) -> tuple[int, int]:
 
 
 def _hexadecimal(value: float, precision: int | None) -> str:
-    """A mantissa from 1 up to 2 in hexadecimal, and a power of two in decimal; zero has the exponent zero."""
+    """Format a mantissa from 1 up to 2 in hexadecimal, and a power of two in decimal. Zero has the exponent zero."""
     exponent, digits = 0, ""
     if value:
         mantissa, exponent = math.frexp(value)
@@ -107,7 +107,7 @@ def _hexadecimal(value: float, precision: int | None) -> str:
 
 
 def _rounded_hexadecimal(mantissa: int, exponent: int, precision: int) -> str:
-    """The 53 bits of a mantissa with so many digits after the point, ties to the even one."""
+    """Format a mantissa of 53 bits with ``precision`` digits after the point, rounding halves to even."""
     shift = 52 - 4 * precision
     kept, rest = divmod(mantissa, 1 << shift)
     half = 1 << (shift - 1)

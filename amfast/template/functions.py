@@ -33,7 +33,7 @@ _SPACE: Final = (
     "\t\n\v\f\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f"
     "\u205f\u3000"
 )
-"""What Go takes for white space; Python takes four control characters more."""
+"""These characters are white space in Go. Python has four more control characters."""
 
 
 def _join(separator: str, items: list[str]) -> str:
@@ -80,7 +80,7 @@ _COSTS: Final[Mapping[str, tuple[int, int]]] = {
     "mustToDate": (300, 100),
     "humanizeDuration": (100, 16),
 }
-"""Cost and rate of those that take longer than others."""
+"""These are the cost and the rate of the functions that take longer than the default."""
 _COST: Final = (50, 16)
 
 
@@ -128,7 +128,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
 
 
 def timed(now: Callable[[], Time]) -> Mapping[str, Function]:
-    """The functions that need a clock, ``now`` and ``since``; ``now`` tells the time, in the zone to be shown."""
+    """Return the functions ``now`` and ``since``. The argument gives the time in the zone to be shown."""
     return _table(
         ("now", (), TIME, now),
         ("since", (TIME,), DURATION, lambda time: duration(now().ns - time.ns)),

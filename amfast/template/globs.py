@@ -13,16 +13,16 @@ from functools import lru_cache
 from typing import Final
 
 FILES_MAX: Final = 10_000
-"""Names looked at in all for one pattern."""
+"""One pattern may match at most this many files."""
 _META = re.compile(r"[*?\[\\]")
 
 
 class GlobError(ValueError):
-    """A pattern that is none, or one that stands for too much."""
+    """A pattern that is malformed or matches too many files."""
 
 
 def expand(pattern: str) -> list[str]:
-    """The files and folders of a pattern, folder by folder in byte order. What cannot be read holds nothing.
+    """Return the paths that match, folder by folder in byte order. Unreadable folders count as empty.
 
     Raises GlobError.
     """
@@ -57,7 +57,7 @@ def _entries(folder: str) -> list[str]:
 
 @lru_cache
 def _matcher(part: str) -> re.Pattern[str]:
-    """What one part of a path is matched by. Raises GlobError."""
+    """Return the regular expression for one component of a pattern. Raises GlobError."""
     chunks, rest = [""], part
     while rest:
         char, rest = rest[0], rest[1:]
@@ -75,12 +75,12 @@ def _matcher(part: str) -> re.Pattern[str]:
             chunks[-1] += re.escape(char)
     first, *middle = chunks
     last = f".*{middle.pop()}" if middle else ""
-    # What stands between two stars may as well be found where it comes first, so that no text takes long.
+    # The text between two stars is matched at its first occurrence, so that no name causes backtracking.
     return re.compile(first + "".join(f"(?>.*?{chunk})" for chunk in middle) + last, re.DOTALL)
 
 
 def _class(rest: str) -> tuple[str, str]:
-    """The regular expression of a class whose bracket was read, and what follows the class."""
+    """Return the regular expression of a class whose bracket was read, and what follows the class."""
     negated = rest.startswith("^")
     rest = rest.removeprefix("^")
     ranges: list[str] = []
@@ -92,7 +92,7 @@ def _class(rest: str) -> tuple[str, str]:
         if low <= high:
             ranges.append(f"{re.escape(low)}-{re.escape(high)}")
         elif not ranges:
-            ranges.append("")  # nothing lies between them
+            ranges.append("")  # The range is reversed, and so matches nothing.
     inner = "".join(ranges)
     if not inner:
         return ("." if negated else "(?!)"), rest[1:]
@@ -100,7 +100,7 @@ def _class(rest: str) -> tuple[str, str]:
 
 
 def _char(rest: str, special: str = "") -> tuple[str, str]:
-    """One character of a pattern, a backslash before it taken away, and what follows."""
+    """Return the next character of a pattern without its backslash, and the rest."""
     if rest.startswith("\\"):
         rest = rest[1:]
         special = ""

@@ -21,13 +21,13 @@ _encode: Final = json.JSONEncoder(
 ).encode
 _SURROGATE: Final = re.compile("[\ud800-\udfff]")
 _ESCAPES: Final = [(char, f"\\u{ord(char):04x}") for char in "<>&\u2028\u2029"]
-"""What Python's encoder leaves as it is and Go's does not."""
+"""Go's encoder escapes these characters, and Python's does not."""
 _ALL_DIGITS: Final = range(-6, 21)
-"""Decimal exponents of numbers that are written without one."""
+"""Numbers with these decimal exponents are written without an exponent."""
 
 
 def encode(value: Value) -> str:
-    """JSON without blanks, map keys in order, and nothing in strings that HTML would read.
+    """Return compact JSON with sorted map keys, and with the characters of HTML escaped in strings.
 
     Raises FunctionError with Go's text for what JSON cannot hold (NaN, functions), and for what is longer than
     OUTPUT_MAX or nested deeper than DEPTH_MAX.
@@ -43,20 +43,20 @@ def encode(value: Value) -> str:
 
 
 def quote(text: str) -> str:
-    """A string in JSON; bytes that are no UTF-8 become U+FFFD."""
+    """Return a string in JSON; bytes that are no UTF-8 become U+FFFD."""
     quoted = escaped(_encode(text))
     return quoted if quoted.isascii() else _SURROGATE.sub(r"\\ufffd", escaped(_encode(whole(text))))
 
 
 def escaped(text: str) -> str:
-    """JSON with escapes for what means something in HTML or JavaScript."""
+    """Escape the characters in JSON that mean something in HTML or JavaScript."""
     for char, escape in _ESCAPES:
         text = text.replace(char, escape)
     return text
 
 
 def number(value: float, bits: int = 64) -> str:
-    """A number in JSON: with an exponent if it is very small or very large. Raises FunctionError if it is none."""
+    """Return a number as JSON, with an exponent if it is very small or large. Raises FunctionError unless finite."""
     if not math.isfinite(value):
         raise FunctionError(f"json: unsupported value: {format_float(value, 'g', bits=bits)}")
     plain = repr(value)
@@ -98,14 +98,14 @@ class _Writer:
         elif kind is Kind.POINTER:
             self._pointer(value, go_type, depth)
         else:
-            self._write(_plain(value, go_type))
+            self._write(_scalar(value, go_type))
 
     def _time(self, value: Time) -> None:
         self._write(f'"{_time_text(value)}"')
 
     def _pointer(self, value: Value, go_type: Type, depth: int) -> None:
         if go_type.elem is None:
-            self._write("{}")  # a struct of which nothing can be seen
+            self._write("{}")  # It points to a struct without exported fields.
         else:
             self.value(value, go_type.elem, depth + 1)
 
@@ -155,9 +155,9 @@ _SIMPLE_DEPTH_MAX: Final = 5
 
 @lru_cache(64)
 def _simple(go_type: Type, depth: int = 0) -> Simple | None:  # noqa: PLR0911 - a case for each kind
-    """What makes of a value what Python's own encoder, which is quick, writes as Go does; None for most types.
+    """Return a function that prepares a value for Python's fast encoder, or None if its output would not be Go's.
 
-    It does for texts, times, and lists, maps and structs of nothing else, as alerts are.
+    This works for strings and times, and for lists, maps and structs of them, such as alerts.
     """
     if go_type is STRING or go_type is TIME:
         return str if go_type is STRING else _time_text
@@ -192,7 +192,7 @@ def _simple_struct(go_type: Type, depth: int) -> Simple | None:
 
 @lru_cache(64)
 def _shown(go_type: Type) -> tuple[tuple[str, str, Type], ...]:
-    """The fields of a struct that JSON shows: name, attribute and type of each."""
+    """Return the fields of a struct that JSON shows: name, attribute and type of each."""
     return tuple(
         (field.json or field.name, field.attribute, field.type)
         for field in go_type.fields
@@ -200,7 +200,7 @@ def _shown(go_type: Type) -> tuple[tuple[str, str, Type], ...]:
     )
 
 
-def _plain(value: Value, go_type: Type) -> str:
+def _scalar(value: Value, go_type: Type) -> str:
     kind = go_type.kind
     if kind is Kind.STRING:
         return quote(value)

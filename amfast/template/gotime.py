@@ -36,7 +36,7 @@ TIME: Final = Type("time.Time", Kind.STRUCT)
 RFC3339_NANO: Final = "2006-01-02T15:04:05.999999999Z07:00"
 _STRING_LAYOUT: Final = "2006-01-02 15:04:05.999999999 -0700 MST"
 _SECONDS_MAX: Final = (1 << 63) - 1
-"""The most seconds between a time and the zero time."""
+"""A time is at most this many seconds from the zero time."""
 _THURSDAY: Final = 4
 _YEAR_MAX: Final = 9999
 _YEAR_10000_NS: Final = days_from_civil(_YEAR_MAX + 1, 1, 1) * DAY_S * NS
@@ -44,21 +44,21 @@ _DAY_HOURS: Final = 24
 
 
 def _within(ns: int) -> int:
-    """The nearest moment that Go's times can be."""
+    """Clamp a time to the range of Go's times."""
     seconds, rest = divmod(ns - ZERO_NS, NS)
     return ZERO_NS + max(-_SECONDS_MAX, min(_SECONDS_MAX, seconds)) * NS + rest
 
 
 @lru_cache(1024)
 def _calendar(days: int) -> tuple[int, int, int, int, int]:
-    """Year, month, day, day of the year and of the week."""
+    """Return year, month, day, day of the year and day of the week."""
     year, month, day = civil_from_days(days)
     return year, month, day, days - days_from_civil(year, 1, 1) + 1, (days + _THURSDAY) % 7
 
 
 @dataclass(slots=True, unsafe_hash=True)
 class Time:
-    """A moment, in nanoseconds since the Unix epoch, and the zone in which it is shown. Nobody changes one."""
+    """A moment in nanoseconds since the Unix epoch, and the zone in which it is shown. It must not be changed."""
 
     ns: int
     zone: Zone = UTC
@@ -67,26 +67,26 @@ class Time:
 
     @staticmethod
     def of(ns: int, offset_s: int = 0) -> Time:
-        """A time that was written with an offset from UTC."""
+        """Return a time that was written with an offset from UTC."""
         return Time(ns, offset_zone(offset_s))
 
     @staticmethod
     def date(year: int, month: int, day: int, second_of_day: int, ns: int, zone: Zone = UTC) -> Time:
-        """What calendar and clock show in a zone; months and days may be out of range and carry over."""
+        """Return the time of a date and clock reading in a zone. Months and days out of range carry over."""
         year, month = year + (month - 1) // 12, (month - 1) % 12 + 1
         shown = (days_from_civil(year, month, 1) + day - 1) * DAY_S + second_of_day
         offset = zone.at(shown - zone.at(shown).offset_s).offset_s
         return Time(_within((shown - offset) * NS + ns), zone)
 
     def within(self, zone: Zone) -> Time:
-        """The same moment in another zone."""
+        """Return this moment in another zone."""
         return Time(self.ns, zone)
 
     def plus(self, ns: int) -> Time:
         return Time(_within(self.ns + ns), self.zone)
 
     def clock(self) -> Clock:
-        """What calendar and clocks show."""
+        """Return the date and the clock reading in the time's zone."""
         seconds, ns = divmod(self.ns, NS)
         moment = self.zone.at(seconds)
         days, rest = divmod(seconds + moment.offset_s, DAY_S)
@@ -101,11 +101,11 @@ class Time:
         )
 
     def format(self, layout: str) -> str:
-        """The time as a layout says. Raises FunctionError when that is too long."""
+        """Format the time by a layout. Raises FunctionError if the result is too long."""
         return format_clock(self.clock(), layout)
 
     def rfc3339(self, caller: str) -> str:
-        """RFC 3339 with nanoseconds. Raises FunctionError, in the name of a method, when that cannot show it."""
+        """Format as RFC 3339 with nanoseconds. Raises FunctionError in the name of ``caller`` if that is impossible."""
         if self.zone is UTC and ZERO_NS <= self.ns < _YEAR_10000_NS:
             return timestamp.format_nano(timestamp.Time(self.ns))
         clock = self.clock()
@@ -158,7 +158,7 @@ def _truncate(time: Time, unit: int) -> Time:
 
 
 def _round(time: Time, unit: int) -> Time:
-    """To the nearest multiple since the zero time, up where two are as near."""
+    """Round to the nearest multiple of ``unit`` since the zero time, halves upwards."""
     if unit <= 0:
         return time
     rest = (time.ns - ZERO_NS) % unit
@@ -218,7 +218,7 @@ TIME.methods.update(
 
 
 def _uncallable(name: str, result: Type, fault: str) -> Function:
-    """A method with several results, of which no template gets any."""
+    """Return a method that templates cannot call, because it has several results."""
     return Function(name, (), result, lambda _: None, fault=fault)
 
 

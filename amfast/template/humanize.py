@@ -17,7 +17,10 @@ _DIGITS: Final = 4
 
 
 def humanize_duration(value: Value) -> str:
-    """Seconds as ``1d 2h 3m 4s``, or with four digits and a prefix: ``1.234ms``. Raises FunctionError for no number."""
+    """Format seconds as ``1d 2h 3m 4s``, or with four digits and a prefix, as ``1.234ms``.
+
+    Raises FunctionError if the value is not a number.
+    """
     seconds = _seconds(value)
     if not math.isfinite(seconds):
         return format_float(seconds, "g", _DIGITS)
@@ -52,7 +55,7 @@ def _seconds(value: Value) -> float:
 
 
 def _large(seconds: float) -> str:
-    """What is too large for 64 bits becomes the smallest number, as it does in Go."""
+    """Format a second or more. A number too large for 64 bits becomes the smallest one, as it does in Go."""
     whole = int(seconds) if seconds <= MAX else MIN
     sign, whole = (-1, -whole) if whole < 0 else (1, whole)
     parts = [sign * part for part in (whole // 86400, whole // 3600 % 24, whole // 60 % 60, whole % 60)]

@@ -11,9 +11,9 @@ from .durations import DAYS, MONTHS
 from .values import FunctionError
 
 TEXT_MAX: Final = 1 << 20
-"""Characters of a formatted time."""
+"""A formatted time may have this many characters."""
 _KEPT_CHARS: Final = 100
-"""The longest layout that is remembered in pieces."""
+"""A layout of up to this length is cached in parsed form."""
 
 _ELEMENT: Final = re.compile(
     r"""January | Jan(?![a-z]) | Monday | Mon(?![a-z]) | MST
@@ -50,7 +50,7 @@ Show = Callable[[Clock], str]
 
 
 def elements(layout: str) -> Iterator[tuple[str, str]]:
-    """The elements of a layout, each with the plain text before it; the last one is empty."""
+    """Yield the elements of a layout, each with the literal text before it. The last element is empty."""
     position = 0
     for found in _ELEMENT.finditer(layout):
         yield layout[position : found.start()], found[0]
@@ -63,18 +63,18 @@ def is_fraction(element: str) -> bool:
 
 
 def fraction_digits(element: str) -> int:
-    """How many digits a fraction has; Go counts them in twelve bits."""
+    """Return how many digits a fraction has; Go counts them in twelve bits."""
     return (len(element) - 1) & 0xFFF
 
 
 def format_clock(clock: Clock, layout: str) -> str:
-    """``clock`` as the layout says. Raises FunctionError when that gets longer than TEXT_MAX."""
+    """Format ``clock`` by a layout. Raises FunctionError if the result is longer than TEXT_MAX."""
     if len(layout) <= _KEPT_CHARS:
-        return "".join([plain + show(clock) for plain, show in _kept_pieces(layout)])
+        return "".join([literal + show(clock) for literal, show in _kept_pieces(layout)])
     parts: list[str] = []
     size = 0
-    for plain, show in _pieces(layout):
-        text = plain + show(clock)
+    for literal, show in _pieces(layout):
+        text = literal + show(clock)
         size += len(text)
         if size > TEXT_MAX:
             raise FunctionError(f"the formatted time is too long (at most {TEXT_MAX} characters)")
@@ -83,14 +83,14 @@ def format_clock(clock: Clock, layout: str) -> str:
 
 
 def _pieces(layout: str) -> Iterator[tuple[str, Show]]:
-    """Plain texts of a layout, each with what shows the element behind it."""
-    for plain, element in elements(layout):
+    """Yield the literal texts of a layout, each with the function that formats the element after it."""
+    for literal, element in elements(layout):
         if element in ZONES:
-            yield plain, partial(_zone_offset, element)
+            yield literal, partial(_zone_offset, element)
         elif is_fraction(element):
-            yield plain, partial(_fraction, element)
+            yield literal, partial(_fraction, element)
         else:
-            yield plain, _SHOWN.get(element, _nothing)
+            yield literal, _SHOWN.get(element, _nothing)
 
 
 @lru_cache(256)
@@ -103,7 +103,7 @@ def _nothing(_: Clock) -> str:
 
 
 def padded(number: int, width: int) -> str:
-    """Digits filled up with zeros; a sign comes on top."""
+    """Pad a number with zeros to ``width`` digits, not counting its sign."""
     return f"{number:0{width}d}" if number >= 0 else f"-{-number:0{width}d}"
 
 

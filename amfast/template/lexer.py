@@ -11,7 +11,7 @@ from .quoting import bytes_of, is_printable, quote, valid
 
 
 class Word(Enum):
-    """What kind of word it is."""
+    """The kind of a token."""
 
     ERROR = auto()
     BOOL = auto()
@@ -53,7 +53,7 @@ _SHOWN_MAX: Final = 10
 
 
 class Token(NamedTuple):
-    """A word, the offset in characters at which it starts, and its line."""
+    """A token, with the offset in characters at which it starts, and its line."""
 
     word: Word
     position: int
@@ -61,7 +61,7 @@ class Token(NamedTuple):
     line: int
 
     def __str__(self) -> str:
-        """The token as errors name it."""
+        """Return the token as errors name it."""
         if self.word is Word.EOF:
             return "EOF"
         if self.word is Word.ERROR:
@@ -97,11 +97,11 @@ _SINGLE: Final = {"=": Word.ASSIGN, "|": Word.PIPE, "(": Word.LEFT_PAREN, ")": W
 
 
 class _LexError(Exception):
-    """The text of an error token; it starts where the word started."""
+    """A malformed token. Its text becomes that of the error token, which starts where the malformed one did."""
 
 
 def tokens(source: str) -> Iterator[Token]:
-    """The words of ``source``; the last one is EOF or an ERROR, whose text says what is wrong."""
+    """Yield the tokens of ``source``. The last one is EOF, or an ERROR whose text says what is wrong."""
     return _Lexer(source).run()
 
 
@@ -162,13 +162,13 @@ class _Lexer:
         self._leave(right)
 
     def _leave(self, right: re.Match[str]) -> None:
-        """Go on behind the end of an action, and behind the spaces that it trims."""
+        """Move past the end of an action, and past the spaces that it trims."""
         self._position = right.end()
         if right["trim"] and (spaces := _SPACE_RUN.match(self._source, self._position)):
             self._position = spaces.end()
 
     def _action(self) -> Iterator[Token]:
-        """The words up to and with the right delimiter."""
+        """Yield the tokens of an action, up to and including the right delimiter."""
         depth = 0
         while True:
             self._start = self._position
@@ -226,7 +226,7 @@ class _Lexer:
         return self._token(word, start, self._source[start:end])
 
     def _name(self, word: Word, start: int) -> Token:
-        """A name that goes on at ``start``, or what looks like one."""
+        """Read a name that continues at ``start``. It may turn out to be a keyword, a boolean or the dot."""
         end = start
         match = _NAME.match(self._source, start)
         if match is not None:
@@ -245,7 +245,7 @@ class _Lexer:
         return token
 
     def _ends(self, position: int) -> bool:
-        """Whether what stands here can follow a name."""
+        """Return whether the character at ``position`` may follow a name."""
         char = self._source[position : position + 1]
         return char in " \t\r\n.,|:()" or self._source.startswith(RIGHT, position)
 

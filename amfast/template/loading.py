@@ -29,15 +29,15 @@ class _File(NamedTuple):
 
     @property
     def name(self) -> str:
-        """What the file is called as a template."""
+        """The name of the file as a template."""
         return self.path.rpartition("/")[2]
 
 
 def load_templates(globs: Sequence[str], now: Callable[[], gotime.Time]) -> Renderer:
-    """Read and parse the files of the patterns, in their order, those of one pattern by name.
+    """Read and parse the files of the patterns in their order, and those of one pattern by name.
 
-    ``now`` is what the functions about the present say. Raises ConfigError, one line for each file that is wrong:
-    the file, the line, and what it is.
+    ``now`` is the clock of the functions ``now`` and ``since``. Raises ConfigError with one line for each wrong file,
+    which names the file, the line and the error.
     """
     files = [*_files(globs)]
     try:

@@ -15,11 +15,11 @@ from .errors import at
 from .nodes import Node, Tree
 
 STEPS_MAX: Final = 10_000_000
-"""The most steps of one rendering, with those that it calls."""
+"""One rendering may take this many steps, including the renderings that it starts."""
 OUTPUT_MAX: Final = 16_000_000
-"""Characters of one rendering."""
+"""One rendering may produce this many characters."""
 DEPTH_MAX: Final = 400
-"""Templates that are executed in each other."""
+"""Template calls may nest this deeply."""
 
 _CHECK_INTERVAL: Final = 20_000
 """Steps between two looks at the output."""

@@ -1,6 +1,6 @@
 """The tree of a parsed template (Go's text/template/parse). ``str(node)`` is Go's text of it, which errors quote.
 
-Every node but a list has ``position``: its offset in characters into the template's text, from which errors tell
+Every node but a list has ``position``: its offset in characters into the template's text, from which errors compute
 line and column. The HTML escaper rewrites trees in place, so nodes can be changed.
 """
 
@@ -12,14 +12,14 @@ from dataclasses import dataclass, field
 
 @dataclass(slots=True)
 class Node:
-    """Any of them."""
+    """The base class of all nodes."""
 
     position: int
 
 
 @dataclass(slots=True)
 class Text(Node):
-    """What is copied as it is."""
+    """Text outside actions, which is copied to the output."""
 
     text: str
 
@@ -29,7 +29,7 @@ class Text(Node):
 
 @dataclass(slots=True)
 class Listing:
-    """What stands between two keywords."""
+    """The sequence of nodes between two keywords."""
 
     nodes: list[Node] = field(default_factory=list)
 
@@ -42,7 +42,7 @@ class Listing:
 
 @dataclass(slots=True)
 class Dot(Node):
-    """``.``."""
+    """The operand ``.``."""
 
     def __str__(self) -> str:
         return "."
@@ -50,7 +50,7 @@ class Dot(Node):
 
 @dataclass(slots=True)
 class Nil(Node):
-    """``nil``."""
+    """The operand ``nil``."""
 
     def __str__(self) -> str:
         return "nil"
@@ -58,7 +58,7 @@ class Nil(Node):
 
 @dataclass(slots=True)
 class Bool(Node):
-    """``true`` or ``false``."""
+    """The operand ``true`` or ``false``."""
 
     value: bool
 
@@ -68,7 +68,7 @@ class Bool(Node):
 
 @dataclass(slots=True)
 class Number(Node):
-    """A constant, with each kind of number that it can be; None where it cannot."""
+    """A number constant, with its value as each kind of number, or None for a kind that cannot hold it."""
 
     text: str
     int_value: int | None
@@ -82,7 +82,7 @@ class Number(Node):
 
 @dataclass(slots=True)
 class String(Node):
-    """A constant, as written and as meant."""
+    """A string constant, as written and unquoted."""
 
     quoted: str
     text: str
@@ -113,7 +113,7 @@ class Variable(Node):
 
 @dataclass(slots=True)
 class Field(Node):
-    """``.A.B``."""
+    """The operand ``.A.B``."""
 
     names: list[str]
 
@@ -138,7 +138,7 @@ class Chain(Node):
 
 @dataclass(slots=True)
 class Command(Node):
-    """Operands; the first may be a function or a method that takes the others."""
+    """A list of operands. The first may be a function or a method that takes the others."""
 
     arguments: list[Node]
 

@@ -14,7 +14,7 @@ INT_MAX: Final = (1 << 63) - 1
 UINT_MAX: Final = (1 << 64) - 1
 
 _DIGITS_MAX: Final = 400
-"""No longer integer fits, and Python takes quadratic time to read one."""
+"""No longer integer fits into 64 bits, and Python would take quadratic time to read it."""
 _INTEGER: Final = re.compile(
     r"""(?P<sign>[+-]?)(?:
         0[xX](?P<hex>(?:_?[0-9a-fA-F])+) | 0[oO](?P<octal>(?:_?[0-7])+) | 0[bB](?P<binary>(?:_?[01])+) |
@@ -34,7 +34,7 @@ _COMPLEX: Final = re.compile(r"(?P<real>.+?)(?P<imaginary>(?<![eEpP])[+-].*)i")
 
 
 def character(position: int, text: str) -> Number:
-    """The number of a character constant. Raises ValueError."""
+    """Return the number of a character constant. Raises ValueError."""
     if len(text) == len("''"):
         raise ValueError("invalid syntax")
     try:
@@ -47,7 +47,7 @@ def character(position: int, text: str) -> Number:
 
 
 def _is_one_character(text: str) -> bool:
-    """Whether not even the beginning of a constant can be read as a character."""
+    """Return whether no prefix of a constant can be read as a character."""
     for end in range(2, min(len(text), 13)):
         try:
             unquote_rune(text[:end] + "'")
@@ -58,7 +58,7 @@ def _is_one_character(text: str) -> bool:
 
 
 def number(position: int, text: str) -> Number:
-    """The number of any other constant. Raises ValueError."""
+    """Parse a number constant that is not a character. Raises ValueError."""
     parts = _COMPLEX.fullmatch(text)
     if parts is not None:
         real, imaginary = _float(parts["real"]), _float(parts["imaginary"])
@@ -99,12 +99,12 @@ def _from_complex(position: int, text: str, value: complex) -> Number:
 
 
 def as_int(value: float) -> int | None:
-    """The number as an ``int64``, if it fits."""
+    """Return the number as an ``int64``, if it fits."""
     return int(value) if value.is_integer() and INT_MIN <= value < -INT_MIN else None
 
 
 def as_uint(value: float) -> int | None:
-    """The number as a ``uint64``, if it fits."""
+    """Return the number as a ``uint64``, if it fits."""
     return int(value) if value.is_integer() and 0 <= value < UINT_MAX else None
 
 
@@ -121,7 +121,7 @@ def _integer(text: str) -> int | None:
 
 
 def parse_float(text: str) -> float | None:
-    """Go's ``strconv.ParseFloat``: infinite if it is out of range, None if it is no number."""
+    """Implement Go's ``strconv.ParseFloat``. The result is infinite if out of range, and None for no number."""
     if _SPECIAL_FLOAT.fullmatch(text):
         return float(text)
     plain = text.replace("_", "")

@@ -14,17 +14,17 @@ from .numbers import character, number
 from .quoting import quote, unquote
 
 SOURCE_MAX: Final = 1_000_000
-"""Characters of one source."""
+"""One source may have this many characters."""
 NODES_MAX: Final = 20_000
-"""Nodes of one source; a node is a word or more."""
+"""One source may have this many nodes. A node is one token or more."""
 PARENTHESES_MAX: Final = 50
-"""Pipelines in parentheses in each other."""
+"""Pipelines in parentheses may nest this deeply."""
 NESTING_MAX: Final = 50
-"""Controls in each other."""
+"""Control structures may nest this deeply."""
 RANGES_MAX: Final = 15
-"""Loops in each other, in one definition."""
+"""Loops may nest this deeply in one definition."""
 CHAIN_MAX: Final = 100
-"""Branches of one ``if``."""
+"""One ``if`` may have this many branches."""
 
 _OPERANDS: Final = frozenset(
     {
@@ -39,7 +39,7 @@ _CONTROLS: Final = {Word.IF: nodes.If, Word.WITH: nodes.With, Word.RANGE: nodes.
 
 
 def parse(name: str, text: str, functions: Container[str]) -> dict[str, Tree]:
-    """The templates of a source by name: what it defines, and last itself as ``name``.
+    """Return the templates of a source by name: those that it defines, and last the source itself as ``name``.
 
     Only ``functions`` may be called. Raises TemplateError.
     """
@@ -52,13 +52,13 @@ def parse(name: str, text: str, functions: Container[str]) -> dict[str, Tree]:
 
 
 def is_empty(listing: Listing) -> bool:
-    """Whether there is nothing in it but space; such a template does not replace another one."""
+    """Return whether a template has nothing but white space. Such a template does not replace another one."""
     return all(isinstance(node, nodes.Text) and not node.text.strip(_SPACES) for node in listing.nodes)
 
 
 @dataclass(slots=True)
 class _Place:
-    """What holds inside one definition."""
+    """The state of the parser inside one definition."""
 
     variables: list[str] = field(default_factory=lambda: ["$"])
     ranges: int = 0
@@ -73,9 +73,9 @@ class _Parser:
         self._functions = functions
         self._tokens = tokens(text)
         self._seen: list[Token] = []
-        """Tokens that were taken and may be put back, then those that were looked at."""
+        """This has the consumed tokens, which may be put back, and then those that were only peeked at."""
         self._at = 0
-        """Where in ``_seen`` the next token is."""
+        """This is the index of the next token in ``_seen``."""
         self._place = _Place()
         self._trees: dict[str, Tree] = {}
         self._depth = 0
@@ -114,7 +114,7 @@ class _Parser:
         return token
 
     def _peek_word(self) -> Token:
-        """The next token that is no space; spaces before it are gone."""
+        """Skip spaces, and return the next token without consuming it."""
         token = self._next_word()
         self._at -= 1
         return token
@@ -188,7 +188,7 @@ class _Parser:
     # Lists and actions.
 
     def _list(self) -> tuple[Listing, Token]:
-        """What stands up to ``end`` or ``else``, and that token."""
+        """Parse nodes up to ``end`` or ``else``, and return them with that token."""
         found = Listing()
         while self._peek_word().word is not Word.EOF:
             node = self._text_or_action()
@@ -198,7 +198,7 @@ class _Parser:
         return self._fail("unexpected EOF")
 
     def _text_or_action(self) -> Node | Token:
-        """A node, or the ``end`` or ``else`` that is there instead."""
+        """Parse one node, or return the token ``end`` or ``else`` that is there instead."""
         self._count()
         token = self._next_word()
         if token.word is Word.TEXT:
@@ -239,7 +239,7 @@ class _Parser:
         return (nodes.Break if token.word is Word.BREAK else nodes.Continue)(token.position)
 
     def _control(self, word: Word) -> Node:
-        """One with all its ``else if`` branches, which are a tree in its ``else``."""
+        """Parse a control structure. Its ``else if`` branches become a tree in its ``else``."""
         known = len(self._place.variables)
         self._depth += 1
         if self._depth > NESTING_MAX:
@@ -267,7 +267,7 @@ class _Parser:
             otherwise = Listing([node])
 
     def _branch(self, word: Word) -> tuple[Pipe, Listing, Token]:
-        """A condition, what follows it, and the token that ends that."""
+        """Parse a condition and its body, and return them with the token that ends the body."""
         pipe = self._pipeline(word.value, Word.RIGHT)
         in_range = word is Word.RANGE
         self._place.ranges += in_range

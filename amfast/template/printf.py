@@ -17,11 +17,11 @@ from .values import INTS, UINTS, Kind, Value, type_of
 from .verbs import Flags
 
 _SIZE_MAX: Final = 1_000_000
-"""The largest width and precision."""
+"""No width or precision may be larger."""
 _NUMBER_LENGTH_MAX: Final = 8
 _KEPT_CHARS: Final = 200
-"""The longest format that is remembered in parts."""
-_PLAIN_VERB: Final = re.compile(
+"""A format of up to this length is cached in parsed form."""
+_SIMPLE_VERB: Final = re.compile(
     r"%(?P<flags>[#0+\- ]*)(?P<width>[1-9][0-9]{0,3})?(?:\.(?P<precision>[0-9]{0,4}))?(?P<verb>[a-zA-Z])"
 )
 _DIGITS: Final = re.compile("[0-9]+")
@@ -29,7 +29,7 @@ _FLAGS: Final = {"#": "sharp", "0": "zero", "+": "plus", "-": "minus", " ": "spa
 
 
 def text(value: Value) -> str:
-    """What ``{{value}}`` prints."""
+    """Return what ``{{value}}`` prints."""
     if type(value) is str:
         return value
     if type(value) is int:
@@ -46,7 +46,7 @@ def text(value: Value) -> str:
 
 
 def sprint(arguments: Sequence[Value]) -> str:
-    """Operands in their own formats, with a space between two neither of which is a string."""
+    """Implement Go's ``fmt.Sprint``, which puts a space between two operands if neither is a string."""
     printer = Printer()
     after_string = True
     for argument in arguments:
@@ -59,7 +59,7 @@ def sprint(arguments: Sequence[Value]) -> str:
 
 
 def sprintln(arguments: Sequence[Value]) -> str:
-    """Operands in their own formats, a space between any two, and a line's end."""
+    """Implement Go's ``fmt.Sprintln``, which puts a space between any two operands, and a newline after them."""
     printer = Printer()
     for number, argument in enumerate(arguments):
         if number:
@@ -70,28 +70,28 @@ def sprintln(arguments: Sequence[Value]) -> str:
 
 
 def sprintf(format: str, arguments: Sequence[Value]) -> str:  # noqa: A002 - Go's name
-    """The text of ``format`` with its verbs replaced by operands."""
-    plain = _plain_parts(format) if len(format) <= _KEPT_CHARS else None
-    if plain is None or len(plain) - 1 != len(arguments):
+    """Return the text of ``format`` with its verbs replaced by operands."""
+    parts = _simple_parts(format) if len(format) <= _KEPT_CHARS else None
+    if parts is None or len(parts) - 1 != len(arguments):
         return _Format(format, arguments).run()
     printer = Printer()
-    for (before, flags, verb), argument in zip(plain, arguments, strict=False):
+    for (before, flags, verb), argument in zip(parts, arguments, strict=False):
         printer.write(before)
         printer.flags = flags
         printer.argument(argument, verb)
-    printer.write(plain[-1][0])
+    printer.write(parts[-1][0])
     return printer.text()
 
 
 @lru_cache(256)
-def _plain_parts(text: str) -> tuple[tuple[str, Flags, str], ...] | None:
-    """The verbs of a format, each with its flags and what is before it, then the rest, with no verb.
+def _simple_parts(text: str) -> tuple[tuple[str, Flags, str], ...] | None:
+    """Parse a simple format into its verbs, each with its flags and the text before it, and then the rest.
 
-    None for a format with anything else in it, such as sizes that are operands.
+    Returns None for a format with anything else in it, such as sizes that are operands.
     """
     parts: list[tuple[str, Flags, str]] = []
     position = 0
-    for found in _PLAIN_VERB.finditer(text):
+    for found in _SIMPLE_VERB.finditer(text):
         before = text[position : found.start()]
         if "%" in before:
             return None
@@ -110,7 +110,7 @@ def _plain_parts(text: str) -> tuple[tuple[str, Flags, str], ...] | None:
 
 
 def _decimal(digits: str) -> int | None:
-    """The number; None if it is too large, which Go finds out one digit late."""
+    """Parse a decimal number, or return None if it is too large, which Go notices one digit late."""
     digits = digits.lstrip("0")
     if len(digits) > _NUMBER_LENGTH_MAX or int(digits[:-1] or 0) > _SIZE_MAX:
         return None
@@ -126,7 +126,7 @@ class _Format:
         self._last_bracket = text.rfind("]")
         self._position = 0
         self._next = 0
-        """Number of the operand that the next verb takes."""
+        """This is the index of the operand that the next verb takes."""
         self._reordered = False
         self._good_index = True
         self._printer = Printer()
@@ -192,7 +192,7 @@ class _Format:
         printer.write(")")
 
     def _width(self, flags: Flags, after_index: bool) -> bool:
-        """Read a width; says whether the last thing read is an index of an operand, which now must be followed."""
+        """Read a width, and return whether the last thing read is the index of an operand."""
         if self._peek() == "*":
             self._position += 1
             size = self._size_from_operand()
@@ -229,7 +229,7 @@ class _Format:
         return self._text[self._position : self._position + 1]
 
     def _number(self) -> int | None:
-        """The decimal number that comes next; one that is too large uses up the whole format."""
+        """Read a decimal number if one follows. One that is too large consumes the whole format."""
         digits = _DIGITS.match(self._text, self._position)
         if digits is None:
             return None
@@ -238,7 +238,7 @@ class _Format:
         return number
 
     def _index(self) -> bool:
-        """Read ``[3]``, the number of the operand to go on with; says whether there was one."""
+        """Read ``[3]``, the index of the next operand, and return whether there was one."""
         if self._peek() != "[":
             return False
         self._reordered = True

@@ -22,13 +22,13 @@ from .values import (
 from .verbs import Flags
 
 OUTPUT_MAX: Final = 1 << 20
-"""Characters that one call prints."""
+"""One call may print this many characters."""
 DEPTH_MAX: Final = 100
-"""The most levels of nested lists."""
+"""Values may nest this deeply."""
 
 NIL: Final = "<nil>"
 _ADDRESS: Final = 0xC0_0001_2000
-"""The address that is printed for every pointer: a real one must not be shown."""
+"""This address is printed for every pointer, because a real one must not be shown."""
 _TEXT_VERBS: Final = "vsxXq"
 _INTEGER_BASES: Final = {"v": 10, "d": 10, "b": 2, "o": 8, "O": 8, "x": 16, "X": 16}
 _FLOAT_VERBS: Final = "vbgGxXfFeE"
@@ -36,17 +36,17 @@ _POINTERS: Final = (Kind.POINTER, Kind.FUNC, Kind.MAP, Kind.SLICE)
 
 
 def is_nil(value: Value, go_type: Type) -> bool:
-    """Whether ``value`` is a nil slice, map or pointer."""
+    """Return whether ``value`` is a nil slice, map or pointer."""
     return value is None or (go_type.kind in (Kind.SLICE, Kind.MAP) and getattr(value, "nil", False))
 
 
 def sorted_keys(mapping: dict[Value, Value]) -> list[Value]:
-    """The keys of a map in the order in which Go prints them."""
+    """Return the keys of a map in the order in which Go prints them."""
     return sorted(mapping, key=_order)
 
 
 def _order(key: Value) -> tuple[str, Value]:
-    """Strings by their bytes, NaN before all numbers; keys of several types by type."""
+    """Return a sort key: types by name, strings by their bytes, and NaN before all numbers."""
     name = type_of(key).name
     if isinstance(key, str):
         return name, bytes_of(key)
@@ -58,7 +58,7 @@ def _order(key: Value) -> tuple[str, Value]:
 
 
 class Printer:
-    """Values one after the other into one text, under ``flags``, which the caller sets before each.
+    """Prints values one after the other into one text, under ``flags``, which the caller sets before each.
 
     Printing raises FunctionError when the text gets longer than OUTPUT_MAX or values nest deeper than DEPTH_MAX.
     """
@@ -101,7 +101,7 @@ class Printer:
             self._value(value, go_type, verb, 0)
 
     def _nested(self, value: Value, go_type: Type, verb: str, depth: int) -> None:
-        """What is in a slice, map, struct or interface of the declared type ``go_type``."""
+        """Print an element of a slice, map, struct or interface. ``go_type`` is its declared type."""
         if depth > DEPTH_MAX:
             raise FunctionError(f"values are nested too deeply to be printed (at most {DEPTH_MAX} levels)")
         if go_type.kind is Kind.INTERFACE:
@@ -126,14 +126,14 @@ class Printer:
         elif kind in (Kind.POINTER, Kind.FUNC):
             self._pointer(value, go_type, verb)
         else:
-            text = self._plain(value, kind, verb)
+            text = self._scalar(value, kind, verb)
             if text is None:
                 self._bad_verb(value, go_type, verb)
             else:
                 self.write(text)
 
-    def _plain(self, value: Value, kind: Kind, verb: str) -> str | None:
-        """A value without parts; None if its kind does not know the verb."""
+    def _scalar(self, value: Value, kind: Kind, verb: str) -> str | None:
+        """Format a scalar value, or return None if the verb does not apply to its kind."""
         flags = self.flags
         if kind is Kind.STRING:
             return self._string(value, verb)
@@ -249,7 +249,7 @@ class Printer:
         self.write(")")
 
     def _by_method(self, value: Value, go_type: Type, verb: str) -> bool:
-        """Print a value as one of its own methods says; False if it has none that this verb asks for."""
+        """Print a value with one of its own methods. Return False if it has none that this verb uses."""
         if self._erring or value is None:
             return False
         if verb == "w":

@@ -6,7 +6,7 @@ import re
 from typing import Final
 
 REPLACEMENT: Final = "\ufffd"
-"""What stands for anything that is no character."""
+"""This character stands for anything that is not a valid character."""
 RUNE_MAX: Final = 0x10FFFF
 
 _ESCAPED: Final = {
@@ -31,7 +31,7 @@ _PIECE: Final = re.compile(
 
 
 def bytes_of(text: str) -> bytes:
-    """The bytes of a Go string; a surrogate that stands for no byte becomes U+FFFD."""
+    """Return the bytes of a Go string; a surrogate that stands for no byte becomes U+FFFD."""
     try:
         return text.encode("utf-8", "surrogateescape")
     except UnicodeEncodeError:
@@ -41,17 +41,17 @@ def bytes_of(text: str) -> bytes:
 
 
 def text_of(data: bytes) -> str:
-    """The Go string of these bytes."""
+    """Return the Go string of these bytes."""
     return data.decode("utf-8", "surrogateescape")
 
 
 def whole(text: str) -> str:
-    """``text`` with bytes joined to characters, as they may have come together when strings were put together."""
+    """Return ``text`` with stray bytes joined into characters, which concatenation may have made possible."""
     return text if text.isascii() or _encodable(text) else text_of(bytes_of(text))
 
 
 def valid(text: str) -> str:
-    """``text`` with U+FFFD for every byte that is no UTF-8."""
+    """Return ``text`` with U+FFFD for every byte that is no UTF-8."""
     if text.isascii() or _encodable(text):
         return text
     return "".join(REPLACEMENT if ord(char) in _SURROGATES else char for char in whole(text))
@@ -75,7 +75,7 @@ def is_printable(char: str) -> bool:
 
 
 def rune(code: int) -> str:
-    """The character of a code point, U+FFFD if it is none."""
+    """Return the character of a code point, U+FFFD if it is none."""
     return chr(code) if 0 <= code <= RUNE_MAX and code not in _SURROGATES else REPLACEMENT
 
 
@@ -129,7 +129,7 @@ def unquote(quoted: str) -> str:
 
 
 def unquote_rune(quoted: str) -> int:
-    """The number that a character constant is, quotes included: ``'a'`` is 97. Raises ValueError."""
+    """Return the number of a quoted character constant: ``'a'`` is 97. Raises ValueError."""
     if len(quoted) < len("'a'") or quoted[0] != "'" or quoted[-1] != "'":
         raise ValueError("invalid syntax")
     pieces = _pieces(quoted[1:-1], "'")
@@ -140,7 +140,7 @@ def unquote_rune(quoted: str) -> int:
 
 
 def _pieces(inner: str, mark: str) -> list[str]:
-    """The characters that are written between quotes; single bytes as stray ones."""
+    """Return the characters between the quotes, with escapes of single bytes as surrogates."""
     pieces: list[str] = []
     position = 0
     while position < len(inner):

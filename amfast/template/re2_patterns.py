@@ -24,11 +24,11 @@ _GO_WORDS: Final = {
 
 
 def compiled(text: str, options: re2.Options) -> re2._Regexp:
-    """What RE2 makes of a pattern, to be searched for in bytes. Raises PatternError, in Go's words."""
+    """Compile a pattern for searches in bytes. Raises PatternError with Go's message."""
     if any(escape[1] == "C" for escape in _ESCAPES.finditer(text)):
         raise PatternError(_without_byte_escape(text, options))
     try:
-        re2.purge()  # it remembers patterns too, with all they hold
+        re2.purge()  # The library has a cache of its own, which would keep the pattern's memory.
         return re2.compile(text.encode(), options)
     except UnicodeEncodeError:
         raise PatternError("invalid UTF-8") from None
@@ -37,7 +37,7 @@ def compiled(text: str, options: re2.Options) -> re2._Regexp:
 
 
 def _without_byte_escape(text: str, options: re2.Options) -> str:
-    r"""What is wrong first in a pattern with ``\C``, which RE2 takes and Go does not; RE2 refuses ``\G`` as Go does."""
+    r"""Return the first error in a pattern with ``\C``, which RE2 accepts and Go does not. Both refuse ``\G``."""
     try:
         compiled(_ESCAPES.sub(lambda escape: r"\G" if escape[1] == "C" else escape[0], text), options)
     except PatternError as error:
@@ -46,6 +46,6 @@ def _without_byte_escape(text: str, options: re2.Options) -> str:
 
 
 def _in_go_words(text: bytes) -> str:
-    """RE2's words in the form of Go's: ``missing closing ): `^(?:a()$` ``."""
+    """Rewrite an error of RE2 in Go's form, such as ``missing closing ): `^(?:a()$` ``."""
     what, _, where = text.decode("utf-8", "replace").partition(": ")
     return f"{_GO_WORDS.get(what, what)}: `{where}`"

@@ -17,11 +17,11 @@ from .re2_patterns import compiled
 from .values import FunctionError
 
 PATTERN_MAX: Final = 4096
-"""Characters; RE2 takes quadratic time to compile a pattern, minutes for one of a mebibyte."""
+"""A pattern may have this many characters. RE2 compiles in quadratic time, minutes for a mebibyte."""
 PATTERNS_REMEMBERED: Final = 32
-"""Compiled ones; a pattern may be made by the template itself, from whatever it finds."""
+"""The cache of compiled patterns is bounded, because a template may build patterns from its data."""
 WORK_MAX: Final = 2_000_000_000
-"""Searches times bytes of text times instructions of the pattern, which is what they cost at worst."""
+"""This limits searches times bytes of text times instructions of the pattern, their cost at worst."""
 _WORK_PER_STEP: Final = 200
 _COMPILING_STEPS: Final = 1_000
 _MEMORY_MAX: Final = 4 << 20
@@ -35,7 +35,7 @@ _INDEX_DIGITS_MAX: Final = 9
 
 
 class _Effort:
-    """What the last call has cost."""
+    """Counts the steps that the last call has cost."""
 
     def __init__(self) -> None:
         self._steps = 0
@@ -44,18 +44,18 @@ class _Effort:
         self._steps += steps
 
     def take(self) -> int:
-        """The steps since the last time."""
+        """Return the steps since the last call of this method, and reset them."""
         steps, self._steps = self._steps, 0
         return steps
 
 
 _effort: Final = _Effort()
 work: Final = _effort.take
-"""Steps that the last call took besides what its arguments' lengths tell."""
+"""This returns the steps that the last call took beyond those charged for the lengths of its arguments."""
 
 
 def matches(pattern: str, text: str) -> bool:
-    """Whether ``pattern`` is found anywhere. Raises FunctionError if it is none."""
+    """Return whether ``pattern`` is found anywhere in ``text``. Raises FunctionError if it is malformed."""
     try:
         search = _compile(pattern)
     except PatternError as error:
@@ -68,9 +68,9 @@ def matches(pattern: str, text: str) -> bool:
 
 
 def replace_all(pattern: str, replacement: str, text: str) -> str:
-    """``text`` with every match replaced; ``$1`` and ``${name}`` in the replacement are what a group matched.
+    """Return ``text`` with every match replaced. ``$1`` and ``${name}`` in the replacement stand for groups.
 
-    Raises FunctionError if ``pattern`` is none, or when the work or the result gets too large.
+    Raises FunctionError if ``pattern`` is malformed, or if the work or the result gets too large.
     """
     try:
         search = _compile(pattern)
@@ -81,7 +81,7 @@ def replace_all(pattern: str, replacement: str, text: str) -> str:
 
 
 def _compile(pattern: str) -> re2._Regexp:
-    """Raises PatternError."""
+    """Return the compiled pattern from the cache. Raises PatternError."""
     found = _compiled(pattern)
     if isinstance(found, str):
         raise PatternError(found)
@@ -90,7 +90,7 @@ def _compile(pattern: str) -> re2._Regexp:
 
 @lru_cache(PATTERNS_REMEMBERED)
 def _compiled(pattern: str) -> re2._Regexp | str:
-    """The pattern, or what is wrong with it: to find that out may take as long as to compile it."""
+    """Return the compiled pattern or its error. Errors are cached too, as finding one may take as long."""
     if len(pattern) > PATTERN_MAX:
         return f"expression too large: {len(pattern)} characters (at most {PATTERN_MAX})"
     try:
@@ -110,7 +110,7 @@ def _names(search: re2._Regexp) -> dict[str, int]:
 
 
 def _lookbehind(pattern: str, error: str) -> str:
-    """Go takes ``(?<=`` and ``(?<!`` for the beginning of a name."""
+    """Rewrite the error for ``(?<=`` and ``(?<!``, which Go reads as the start of a named group."""
     words, _, where = error.partition(": ")
     where = where.strip("`")
     if not where.startswith("(?<") or words != "invalid or unsupported Perl syntax":
@@ -183,7 +183,7 @@ class _Replacing:
                     self._copy(start, end)
 
     def _parts(self, replacement: str) -> Iterator[bytes | int]:
-        """Plain text and numbers of groups; a dollar that starts neither name nor number is plain."""
+        """Yield literal text and numbers of groups. A dollar that starts neither a name nor a number is literal."""
         position = 0
         while (dollar := replacement.find("$", position)) >= 0:
             yield bytes_of(replacement[position:dollar])
@@ -220,7 +220,7 @@ def _name_end(text: str, position: int) -> int:
 
 
 def _width(data: bytes, position: int) -> int:
-    """Bytes of the character there, one at the end."""
+    """Return the length in bytes of the character at ``position``, or 1 at the end."""
     first = data[position] if position < len(data) else 0
     return 1 + (first >= 0xC0) + (first >= 0xE0) + (first >= 0xF0)  # noqa: PLR2004 - as UTF-8 has it
 

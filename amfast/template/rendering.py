@@ -18,7 +18,7 @@ from amfast.template.errors import TemplateError
 T = TypeVar("T")
 
 NESTED_MAX: Final = 16
-"""Route labels that may ask for one another in a chain."""
+"""Route labels may refer to one another in a chain of this length."""
 
 
 _ERROR_CHARS_MAX: Final = 1000
@@ -31,26 +31,26 @@ _QUOTED: Final = r"""
     ) |
     "(?:\\.|[^"\\])*" | `[^`]*` | '[^']*'
     """
-"""Parts of a template in an error of the parser: names, keywords and single characters, and what may be secret."""
+"""This finds quotations in an error of the parser. Names, keywords and single characters cannot be secret."""
 _NEAR: Final = 0.7
-"""How like each other two names of functions must be; ``env`` is not ``len``."""
+"""A suggested function name must be this similar, so that ``len`` is not suggested for ``env``."""
 
 
 def brief(error: TemplateError) -> str:
-    """The text of an error for a line of the log: it may quote all the data there is."""
+    """Return an error cut to the length of a log line, because it may quote all the data."""
     text = str(error)
     return text if len(text) <= _ERROR_CHARS_MAX else f"{text[:_ERROR_CHARS_MAX]} ..."
 
 
 def discreet(error: TemplateError) -> str:
-    """The error of a secret template, without quoting it."""
+    """Return the error of a secret template without quoting the template."""
     place = _PLACE.match(str(error))
     at = f" (line {place[1]}, column {place[2]})" if place and place[2] else ""
     return f"the template cannot be rendered{at}"
 
 
 class Renderer:
-    """Renders texts. It is not for several threads."""
+    """Renders texts. It is not thread-safe."""
 
     def __init__(
         self,
@@ -58,19 +58,19 @@ class Renderer:
         now: Callable[[], gotime.Time],
         built_in: Sequence[tuple[str, str]] = (),
     ) -> None:
-        """Take definitions from pairs of a file's name and its text, in order. Raises TemplateError.
+        """Parse definitions from pairs of a file's name and its text, in order. Raises TemplateError.
 
-        Those that are ``built_in`` come first; where there are no others, they are read with the first template.
+        The ``built_in`` ones come first. If there are no others, they are parsed when the first text is rendered.
         """
         self.now = now
         self.fixed: dict[str, str] = {"": ""}
-        """What texts say that need not be rendered again, as many of the default ones."""
+        """This caches the output of texts that do not depend on the data, as many default ones do not."""
         self._sources = (*built_in, *sources)
         self._labels: _RouteLabels | None = None
         self._rendering: tuple[Callable[[str, seen.Data], str], seen.Data] | None = None
         self._thread: Executor | None = None
         self._copy: Renderer | None = None
-        """What works in that thread."""
+        """This renderer is used only in the thread of :meth:`aside`."""
         if sources:
             self._templates  # noqa: B018 - compiles them, so that errors show now
 
@@ -81,7 +81,7 @@ class Renderer:
         return found
 
     async def aside(self, work: Callable[[Renderer], T]) -> T:
-        """Do long work with a copy of this in a thread, while other things go on. One work waits for the other."""
+        """Run long work in a thread, with a copy of this renderer. Calls run one after the other."""
         if self._thread is None:
             self._thread = ThreadPoolExecutor(1, "templates")
         return await asyncio.get_running_loop().run_in_executor(self._thread, self._with_copy, work)
@@ -102,7 +102,7 @@ class Renderer:
         return "" if not text else self._render(self._templates.html, text, data)
 
     def problem(self, text: str) -> str | None:
-        """Why a text of the configuration can never be rendered: it is no template, or runs one that is not there."""
+        """Return why a text can never be rendered: it is malformed, or calls an unknown template."""
         if TEMPLATE_MARK not in text:
             return None
         if found := problem(text):
@@ -111,7 +111,7 @@ class Renderer:
         return f"no template is named {', '.join(map(quoting.quote, names))}" if names else None
 
     def route_labels(self, data: seen.Data) -> tuple[dict[str, str], dict[str, TemplateError]]:
-        """The labels of a route, each a text over the same data, and those that failed."""
+        """Render the labels of a route with the data. Return them, and the errors of those that failed."""
         self._labels = labels = _RouteLabels(data, self._templates.text)
         rendered: dict[str, str] = {}
         failed: dict[str, TemplateError] = {}
@@ -135,7 +135,7 @@ class Renderer:
         return self.now()
 
     def _route_label(self, name: str) -> str:
-        """What ``routeLabels`` gives. Few templates ask for it: that there are any is found out here."""
+        """Implement ``routeLabels``. Few templates call it, so the labels are prepared only here."""
         self._templates.vary()
         if self._labels is None:
             if self._rendering is None:
@@ -149,7 +149,7 @@ class Renderer:
 
 
 def problem(text: str) -> str | None:
-    """Why a text of the configuration is no template, without what the reason quotes that may be secret."""
+    """Return why a text of the configuration cannot be parsed, without quotations that may be secret, or None."""
     try:
         check("", text)
     except TemplateError as error:
@@ -166,12 +166,12 @@ def problem(text: str) -> str | None:
 
 
 def _harmless(part: str, text: str) -> str:
-    """What can be shown of a text: nothing where braces may be there by chance, and no word that a quote begins."""
+    """Return a quotation if it is safe to show: not if the braces may be accidental, or a quote begins the word."""
     return part if "}}" in text and part[:-1] not in text else ""
 
 
 def near_function(reason: str) -> str:
-    """``, did you mean "toUpper"?`` for an error about an unknown function, if one has nearly its name."""
+    """Return ``, did you mean "toUpper"?`` for an error about an unknown function, if one has a similar name."""
     unknown = _UNKNOWN.search(reason)
     if unknown is None:
         return ""
@@ -188,7 +188,7 @@ def check(name: str, text: str) -> None:
 def _functions(
     now: Callable[[], gotime.Time], route_label: Callable[[str], str]
 ) -> dict[str, values.Function]:
-    """What templates may call beside the functions of the language."""
+    """Return the functions that templates may call besides the built-in ones of the language."""
     route_labels = values.Function("routeLabels", (values.STRING,), values.STRING, route_label)
     return {**functions.FUNCTIONS, **functions.timed(now), route_labels.name: route_labels}
 
@@ -201,10 +201,10 @@ class _RouteLabels:
         self._run = run
         self._done: dict[str, str] = {}
         self._asked: list[str] = []
-        """Labels that are being rendered, each for the one before it."""
+        """These labels are being rendered, each on behalf of the one before it."""
 
     def get(self, name: str) -> str:
-        """Raises TemplateError, also for labels that need each other."""
+        """Return a rendered label. Raises TemplateError, also for labels that refer to each other."""
         text: str = self._data.route_labels.get(name, "")
         if self._data.route_labels_rendered or TEMPLATE_MARK not in text:
             return text

@@ -20,7 +20,7 @@ from .quoting import quote
 from .values import ANY, INT, INTS, STRING, UINTS, Function, FunctionError, Sequence, Type, Value, type_of
 
 _STEPS_PER_PART: Final = 8
-"""For each character that is shown of a list, map or struct: every part of it is looked at."""
+"""Each printed character of a list, map or struct costs this many steps, as every element is visited."""
 
 
 @dataclass(slots=True)
@@ -32,16 +32,16 @@ class Place:
     meter: Meter
 
     def error(self, message: str) -> TemplateError:
-        """What goes wrong here."""
+        """Return an error that is located at this node."""
         return at(self.tree, self.node, message)
 
     def look(self) -> None:
-        """See whether the rendering may go on. Raises TemplateError."""
+        """Raise TemplateError if the rendering has exceeded its limits."""
         self.meter.look(self.tree, self.node)
 
 
 def failing(error: TemplateError) -> Callable[[], NoReturn]:
-    """A place that can only fail."""
+    """Return a function that raises the error."""
 
     def fail() -> NoReturn:
         raise TemplateError(str(error))
@@ -50,7 +50,7 @@ def failing(error: TemplateError) -> Callable[[], NoReturn]:
 
 
 def calling(place: Place, name: str, function: Function, rate: int | None = None) -> Callable[..., Value]:
-    """A call of a function or method with arguments that fit."""
+    """Return a metered call of a function or method, for arguments that were checked before."""
     call = function.call if function.work is None else _working(function.call, function.work, place.meter)
     shows = function.result is STRING and ANY in function.parameters
 
@@ -75,7 +75,7 @@ def _working(call: Callable[..., Value], work: Callable[[], int], meter: Meter) 
 
 
 def printing(place: Place, action: Action) -> Callable[[Value], str]:
-    """What puts a value out that is no plain string."""
+    """Return a function that prints a value other than a ``string``."""
     meter = place.meter
 
     def show(value: Value) -> str:
@@ -92,14 +92,17 @@ def printing(place: Place, action: Action) -> Callable[[Value], str]:
 
 
 def entering(place: Place, name: str, depth_max: int) -> Entry:
-    """A call of a template, which is looked up in the set that is rendered."""
+    """Return a call of a template, which is looked up in the set that is being rendered."""
     missing = failing(place.error(f"template {quote(name)} not defined"))
     too_deep = failing(place.error(f"exceeded maximum template depth ({depth_max})"))
     return Entry(place.meter, name, missing, place.look, too_deep, depth_max)
 
 
 def looping(place: Place, *, pairs: bool) -> Callable[[Value], Iterable[Any] | None]:
-    """What a range goes through: items, or pairs of an index or key and an item; None if there is nothing."""
+    """Return a function that gives the items of a range, or None if it is empty.
+
+    With ``pairs``, each item comes with its index or key.
+    """
     typed_items: dict[Type, bool] = {}
 
     def items(value: Value) -> Iterable[Any] | None:
@@ -147,7 +150,7 @@ def _numbers(value: int, go_type: Type) -> Iterable[Value] | None:
 
 @dataclass(slots=True)
 class Argument:
-    """One of a method's: a constant, or a value whose last part stands at ``node``."""
+    """An argument of a method: a constant, or a value whose last part stands at ``node``."""
 
     node: Node
     is_constant: bool = False
@@ -155,7 +158,7 @@ class Argument:
 
 
 class Method:
-    """``X.Name arguments``: gives for X what takes the arguments."""
+    """Evaluates ``X.Name arguments``. Called with X, it returns the function that takes the arguments."""
 
     def __init__(
         self, place: Place, called: Place, field: Fields, name: str, arguments: list[Argument], written: int
@@ -166,11 +169,14 @@ class Method:
         self._name = name
         self._arguments = arguments
         self._written = written
-        """Arguments that are not from a pipe."""
+        """This counts the arguments that do not come from a pipe."""
         self._plans: dict[Type, Callable[..., Value]] = {}
 
     def __call__(self, receiver: Value) -> Callable[..., Value]:
-        """The method of ``receiver``, checked for the number of its arguments. Raises TemplateError or FieldFault."""
+        """Return the method of ``receiver``, checked for its number of arguments.
+
+        Raises TemplateError or FieldFault.
+        """
         if receiver is None:
             if self._field.is_in_interface():
                 raise nil_receiver(self._field)

@@ -21,15 +21,15 @@ from .values import Function, Value
 
 _NOWHERE: Final = Dot(0)
 _KEPT_MAX: Final = 2_000
-"""Texts that are kept compiled; a configuration has fewer."""
+"""The cache holds this many compiled texts, which is more than a configuration has."""
 _FIXED_DEPTH_MAX: Final = 3
 """The depth to which nested templates are searched for fixed text."""
 _SOURCES_KEPT: Final = 4
-"""Sources that are kept parsed for the next reload, the built-in ones among them; they take the longest as a rule."""
+"""This many sources stay parsed for the next reload. They include the built-in ones, which usually take longest."""
 
 
 class _Definition(dict[type, Callable[..., None]]):
-    """One template: what executes it, by the class of the dot. It is compiled for each when that comes first."""
+    """One template's compiled functions, by the class of the dot. Each is compiled on first use."""
 
     def __init__(self, tree: Tree, functions: Mapping[str, Function], meter: Meter) -> None:
         super().__init__()
@@ -37,7 +37,10 @@ class _Definition(dict[type, Callable[..., None]]):
         self._functions = functions
         self._meter = meter
         self.mark: object = None
-        """Which data it has spoken of last, as a call in another template."""
+        """This is the mark of the data with which another template last called this one.
+
+        ``said`` is that call's output.
+        """
         self.said = ""
 
     def __missing__(self, dot: type) -> Callable[..., None]:
@@ -47,15 +50,15 @@ class _Definition(dict[type, Callable[..., None]]):
 
 
 class _Prepared(NamedTuple):
-    """What a text became."""
+    """A parsed text, ready to be rendered."""
 
     main: _Definition
     definitions: Mapping[str, _Definition]
-    """The templates that it can call."""
+    """The text can call these templates."""
     fixed: str | None = None
-    """What it always says, as many a default text that is there to be replaced."""
+    """This is the output if it does not depend on the data, as with many default texts."""
     is_apart: bool = False
-    """Whether a name may mean another template here than in other texts."""
+    """This is true if a name may mean another template here than in other texts."""
 
 
 _Known: TypeAlias = dict[str, _Prepared]
@@ -70,17 +73,17 @@ class Templates:
         self._meter = Meter()
         self._definitions: dict[str, _Definition] = {}
         self._calls_nameless = False
-        """Whether a template runs the text that it is used in."""
+        """This is true if a template calls the unnamed one, which is the text that uses it."""
         self.fixed: dict[str, str] = {}
-        """What texts say that were rendered and always say the same."""
+        """This caches the output of rendered texts that do not depend on the data."""
         self._texts: _Known = {}
         self._pages: _Known = {}
 
     @classmethod
     def of(cls, sources: Iterable[tuple[str, str]], functions: Mapping[str, Function]) -> Self:
-        """The templates of sources (name and text, in order), which may call ``functions`` and those of Go.
+        """Parse sources, which are pairs of name and text. They may call ``functions`` and those of Go.
 
-        A later definition replaces an earlier one, but one of nothing but space replaces none. Raises TemplateError.
+        A later definition replaces an earlier one, unless it has nothing but white space. Raises TemplateError.
         """
         templates = cls(functions)
         for name, text in sources:
@@ -88,7 +91,7 @@ class Templates:
         return templates
 
     def text(self, text: str, data: Value) -> str:
-        """``text`` rendered with ``data`` as its dot. Raises TemplateError."""
+        """Return ``text`` rendered with ``data`` as its dot. Raises TemplateError."""
         if not text:
             return ""
         found = self._texts.get(text)
@@ -103,11 +106,11 @@ class Templates:
         return found.fixed
 
     def vary(self) -> None:
-        """Hear that the template that is rendered would say something else another time."""
+        """Record that the output of the current rendering may differ next time, so that it is not reused."""
         self._meter.varied += 1
 
     def missing(self, text: str) -> Iterator[str]:
-        """Names of templates that the text runs, itself or through others, and that nobody has defined."""
+        """Yield the names of undefined templates that the text calls, directly or through others."""
         main, definitions, *_ = self._texts.get(text) or _keep(
             self._texts, text, _direct(self._prepared(text))
         )
@@ -121,7 +124,7 @@ class Templates:
                 names.extend(called(definitions[name].tree.root))
 
     def html(self, text: str, data: Value) -> str:
-        """``text``, which is HTML, rendered so that no value can be markup or code. Raises TemplateError."""
+        """Return ``text``, which is HTML, rendered so that no value can be markup or code. Raises TemplateError."""
         if not text:
             return ""
         found = self._pages.get(text)
@@ -188,7 +191,7 @@ def _keep(known: _Known, text: str, prepared: _Prepared) -> _Prepared:
 
 
 def _direct(prepared: _Prepared) -> _Prepared:
-    """A text that is nothing but the call of a template, as most defaults are, is that template."""
+    """Skip the outer call of a text that only calls a template, as most default texts do."""
     match prepared.main.tree.root.nodes:
         case [Call(name=name, pipe=pipe)] if name in prepared.definitions and str(pipe) == ".":
             return prepared._replace(main=prepared.definitions[name])
@@ -196,7 +199,7 @@ def _direct(prepared: _Prepared) -> _Prepared:
 
 
 def _fixed(tree: Tree, definitions: Mapping[str, _Definition], depth: int = 0) -> str | None:
-    """What a template says whatever the data are; None if that depends on them."""
+    """Return the output of a template if it does not depend on the data, and otherwise None."""
     parts: list[str] = []
     for node in tree.root.nodes:
         part = node.text if isinstance(node, Text) else None

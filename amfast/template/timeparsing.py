@@ -36,7 +36,7 @@ _ZONE: Final = re.compile(r"ChST|MeST|[A-Z]{3,6}")
 _SIXTY: Final = 60
 _OFFSET_HOURS_MAX: Final = 24
 _PIVOT: Final = 69
-"""Years of two digits from here on are in the last century."""
+"""Two-digit years from this one on are in the 20th century."""
 _MONTH_DAYS: Final = (31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31)
 _FEBRUARY: Final = 2
 _NOON: Final = 12
@@ -51,15 +51,15 @@ class _RangeError(Exception):
 
 
 def parse(layout: str, value: str) -> Time:
-    """The time that ``value`` writes as ``layout`` says; UTC if it names no zone. Raises FunctionError with Go's text.
+    """Parse ``value`` by ``layout``, in UTC if it names no zone. Raises FunctionError with Go's text.
 
-    A zone that is named by letters other than UTC is kept as a name, with no offset: nobody knows which one is meant.
+    A zone that is named by letters other than UTC is kept as a name without an offset, because it is ambiguous.
     """
     return _Reader(_bytewise(layout), _bytewise(value)).read()
 
 
 def _bytewise(text: str) -> str:
-    """The bytes of a Go string, each as the character with its number; so are positions what they are in Go."""
+    """Return each byte of a Go string as one character, so that positions are the same as in Go."""
     return bytes_of(text).decode("latin-1")
 
 
@@ -68,7 +68,7 @@ def _quoted(bytewise: str) -> str:
 
 
 class _Reader:
-    """One value, read from left to right."""
+    """Reads one value from left to right."""
 
     def __init__(self, layout: str, value: str) -> None:
         self._layout = layout
@@ -85,8 +85,8 @@ class _Reader:
 
     def read(self) -> Time:
         pieces = list(elements(self._layout))
-        for number, (plain, element) in enumerate(pieces):
-            self._skip(plain)
+        for number, (literal, element) in enumerate(pieces):
+            self._skip(literal)
             if element:
                 following = pieces[number + 1][1]
                 self._element(element, fraction_follows=is_fraction(following))
@@ -111,16 +111,16 @@ class _Reader:
         while self._at < end and self._value[self._at] == " ":
             self._at += 1
 
-    def _skip(self, plain: str) -> None:
-        """Plain text has to be there as it is, but for the number of spaces, which may be missing at the end."""
-        for piece in _SPACES_OR_NOT.findall(plain):
+    def _skip(self, literal: str) -> None:
+        """Consume literal text. The number of spaces may differ, and they may be missing at the end."""
+        for piece in _SPACES_OR_NOT.findall(literal):
             if piece[0] == " ":
                 if self._peek(1) not in ("", " "):
-                    raise self._mismatch(self._at, plain)
+                    raise self._mismatch(self._at, literal)
                 self._skip_spaces()
                 continue
             if not self._value.startswith(piece, self._at):
-                raise self._mismatch(self._at + _common_prefix(piece, self._peek(len(piece))), plain)
+                raise self._mismatch(self._at + _common_prefix(piece, self._peek(len(piece))), literal)
             self._at += len(piece)
 
     def _element(self, element: str, *, fraction_follows: bool) -> None:
@@ -147,7 +147,7 @@ class _Reader:
         return found
 
     def _number(self, element: str) -> int:
-        """One digit or two; two if the element starts with a zero."""
+        """Read one digit or two. Two are required if the element starts with a zero."""
         digits = self._take(_ONE_OR_TWO)[0]
         if element[0] == "0" and len(digits) == 1:
             raise _BadError
@@ -219,7 +219,7 @@ class _Reader:
         self._half = half.upper()
 
     def read_fraction(self, element: str) -> None:
-        """A fraction of as many digits as the element's zeros; nines stand for any number, or none."""
+        """Read a fraction with as many digits as the element has zeros. Nines stand for any number, or none."""
         if element[1] == "9":
             found = _FRACTION.match(self._value, self._at)
             if found is None:
@@ -279,7 +279,7 @@ class _Reader:
         if self._utc:
             return time
         zone = text_of(self._zone.encode("latin-1"))
-        if self._offset_s is not None and self._offset_s != -1:  # Go has -1 stand for "none"
+        if self._offset_s is not None and self._offset_s != -1:  # Go uses -1 for "no offset".
             if self._offset_s == 0 and zone in ("", "UTC"):
                 return time
             return time.plus(-self._offset_s * 1_000_000_000).within(fixed(zone, self._offset_s))
@@ -333,7 +333,7 @@ def _common_prefix(piece: str, text: str) -> int:
 
 
 def _integer(digits: str) -> int:
-    """Digits, of which there may be none, after a sign, which may be missing."""
+    """Parse an integer. Both its sign and its digits may be missing."""
     found = _INTEGER.fullmatch(digits)
     if found is None:
         raise _BadError
@@ -342,7 +342,7 @@ def _integer(digits: str) -> int:
 
 
 def _two_digits(*parts: str) -> list[int]:
-    """The numbers up to the first part that is none; the rest is zero, as Go leaves it."""
+    """Parse numbers up to the first part that is not one. The rest stay zero, as in Go."""
     numbers = [0] * len(parts)
     for index, part in enumerate(parts):
         if not (part.isascii() and part.isdigit()):
@@ -352,7 +352,7 @@ def _two_digits(*parts: str) -> list[int]:
 
 
 def _zone_end(text: str, start: int) -> int:
-    """The end of a zone's name, or of the offset that some zones have in place of a name."""
+    """Return the end of a zone's name, or of the offset that some zones have in place of a name."""
     if text.startswith("GMT", start):
         offset = _SIGNED_HOURS.match(text, start + 3)
         return start + 3 if offset is None else offset.end()

@@ -1,4 +1,4 @@
-"""What a Go value is in Python.
+"""Defines how Go values are represented in Python.
 
 | Go | Python |
 |---|---|
@@ -11,9 +11,9 @@
 Inside a slice, a map or a struct whose Go type says what is in it, a value needs no type of its own: the items of a
 ``[]uint8`` are ``int``. There ``None`` is a nil slice, map or pointer.
 
-The last also are what their kind says: an ``Integer`` is an ``int``, a ``Word`` a ``str``, a ``Sequence`` a
-``list``, a ``Mapping`` a ``dict``; a struct is any object whose attributes are its fields; a pointer to a
-struct is the struct. So ``isinstance`` tells the kind, and ``type_of`` the Go type.
+An object with ``go_type`` is an instance of its kind's Python class: an ``Integer`` is an ``int``, a ``Word`` a
+``str``, a ``Sequence`` a ``list``, a ``Mapping`` a ``dict``. A struct is any object whose attributes are its fields,
+and a pointer to a struct is the struct. So ``isinstance`` gives the kind, and ``type_of`` the Go type.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from functools import cache
 from typing import Any, Final, Self
 
 Value = Any
-"""A Go value, as the table above says."""
+"""A Go value, represented as the docstring of this module describes."""
 
 
 class Kind(Enum):
@@ -56,7 +56,7 @@ class Kind(Enum):
     FUNC = "func"
     INTERFACE = "interface"
 
-    __hash__ = object.__hash__  # Enum's own takes a tenth of the time of a rendering
+    __hash__ = object.__hash__  # Enum's own hash takes a tenth of the time of a rendering.
 
 
 INTS: Final = frozenset({Kind.INT, Kind.INT8, Kind.INT16, Kind.INT32, Kind.INT64})
@@ -68,7 +68,7 @@ class Type:
     """A Go type; two are the same when they are the same object."""
 
     name: str
-    """As ``%T`` prints it: ``string``, ``[]string``, ``template.KV``."""
+    """This is the name as ``%T`` prints it: ``string``, ``[]string``, ``template.KV``."""
     kind: Kind
     key: Type | None = None
     """The type of the keys of a map."""
@@ -77,11 +77,11 @@ class Type:
     fields: tuple[Field, ...] = ()
     """The fields of a struct, in order."""
     methods: dict[str, Function] = field(default_factory=dict)
-    """The first parameter of their ``call`` is the receiver, which ``parameters`` leaves out."""
+    """The ``call`` of a method takes the receiver first, which its ``parameters`` leave out."""
     is_exact: bool = False
-    """Whether its fields, items and results of methods are never nil and have their declared types themselves.
+    """If this is true, fields, items and results of methods are never nil and have exactly their declared types.
 
-    Compiled templates then know what they deal with, and need not ask.
+    Compiled templates then need no checks of types at run time.
     """
 
     def __str__(self) -> str:
@@ -114,11 +114,11 @@ class Function:
     cost: int = 50
     """The cost of one call in steps (see ``meter``), without what depends on the lengths of texts and lists."""
     rate: int = 16
-    """Steps for 16 characters of its arguments."""
+    """Each 16 characters of the arguments cost this many steps."""
     work: Callable[[], int] | None = None
-    """Gives the steps that the last call took besides, where lengths do not tell."""
+    """This returns the steps that the last call took beyond those charged for the lengths of its arguments."""
     fault: str = ""
-    """Go's text of why templates cannot call it, once the number of its arguments is right; empty if they can."""
+    """This is Go's error if templates cannot call the function even with the right arguments, or empty."""
 
     @property
     def go_type(self) -> Type:
@@ -134,7 +134,7 @@ def _function_type(parameters: tuple[Type, ...], result: Type, variadic: bool) -
 
 
 class FunctionError(Exception):
-    """What a Go function returned as its error: the text alone."""
+    """The error that a Go function returned, as its text alone."""
 
 
 INVALID: Final = Type("<nil>", Kind.INVALID)
@@ -180,7 +180,7 @@ class Integer(int):
     go_type: Type
 
     def __new__(cls, value: int, go_type: Type) -> Self:
-        """``value`` must fit the type's kind."""
+        """Make an integer of a Go type. ``value`` must fit the type's kind."""
         new = super().__new__(cls, value)
         new.go_type = go_type
         return new
@@ -218,7 +218,7 @@ class Mapping(dict[Any, Any]):
 
 
 def type_of(value: Value) -> Type:
-    """The Go type of a value."""
+    """Return the Go type of a value."""
     found = TYPES.get(type(value))
     if found is not None:
         return found

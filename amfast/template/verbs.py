@@ -1,4 +1,4 @@
-"""Formats one plain value under the flags of a verb (Go's fmt, format.go)."""
+"""Formats one scalar value under the flags of a verb (Go's fmt, format.go)."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from .quoting import RUNE_MAX, bytes_of, can_backquote, is_printable, quote, quo
 _LETTERS: Final = {2: "b", 8: "o", 10: "d", 16: "x"}
 _WORD: Final = 1 << 64
 _CODE_DIGITS: Final = 4
-"""The fewest digits of ``U+0041``."""
+"""``U+0041`` has at least this many digits."""
 _SHARP_DIGITS: Final = 6
 """The digits that ``%#g`` shows without a precision."""
 
 
 @dataclass(slots=True)
 class Flags:
-    """What stands between the percent sign and the verb; the signs of ``%+v`` and ``%#v`` are apart."""
+    """The flags, width and precision of a verb. Those of ``%+v`` and ``%#v`` are kept separately."""
 
     minus: bool = False
     plus: bool = False
@@ -31,7 +31,7 @@ class Flags:
     precision: int | None = None
 
     def padded(self, text: str, *, zero: bool | None = None) -> str:
-        """``text`` filled up to the width; ``zero`` overrules the flag."""
+        """Return ``text`` filled up to the width; ``zero`` overrules the flag."""
         if len(text) >= self.width:
             return text
         if self.minus:
@@ -47,7 +47,7 @@ def boolean(value: bool, flags: Flags) -> str:
 
 
 def integer(value: int, base: int, flags: Flags, *, upper: bool = False, letter_o: bool = False) -> str:
-    """``%d %b %o %x``; ``letter_o`` is ``%O``."""
+    """Format ``%d %b %o %x``, and with ``letter_o`` ``%O``."""
     sign = "-" if value < 0 else "+" if flags.plus else " " if flags.space else ""
     least = 0
     if flags.precision is not None:
@@ -65,7 +65,7 @@ def integer(value: int, base: int, flags: Flags, *, upper: bool = False, letter_
 
 
 def unicode(value: int, flags: Flags) -> str:
-    """``%U``: ``U+0041``, with the character itself under ``#``."""
+    """Format ``%U`` as ``U+0041``, followed by the character itself under ``#``."""
     code = value % _WORD
     least = max(_CODE_DIGITS, flags.precision or 0)
     text = "U+" + f"{code:X}".rjust(least, "0")
@@ -75,22 +75,22 @@ def unicode(value: int, flags: Flags) -> str:
 
 
 def character(value: int, flags: Flags) -> str:
-    """``%c``."""
+    """Format ``%c``."""
     return flags.padded(rune(value))
 
 
 def quoted_character(value: int, flags: Flags) -> str:
-    """``%q`` of a number."""
+    """Format ``%q`` of a number."""
     return flags.padded(quote_rune(value, ascii_only=flags.plus))
 
 
 def string(text: str, flags: Flags) -> str:
-    """``%s``."""
+    """Format ``%s``."""
     return flags.padded(flags.cut(text))
 
 
 def quoted(text: str, flags: Flags) -> str:
-    """``%q`` of a string."""
+    """Format ``%q`` of a string."""
     text = flags.cut(text)
     if flags.sharp and can_backquote(text):
         return flags.padded(f"`{text}`")
@@ -98,7 +98,7 @@ def quoted(text: str, flags: Flags) -> str:
 
 
 def hexadecimal(text: str, flags: Flags, *, upper: bool) -> str:
-    """``%x`` of a string: two digits for each byte, with a space between them, and ``0x``, as the flags say."""
+    """Format ``%x`` of a string: two digits for each byte, with spaces and ``0x`` if the flags ask for them."""
     data = bytes_of(text) if flags.precision is None else bytes_of(text[: flags.precision])[: flags.precision]
     mark = "0x" if flags.sharp and data else ""
     digits = mark + (data.hex(" ").replace(" ", " " + mark) if flags.space else data.hex())
@@ -106,7 +106,7 @@ def hexadecimal(text: str, flags: Flags, *, upper: bool) -> str:
 
 
 def floating(value: float, verb: str, flags: Flags, *, bits: int = 64) -> str:
-    """``%e %f %g %b %x`` and their capitals; ``%v`` is ``g``."""
+    """Format ``%e %f %g %b %x`` and their capitals. ``%v`` is ``g``."""
     precision = flags.precision
     if precision is None and verb in "eEfF":
         precision = 6
@@ -129,7 +129,7 @@ def floating(value: float, verb: str, flags: Flags, *, bits: int = 64) -> str:
 
 
 def _sharp(number: str, verb: str, precision: int | None) -> str:
-    """``number`` with a point in any case, and the zeros at the end that a ``g`` leaves out."""
+    """Return ``number`` with a point in any case, and the zeros at the end that a ``g`` leaves out."""
     missing = 0
     if verb in "gGx":
         missing = _SHARP_DIGITS if precision is None else precision
@@ -144,7 +144,7 @@ def _sharp(number: str, verb: str, precision: int | None) -> str:
 
 
 def complex_number(value: complex, verb: str, flags: Flags) -> str:
-    """A complex number: both parts, each with the width, the second one always with a sign."""
+    """Format both parts of a complex number, each with the width, and the second always with a sign."""
     real = floating(value.real, verb, flags)
     plus, flags.plus = flags.plus, True
     imaginary = floating(value.imag, verb, flags)

@@ -15,16 +15,16 @@ from .values import STRING, Function, FunctionError, Kind, Type
 _CYCLE_S: Final = 146_097 * 86_400
 """After 400 years the calendar, and with it every rule of a zone, begins anew."""
 _FIRST_S: Final = -62_104_060_800
-"""The year 2: the first rules that Python can ask for, and no zone has one before."""
+"""This is the year 2, the earliest for which Python can look up rules. No zone has a rule before it."""
 _END_S: Final = 253_339_228_800
-"""The year 9998."""
+"""This is the year 9998. Later times are mapped back by whole cycles."""
 _NAME: Final = re.compile(r"[A-Za-z0-9_+\-/]+")
 
 LOCATION: Final = Type("*time.Location", Kind.POINTER)
 
 
 class Moment(NamedTuple):
-    """What holds in a zone at one time."""
+    """The abbreviation and the offset of a zone at one time."""
 
     abbreviation: str
     offset_s: int
@@ -33,7 +33,7 @@ class Moment(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Zone:
-    """A zone; ``at`` tells from seconds since the epoch what holds then."""
+    """A time zone. ``at`` maps seconds since the epoch to the abbreviation and offset in force."""
 
     name: str
     at: Callable[[int], Moment]
@@ -42,18 +42,18 @@ class Zone:
 
 
 def fixed(name: str, offset_s: int) -> Zone:
-    """A zone with one offset, as times have that were read with one; the name may be empty."""
+    """Return a zone with one fixed offset. The name may be empty."""
     moment = Moment(name, offset_s, is_dst=False)
     return Zone(name, lambda _: moment)
 
 
 def offset_zone(offset_s: int) -> Zone:
-    """The zone of a time that was written with an offset: UTC where it is zero."""
+    """Return the zone of a time that was written with an offset: UTC where it is zero."""
     return fixed("", offset_s) if offset_s else UTC
 
 
 def load(name: str) -> Zone:
-    """The zone of a name, as Go's ``time.LoadLocation`` finds it. Raises FunctionError with Go's text."""
+    """Return the zone of a name, as Go's ``time.LoadLocation`` finds it. Raises FunctionError with Go's text."""
     if name in ("", "UTC"):
         return UTC
     if name == "Local":
@@ -79,11 +79,11 @@ def _by_rules(rules: zoneinfo.ZoneInfo, seconds: int) -> Moment:
 
 
 def _by_process(seconds: int) -> Moment:
-    """What the system says for this process (``TZ``, or the file of the system)."""
+    """Return the local zone of the process at a time (``TZ``, or the system's file)."""
     if seconds >= _END_S:
         seconds -= ((seconds - _END_S) // _CYCLE_S + 1) * _CYCLE_S
-    told = time.localtime(max(seconds, _FIRST_S))
-    return Moment(told.tm_zone, told.tm_gmtoff, told.tm_isdst > 0)
+    local = time.localtime(max(seconds, _FIRST_S))
+    return Moment(local.tm_zone, local.tm_gmtoff, local.tm_isdst > 0)
 
 
 UTC: Final = fixed("UTC", 0)

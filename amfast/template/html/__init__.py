@@ -1,4 +1,4 @@
-"""HTML that stays what its template says, whatever the values are (Go's html/template)."""
+"""Escapes values by their context, so that they cannot change the structure of HTML (Go's html/template)."""
 
 from .escapers import ESCAPERS
 from .rewriting import escape

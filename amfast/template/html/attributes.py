@@ -20,7 +20,7 @@ class Kind(Enum):
     JS = auto()
     HTML = auto()
     UNSAFE = auto()
-    """It changes how something else is read, fetched or sent; its name cannot come from a value."""
+    """Such an attribute changes how something else is read, fetched or sent, so its name cannot come from a value."""
 
 
 _URLS: Final = frozenset(
@@ -64,18 +64,18 @@ _ATTRS: Final = {Kind.URL: Attr.URL, Kind.SRCSET: Attr.SRCSET, Kind.CSS: Attr.ST
 _LOWER: Final = {ord("\u0130"): "i", ord("\u212a"): "k"} | {
     code: chr(code).lower() for code in range(ord("A"), ord("Z") + 1)
 }
-"""All characters whose lower case is a letter of ASCII."""
+"""This maps all characters whose lower case is a letter of ASCII."""
 
 _META_URL: Final = re.compile("url[ \t\n\f\r]*=", re.ASCII | re.IGNORECASE)
 
 
 def lowered(name: str) -> str:
-    """``name`` in lower case as far as that is ASCII."""
+    """Return ``name`` with those characters lowered whose lower case is ASCII."""
     return name.translate(_LOWER)
 
 
 def kind_of(name: str) -> Kind:
-    """What an attribute of this name (in lower case) holds; in doubt, what gives it more power."""
+    """Return what an attribute of this lower-case name holds. In doubt, the more dangerous kind is chosen."""
     if name.startswith("data-"):
         name = name[5:]
     else:
@@ -96,7 +96,7 @@ def kind_of(name: str) -> Kind:
 
 
 def attr_of(element: Element, name: str) -> Attr:
-    """How the value of an attribute of this name has to be read."""
+    """Return how the value of an attribute of this name has to be read."""
     name = lowered(name)
     if element is Element.SCRIPT and name == "type":
         return Attr.SCRIPT_TYPE
@@ -106,12 +106,12 @@ def attr_of(element: Element, name: str) -> Attr:
 
 
 def meta_content(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """The content of a ``meta`` element, which may hold the URL of a redirection."""
+    """Read the content of a ``meta`` element, which may hold the URL of a redirection."""
     found = _META_URL.search(source, start, end)
     return (context, end) if found is None else (replace(context, state=State.META_CONTENT_URL), found.end())
 
 
 def meta_content_url(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """The URL in the ``content`` of a ``meta`` element."""
+    """Read the URL in the ``content`` of a ``meta`` element."""
     found = source.find(";", start, end)
     return (context, end) if found < 0 else (replace(context, state=State.META_CONTENT), found + 1)

@@ -40,9 +40,9 @@ class State(Enum):
     CSS_BLOCK_COMMENT = "stateCSSBlockCmt"
     CSS_LINE_COMMENT = "stateCSSLineCmt"
     ERROR = "stateError"
-    """Something was wrong; nothing leads out of it."""
+    """An error has occurred, and no transition leaves this state."""
     DEAD = "stateDead"
-    """Behind a ``break`` or ``continue``."""
+    """The text follows a ``break`` or ``continue``, and is never reached."""
 
 
 class Delim(Enum):
@@ -55,13 +55,13 @@ class Delim(Enum):
 
 
 class UrlPart(Enum):
-    """How far into a URL."""
+    """The part of a URL that is being read."""
 
     NONE = "urlPartNone"
     BEFORE_QUERY = "urlPartPreQuery"
     QUERY = "urlPartQueryOrFrag"
     UNKNOWN = "urlPartUnknown"
-    """It depends on which branch was taken."""
+    """The part depends on which branch was taken."""
 
 
 class Slash(Enum):
@@ -70,7 +70,7 @@ class Slash(Enum):
     REGEXP = "jsCtxRegexp"
     DIVISION = "jsCtxDivOp"
     UNKNOWN = "jsCtxUnknown"
-    """It depends on which branch was taken."""
+    """The meaning depends on which branch was taken."""
 
 
 class Element(Enum):
@@ -119,7 +119,7 @@ VALUE_STATES: Final = {
     Attr.SRCSET: State.SRCSET,
     Attr.META_CONTENT: State.META_CONTENT,
 }
-"""How the value of each kind of attribute starts."""
+"""The value of each kind of attribute starts in this state."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,14 +131,14 @@ class Problem:
     line: int = 0
 
     def message(self, name: str) -> str:
-        """Go's text of it, as an error of the template ``name``."""
+        """Return Go's message for the problem, as an error of the template ``name``."""
         place = self.place or (f"{name}:{self.line}" if self.line else name)
         return f"html/template:{place}: {self.text}" if place else f"html/template: {self.text}"
 
 
 @dataclass(frozen=True, slots=True)
 class Context:
-    """All that has to be known to read on, and to print a value here."""
+    """The state of the HTML parser at one position, which decides how a value is escaped there."""
 
     state: State = State.TEXT
     delim: Delim = Delim.NONE
@@ -149,9 +149,9 @@ class Context:
     attr: Attr = Attr.NONE
     element: Element = Element.NONE
     problem: Problem | None = None
-    """What is wrong, in the state ERROR."""
+    """In the state ERROR, this says what is wrong."""
     saw_literal: bool = field(default=False, compare=False)
-    """Whether there was a ``${``; only names of derived templates tell."""
+    """This is true after a ``${``. It shows only in the names of derived templates."""
 
     def __str__(self) -> str:
         braces = " ".join(map(str, self.braces))
@@ -160,7 +160,7 @@ class Context:
         return f"{{{state} {delim} {url} {slash} [{braces}] {attr} {element} <nil>}}"
 
     def derived(self, name: str) -> str:
-        """The name of the template ``name`` when it starts here."""
+        """Return the name of the template ``name`` when it is called in this context."""
         if self.state is State.TEXT:
             return name
         parts = [f"{name}$htmltemplate_{self.state.value}"]
@@ -179,7 +179,7 @@ class Context:
         return "_".join(parts)
 
     def nudged(self) -> Context:
-        """The context of the next character, if it is neither space nor markup."""
+        """Return the context of the next character, if it is neither space nor markup."""
         if self.state is State.TAG:
             return replace(self, state=State.ATTR_NAME)
         if self.state is State.BEFORE_VALUE:
@@ -193,12 +193,12 @@ DEAD: Final = Context(State.DEAD)
 
 
 def failed(text: str, place: str = "") -> Context:
-    """The context of something that cannot be escaped."""
+    """Return the error context for something that cannot be escaped."""
     return Context(State.ERROR, problem=Problem(text, place))
 
 
 def joined(one: Context, other: Context, keyword: str) -> Context:
-    """The context after two branches; an error if what follows them would have to be escaped differently."""
+    """Return the context after two branches, or an error if they would need different escaping afterwards."""
     for found, missing in ((one, other), (other, one)):
         if found.state is State.ERROR or missing.state is State.DEAD:
             return found

@@ -47,7 +47,7 @@ _PROGRAMS: Final = ("expression", "mozbinding")
 
 
 def sheet(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """Anything but a string, a URL or a comment, and the beginning of one of these."""
+    """Read CSS up to and including the start of a string, a URL or a comment."""
     for found in _TOKEN.finditer(source, start, end):
         mark = found[0]
         if mark != "(":
@@ -60,7 +60,7 @@ def sheet(context: Context, source: str, start: int, end: int) -> tuple[Context,
 
 
 def _is_after_url(source: str, start: int, end: int) -> bool:
-    """Whether the last word of the span is ``url``."""
+    """Return whether the last word of the span is ``url``."""
     while end > start and source[end - 1] in SPACE:
         end -= 1
     word = source[max(start, end - _URL_WORD_LENGTH - 1) : end]
@@ -68,7 +68,7 @@ def _is_after_url(source: str, start: int, end: int) -> bool:
 
 
 def literal(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """A string or URL. Every string may be a URL, so we follow how far in a URL it is."""
+    """Read a string or URL. Every string may be a URL, so the part of the URL is tracked."""
     seen = at = start
     while found := _STRING_ENDS[context.state].search(source, at, end):
         if found[0] != "\\":
@@ -88,19 +88,19 @@ def _after_url(context: Context, text: str) -> Context:
 
 
 def block_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """``/* … */``."""
+    """Read a comment ``/* … */``."""
     found = source.find("*/", start, end)
     return (context, end) if found < 0 else (replace(context, state=State.CSS), found + 2)
 
 
 def line_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """``// …``, which no standard knows but browsers do."""
+    """Read a comment ``// …``, which is in no standard but which browsers accept."""
     found = _LINE_END.search(source, start, end)
     return (context, end) if found is None else (replace(context, state=State.CSS), found.start())
 
 
 def decoded(text: str) -> str:
-    """``text`` with its escapes replaced by what they mean."""
+    """Return ``text`` with its escapes replaced by what they mean."""
     return _ESCAPE.sub(_meaning, text) if "\\" in text else text
 
 
@@ -112,7 +112,7 @@ def _meaning(found: re.Match[str]) -> str:
 
 
 def escaped(*values: Value) -> str:
-    """A part of a string."""
+    """Escape a value for a CSS string."""
     return _SPECIAL.sub(_escape, printed(values)[0])
 
 
@@ -123,7 +123,7 @@ def _escape(found: re.Match[str]) -> str:
 
 
 def filtered(*values: Value) -> str:
-    """A value of a property, such as a number, a colour or a name, if it is nothing more than that."""
+    """Return the value of a property if it is a mere number, colour or name, and otherwise the failsafe word."""
     text, content = printed(values)
     if content is CSS:
         return text

@@ -8,9 +8,9 @@ from typing import Final
 
 _REFERENCE: Final = re.compile("&(?:#[xX]([0-9a-fA-F]*);?|#([0-9]+);?|([a-zA-Z0-9]+;?))")
 _NUMBER_LENGTH_MIN: Final = 4
-"""Go takes no shorter one for a number, semicolon included."""
+"""Go does not read a shorter reference as a number. The length includes the semicolon."""
 _BARE_NAME_MAX: Final = 6
-"""The longest name that needs no semicolon."""
+"""No longer name is recognized without a semicolon."""
 _INT32: Final = 1 << 32
 _REPLACEMENT: Final = 0xFFFD
 _OLD_WINDOWS: Final = range(0x80, 0xA0)
@@ -19,7 +19,7 @@ _CODE_MAX: Final = 0x10FFFF
 
 
 def unescaped(value: str) -> str:
-    """``value`` with its character references replaced by what they mean."""
+    """Return ``value`` with its character references replaced by what they mean."""
     return _REFERENCE.sub(_meaning, value) if "&" in value else value
 
 

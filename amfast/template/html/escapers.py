@@ -34,4 +34,4 @@ _BY_NAME: Final[dict[str, Callable[..., str]]] = {
 ESCAPERS: Final[Mapping[str, Function]] = {
     name: Function(name, (ANY,), STRING, call, variadic=True) for name, call in _BY_NAME.items()
 }
-"""All of them take any values and give a string."""
+"""Every escaper takes any values and returns a string."""

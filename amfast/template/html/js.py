@@ -62,7 +62,7 @@ _LINE_END: Final = re.compile("[\n\r\u2028\u2029]")
 
 
 def script(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """Anything but a string, a regular expression or a comment, and the beginning of one of these."""
+    """Read a script up to and including the start of a string, a regular expression or a comment."""
     found = _TOKEN.search(source, start, end)
     if found is None:
         return replace(context, slash=slash_after(source[start:end], context.slash)), end
@@ -86,7 +86,7 @@ def _slash(context: Context, slash: Slash, shown: str) -> Context:
 
 
 def _brace(context: Context, brace: str, slash: Slash) -> Context:
-    """Behind a brace; one may end the ``${`` that we are in."""
+    """Return the context after a brace, which may close the ``${`` of a template literal."""
     if not context.braces:
         return replace(context, slash=Slash.REGEXP)
     *outer, depth = context.braces
@@ -96,14 +96,14 @@ def _brace(context: Context, brace: str, slash: Slash) -> Context:
 
 
 def slash_after(tokens: str, before: Slash) -> Slash:
-    """What a slash means behind these tokens, none of which is one of _TOKEN."""
+    """Return what a slash means after these tokens, none of which matches ``_TOKEN``."""
     tokens = tokens.rstrip(_SPACE)
     if not tokens:
         return before
     last = tokens[-1]
-    if last == "+":  # behind ++ an operator follows, behind + a value
+    if last == "+":  # An operator follows ++, but a value follows +.
         operand = (len(tokens) - len(tokens.rstrip("+"))) % 2 == 0
-    elif last == ".":  # a number may end in it
+    elif last == ".":  # A number may end in a dot.
         operand = tokens[-2:-1] in set("0123456789")
     elif last in _BEFORE_REGEXP:
         operand = False
@@ -118,7 +118,7 @@ def _last_word(tokens: str) -> str:
 
 
 def literal(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """A string or a regular expression."""
+    """Read a string or a regular expression."""
     in_class = False
     at = start
     while found := _STRING_TOKENS[context.state].search(source, at, end):
@@ -137,12 +137,12 @@ def literal(context: Context, source: str, start: int, end: int) -> tuple[Contex
 
 
 def _is_end_tag(source: str, start: int, slash: int, end: int) -> bool:
-    """Whether the slash is one of ``</script``, which ends no regular expression as it will be rewritten."""
+    """Return whether the slash belongs to ``</script``, which is rewritten and so ends no regular expression."""
     return slash > start and _END_TAG.match(source, slash - 1, end) is not None
 
 
 def template_literal(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """What stands between backquotes, outside ``${ … }``."""
+    """Read a template literal up to its closing backquote or a ``${``."""
     at = start
     while found := _LITERAL_TOKEN.search(source, at, end):
         mark, at = found[0], found.end()
@@ -161,12 +161,12 @@ def _unfinished(source: str, start: int, end: int) -> tuple[Context, int]:
 
 
 def block_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """``/* … */``."""
+    """Read a comment ``/* … */``."""
     found = source.find("*/", start, end)
     return (context, end) if found < 0 else (replace(context, state=State.JS), found + 2)
 
 
 def line_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """``// …``, and what counts as such: ``<!--``, ``-->`` and ``#!``."""
+    """Read a line comment, which begins with ``//``, ``<!--``, ``-->`` or ``#!``."""
     found = _LINE_END.search(source, start, end)
     return (context, end) if found is None else (replace(context, state=State.JS), found.start())

@@ -35,7 +35,7 @@ _REGEXP: Final = _CONTROLS | {
 
 
 def value(*values: Value) -> str:
-    """A value as an expression; ``null``, with the reason in a comment, if JSON has no word for it."""
+    """Escape a value as an expression. If JSON cannot hold it, return ``null`` with the reason in a comment."""
     found = values[0] if len(values) == 1 else sprint(values)
     go_type = type_of(found)
     if go_type is JS:
@@ -58,16 +58,16 @@ def value(*values: Value) -> str:
 
 
 def string(*values: Value) -> str:
-    """A part of a string."""
+    """Escape a value for a JavaScript string."""
     found, content = printed(values)
     return found.translate(_KEPT_ESCAPES if content is JS_STR else _STRING)
 
 
 def template_literal(*values: Value) -> str:
-    """A part of a template literal."""
+    """Escape a value for a template literal."""
     return printed(values)[0].translate(_LITERAL)
 
 
 def regexp(*values: Value) -> str:
-    """A part of a regular expression that matches the text itself; never nothing, for ``//`` would be a comment."""
+    """Escape a value as a literal in a regular expression. It is never empty, as ``//`` would be a comment."""
     return printed(values)[0].translate(_REGEXP) or "(?:)"

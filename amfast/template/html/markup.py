@@ -34,25 +34,25 @@ _SAFE_NAME: Final = re.compile("[0-9a-z]+")
 
 
 def text(*values: Value) -> str:
-    """Text between tags."""
+    """Escape a value for the text between tags."""
     found, content = printed(values)
     return found if content is HTML else html_escaped(found)
 
 
 def rcdata(*values: Value) -> str:
-    """Text of a ``textarea`` or ``title``, where references count but tags do not."""
+    """Escape a value for a ``textarea`` or ``title``, where references count but tags do not."""
     found, content = printed(values)
     return found.translate(_QUOTING) if content is HTML else html_escaped(found)
 
 
 def quoted(*values: Value) -> str:
-    """A part of a quoted attribute value; of HTML, its text."""
+    """Escape a value for a quoted attribute. Of safe HTML, only the text is kept."""
     found, content = printed(values)
     return stripped(found).translate(_QUOTING) if content is HTML else html_escaped(found)
 
 
 def unquoted(*values: Value) -> str:
-    """A part of an attribute value without quotes, which must not be empty."""
+    """Escape a value for an attribute without quotes, which must not be empty."""
     found, content = printed(values)
     if not found:
         return FAILSAFE
@@ -60,7 +60,7 @@ def unquoted(*values: Value) -> str:
 
 
 def name(*values: Value) -> str:
-    """A part of a tag's or an attribute's name, if the value of such an attribute is harmless."""
+    """Filter a value for the name of a tag or attribute, allowing only attributes whose value is harmless."""
     found, content = printed(values)
     if content is HTML_ATTR:
         return found
@@ -71,12 +71,12 @@ def name(*values: Value) -> str:
 
 
 def nothing(*_values: Value) -> str:
-    """What is printed into a comment."""
+    """Drop a value that is printed into a comment."""
     return ""
 
 
 def stripped(html: str) -> str:
-    """The text of HTML, without tags and comments."""
+    """Return the text of HTML, without tags and comments."""
     kept = []
     context, at = Context(), 0
     all_text = True

@@ -50,7 +50,7 @@ _BY_DELIM: Final = {
 }
 
 PREDEFINED: Final = frozenset({"html", "urlquery"})
-"""The escapers that a template may name itself, at the end of a pipeline."""
+"""A template may name these escapers itself, at the end of a pipeline."""
 _EQUIVALENT: Final = {
     f"{_PREFIX}{name}": "html" for name in ("attrescaper", "htmlescaper", "rcdataescaper")
 } | {f"{_PREFIX}{name}": "urlquery" for name in ("urlescaper", "urlnormalizer")}
@@ -66,11 +66,11 @@ _REDUNDANT: Final = frozenset(
         ("urlescaper", "urlnormalizer"),
     )
 )
-"""The second changes nothing of what the first leaves."""
+"""In each of these pairs, the second escaper would not change the output of the first."""
 
 
 def escapers(context: Context, action: Action) -> tuple[Context, tuple[str, ...]]:
-    """The context behind an action in ``context``, and the escapers that its value has to go through."""
+    """Return the context behind an action in ``context``, and the escapers that its value has to go through."""
     context = context.nudged()
     last = len(action.pipe.commands) - 1
     for number, command in enumerate(action.pipe.commands):
@@ -86,7 +86,7 @@ def escapers(context: Context, action: Action) -> tuple[Context, tuple[str, ...]
         names = _for_url(context)
     else:
         names = _BY_STATE[context.state]
-    if context.state is State.JS:  # a slash behind a value divides it
+    if context.state is State.JS:  # A slash after a value is a division.
         context = replace(context, slash=Slash.DIVISION)
     return context, tuple(_PREFIX + name for name in (*names, *_BY_DELIM[context.delim]))
 
@@ -99,13 +99,13 @@ def _for_url(context: Context) -> tuple[str, ...]:
 
 
 def _function(command: Command) -> str:
-    """The name of the function that a command calls; nothing if it calls none by name."""
+    """Return the name of the function that a command calls, or an empty text if it calls none by name."""
     first = command.arguments[0]
     return first.name if isinstance(first, Identifier) else ""
 
 
 def escaped(pipe: Pipe, names: tuple[str, ...]) -> Pipe:
-    """``pipe`` with escapers at its end. A predefined escaper there takes the place of the one it is as good as."""
+    """Return ``pipe`` with escapers appended. A predefined escaper at its end replaces the equivalent one."""
     if not names:
         return pipe
     commands = list(pipe.commands)

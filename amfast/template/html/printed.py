@@ -9,14 +9,14 @@ from amfast.template.printf import sprint, text
 from amfast.template.values import STRING, Type, Value, Word
 
 FAILSAFE: Final = "ZgotmplZ"
-"""What is printed in place of an unsafe value: harmless everywhere, and easy to search for."""
+"""This word is printed in place of an unsafe value. It is harmless everywhere, and easy to search for."""
 
 _VOUCHED_FOR: Final = frozenset({CSS, HTML, HTML_ATTR, JS, JS_STR, SRCSET, URL})
-"""The types of text that a template's author says is safe where it fits."""
+"""With these types a template's author declares text safe in the matching context."""
 
 
 def printed(values: tuple[Value, ...]) -> tuple[str, Type]:
-    """The text of an escaper's arguments, and what kind of content it is; nil prints as nothing."""
+    """Return the text of an escaper's arguments, and what kind of content it is; nil prints as nothing."""
     if len(values) == 1:
         value = values[0]
         if type(value) is str:
@@ -28,5 +28,5 @@ def printed(values: tuple[Value, ...]) -> tuple[str, Type]:
 
 
 def evaluated(*values: Value) -> str:
-    """The text of the arguments of a predefined escaper."""
+    """Return the text of the arguments of a predefined escaper."""
     return text(values[0]) if len(values) == 1 and values[0] is not None else sprint(values)

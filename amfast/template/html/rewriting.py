@@ -17,10 +17,10 @@ _Copying: TypeAlias = Generator[Any, Any, Listing]
 
 
 def escape(trees: Mapping[str, Tree], name: str) -> dict[str, Tree]:
-    """The template ``name`` and all that it reaches, with escapers in every pipeline that prints something.
+    """Return the template ``name`` and all that it calls, with escapers in every pipeline that prints something.
 
-    A template that is called where text of another kind stands is there twice, the second time under another name.
-    ``trees`` stay as they are. TemplateError if somewhere no way of escaping is right.
+    A template that is called in another context than text gets a copy under another name. ``trees`` is not changed.
+    Raises TemplateError if some action cannot be escaped safely.
     """
     walker = Walker(trees)
     walker.run(name)

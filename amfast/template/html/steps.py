@@ -9,7 +9,7 @@ T = TypeVar("T")
 
 
 def run(walk: Generator[Any, Any, T]) -> T:
-    """What the walk returns."""
+    """Run a walk to its end, and return its result."""
     walks = [walk]
     outcome: T | None = None
     while True:

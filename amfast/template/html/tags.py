@@ -20,7 +20,7 @@ Transition: TypeAlias = Callable[[Context, str, int, int], tuple[Context, int]]
 
 SPACE: Final = " \t\n\f\r"
 QUOTED_MAX: Final = 32
-"""Characters of the template that some errors show."""
+"""Some errors quote this many characters of the template."""
 
 _MARKUP: Final = re.compile("<(?:(!--)|(/?)([a-zA-Z][a-zA-Z0-9]*(?:[:-][a-zA-Z0-9]+)*))")
 _SPACE_END: Final = re.compile(f"[^{SPACE}]")
@@ -50,7 +50,7 @@ _QUOTES: Final = {'"': Delim.DOUBLE, "'": Delim.SINGLE}
 
 
 def text(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """Text between tags, up to a tag's name or the start of a comment."""
+    """Read text between tags, up to a tag's name or the start of a comment."""
     found = _MARKUP.search(source, start, end)
     if found is None:
         return context, end
@@ -62,43 +62,43 @@ def text(context: Context, source: str, start: int, end: int) -> tuple[Context, 
 
 
 def comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """A comment of HTML."""
+    """Read a comment of HTML."""
     found = source.find("-->", start, end)
     return (context, end) if found < 0 else (Context(), found + 3)
 
 
 def special_body(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """The body of a ``textarea``, ``title``, ``script`` or ``style``, up to its end tag."""
+    """Read the body of a ``textarea``, ``title``, ``script`` or ``style``, up to its end tag."""
     found = find_end_tag(context.element, source, start, end)
     return (context, end) if found == end else (Context(), found)
 
 
 def ends_at_tag(context: Context) -> bool:
-    """Whether an end tag ends what is being read: not in a script's literals and comments, which are rewritten."""
+    """Return whether an end tag counts here. It does not in a script's literals and comments, which are rewritten."""
     if context.element is Element.SCRIPT:
         return context.state not in SCRIPT_LITERALS and context.state not in COMMENTS
     return context.element is not Element.NONE
 
 
 def find_end_tag(element: Element, source: str, start: int, end: int) -> int:
-    """The position of the end tag of a special element, or ``end``."""
+    """Return the position of the end tag of a special element, or ``end``."""
     found = _END_TAGS[element].search(source, start, end)
     return end if found is None else found.start()
 
 
 def skip_space(source: str, start: int, end: int) -> int:
-    """The position of the first character that is not HTML's space."""
+    """Return the position of the first character that is not HTML's space."""
     found = _SPACE_END.search(source, start, end)
     return end if found is None else found.start()
 
 
 def tag(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """What stands in a tag before the name of an attribute, and that name."""
+    """Read a tag up to its end, or up to the end of the next attribute's name."""
     at = skip_space(source, start, end)
     if at == end:
         return context, end
     if source[at] == ">":
-        if context.element is Element.META:  # it has no body
+        if context.element is Element.META:  # A meta element has no body.
             return Context(), at + 1
         return Context(_BODY_STATES.get(context.element, State.TEXT), element=context.element), at + 1
     name_end, problem = _end_of_name(source, at, end, start)
@@ -112,7 +112,7 @@ def tag(context: Context, source: str, start: int, end: int) -> tuple[Context, i
 
 
 def attr_name(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """The rest of an attribute's name."""
+    """Read the rest of an attribute's name."""
     name_end, problem = _end_of_name(source, start, end, start)
     if problem is not None:
         return problem, end
@@ -130,7 +130,7 @@ def _end_of_name(source: str, at: int, end: int, start: int) -> tuple[int, Conte
 
 
 def after_name(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """What stands between the name of an attribute and its equals sign, if it has any."""
+    """Read from the name of an attribute to its equals sign, if it has one."""
     at = skip_space(source, start, end)
     if at == end:
         return context, end
@@ -140,7 +140,7 @@ def after_name(context: Context, source: str, start: int, end: int) -> tuple[Con
 
 
 def before_value(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """What stands between the equals sign and the value, with its quote."""
+    """Read from the equals sign to the value, including its opening quote."""
     at = skip_space(source, start, end)
     if at == end:
         return context, end
@@ -150,5 +150,5 @@ def before_value(context: Context, source: str, start: int, end: int) -> tuple[C
 
 
 def rest(context: Context, _source: str, _start: int, end: int) -> tuple[Context, int]:
-    """A value of which nothing has to be known."""
+    """Skip a value whose content does not affect the context."""
     return context, end

@@ -16,11 +16,11 @@ _STRAY_LENGTH: Final = len("<!doctype")
 _SCRIPT_TAG: Final = re.compile("<([sS\u017f]cript|/[sS\u017f]cript|!--)", re.ASCII | re.IGNORECASE)
 _LINE_END: Final = re.compile("[\n\r\u2028\u2029]")
 _START_LENGTHS: Final = {State.HTML_COMMENT: 4, State.JS_HTML_OPEN_COMMENT: 4, State.JS_HTML_CLOSE_COMMENT: 3}
-"""The lengths of what begins a comment, where it is not 2."""
+"""These comments begin with a mark of this length. All others have a mark of two characters."""
 
 
 def rewritten(context: Context, source: str) -> tuple[Context, str]:
-    """The context behind a text that starts in ``context``, and what to print of it."""
+    """Return the context behind a text that starts in ``context``, and what to print of it."""
     reader, pieces = Reader(source), _Pieces(source)
     at = 0
     while at < len(source):
@@ -55,7 +55,7 @@ def _end_of_text(source: str, at: int, end: int) -> int:
 
 
 def _trace(context: Context, comment: str) -> str:
-    """What a comment leaves: in a script it may count as a line's end."""
+    """Return the replacement for a removed comment. In a script it may have to keep a line break."""
     if context.state is State.JS_BLOCK_COMMENT:
         return "\n" if _LINE_END.search(comment) else " "
     return " " if context.state is State.CSS_BLOCK_COMMENT else ""
@@ -68,7 +68,7 @@ class _Pieces:
         self.source = source
         self.parts: list[str] = []
         self.done = 0
-        """Up to here the source is in ``parts`` or left out."""
+        """Up to this position the source has been copied to ``parts`` or left out."""
 
     def keep_to(self, end: int) -> None:
         self.parts.append(self.source[self.done : end])
@@ -79,7 +79,7 @@ class _Pieces:
         self.done = end
 
     def escape_stray(self, start: int, end: int) -> None:
-        """Make each ``<`` of the span a reference, as it begins no tag."""
+        """Escape each ``<`` of the span, because it begins no tag."""
         for found in _STRAY.finditer(self.source, start, end + _STRAY_LENGTH):
             if found.start() >= end:
                 break

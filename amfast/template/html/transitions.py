@@ -52,7 +52,7 @@ DELIM_ENDS: Final = {
     Delim.SPACE: re.compile("[ \t\n\f\r>]"),
 }
 _DOUBTFUL: Final = re.compile("[\"'<=`]")
-"""Browsers differ in whether these end an attribute value without quotes."""
+"""Browsers disagree on whether these characters end an attribute value without quotes."""
 
 _TRIMMED: Final = "\t\n\v\f\r \x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(
     map(chr, range(0x2000, 0x200B))
@@ -76,10 +76,10 @@ class Reader:
 
     source: str
     _end_tag: tuple[Element, int] = (Element.NONE, -1)
-    """The next end tag found last, so that a body is searched for its end only once."""
+    """This caches the next end tag, so that a body is searched for its end only once."""
 
     def step(self, context: Context, at: int) -> tuple[Context, int]:
-        """The context after some more of the text, and where that begins to hold."""
+        """Read the next piece of the text. Return the context after it, and the position at which it ends."""
         if context.delim is not Delim.NONE:
             return self._value(context, at)
         end = self._end_of_body(context, at)
@@ -98,7 +98,7 @@ class Reader:
         return known
 
     def _value(self, context: Context, at: int) -> tuple[Context, int]:
-        """Part of an attribute value, up to its end."""
+        """Read an attribute value up to its end, or to the end of the text."""
         source, size = self.source, len(self.source)
         found = DELIM_ENDS[context.delim].search(source, at)
         end = size if found is None else found.start()
@@ -125,5 +125,5 @@ def _read_through(context: Context, value: str) -> Context:
 
 
 def _is_script_type(mime_type: str) -> bool:
-    """Whether a script of this type is JavaScript or JSON."""
+    """Return whether a script of this type is JavaScript or JSON."""
     return lowered(mime_type.partition(";")[0]).strip(_TRIMMED) in _SCRIPT_TYPES

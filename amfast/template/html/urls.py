@@ -30,12 +30,12 @@ _SOURCE: Final = re.compile(r"([\t\n\f\r ]*+)([^\t\n\f\r ]*+)([\t\n\f\r 0-9a-zA-
 
 
 def part_of_url(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
-    """Text of a URL."""
+    """Read the text of a URL."""
     return after(context, source, start, end), end
 
 
 def after(context: Context, source: str, start: int, end: int) -> Context:
-    """The context with the part of the URL that the span leads to."""
+    """Return the context with the part of the URL that the span leads to."""
     if _QUERY.search(source, start, end):
         return replace(context, url=UrlPart.QUERY)
     if context.url is UrlPart.NONE and _NOT_SPACE.search(source, start, end):
@@ -44,30 +44,30 @@ def after(context: Context, source: str, start: int, end: int) -> Context:
 
 
 def is_safe(url: str) -> bool:
-    """Whether the URL has no scheme, or one that runs nothing."""
+    """Return whether the URL has no scheme, or one that runs nothing."""
     scheme, colon, _ = url.partition(":")
     return not colon or "/" in scheme or scheme.casefold() in _SCHEMES
 
 
 def filtered(*values: Value) -> str:
-    """A URL from its start, unless its scheme may run something."""
+    """Filter a whole URL, replacing it if its scheme may run code."""
     text, content = printed(values)
     return text if content is URL or is_safe(text) else "#" + FAILSAFE
 
 
 def escaped(*values: Value) -> str:
-    """A part of a query, percent-encoded; a vouched-for URL is normalised only."""
+    """Percent-encode a value for a query. A URL that is declared safe is only normalized."""
     text, content = printed(values)
     return normal(text) if content is URL else "".join(map(_ESCAPED.__getitem__, bytes_of(text)))
 
 
 def normalized(*values: Value) -> str:
-    """A URL whose structure stays what it is."""
+    """Percent-encode a URL without changing its structure."""
     return normal(printed(values)[0])
 
 
 def normal(url: str) -> str:
-    """``url`` with everything percent-encoded that is neither allowed in a URL nor an encoded byte."""
+    """Return ``url`` with everything percent-encoded that is neither allowed in a URL nor an encoded byte."""
     if _NORMAL_ALREADY.fullmatch(url):
         return url
     pieces = _PERCENT.split(bytes_of(url))
@@ -78,7 +78,7 @@ def normal(url: str) -> str:
 
 
 def srcset(*values: Value) -> str:
-    """Sources with their sizes, each replaced if its URL is unsafe."""
+    """Escape the entries of a ``srcset``, replacing each one whose URL is unsafe."""
     text, content = printed(values)
     if content is SRCSET:
         return text

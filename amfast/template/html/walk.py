@@ -21,7 +21,7 @@ from .steps import run
 from .texts import rewritten
 
 WORK_MAX: Final = 200_000
-"""Nodes that may be visited, and pieces of text. Only loops nested in loops that end elsewhere come near."""
+"""A walk may visit this many nodes and pieces of text. Only nested loops that change the context come near."""
 _PIECE_LENGTH: Final = 64
 
 Walk: TypeAlias = Generator[Any, Any, Context]
@@ -37,46 +37,46 @@ class Loop:
 
 @dataclass(frozen=True, slots=True)
 class Body:
-    """What is being walked: a template under the name it has in its context."""
+    """The template that is being walked, under the name that it has in its context."""
 
     name: str
     tree: Tree
     loop: Loop = field(default_factory=Loop)
 
     def place(self, node: Node) -> str:
-        """File, line and column of a node."""
+        """Return the file, line and column of a node."""
         return place_at(self.tree, node.position)
 
     def placed(self, context: Context, node: Node, *before: Context) -> Context:
-        """``context``; a problem that was in none of those before is one of ``node``."""
+        """Return ``context``, with its problem located at ``node`` unless one of ``before`` had it already."""
         problem = context.problem
         if problem is None or any(problem is known.problem for known in before):
             return context
         return replace(context, problem=replace(problem, place=self.place(node)))
 
     def line(self, node: Node) -> int:
-        """The line of a node."""
+        """Return the line of a node."""
         return self.tree.source.count("\n", 0, node.position) + 1
 
 
 def place_at(tree: Tree, position: int) -> str:
-    """``name:line:column``, the column in bytes from 0."""
+    """Return ``name:line:column``, with the column in bytes from 0."""
     line_start = tree.source.rfind("\n", 0, position) + 1
     column = len(bytes_of(tree.source[line_start:position]))
     return f"{tree.parse_name}:{tree.source.count(chr(10), 0, position) + 1}:{column}"
 
 
 class Walker:
-    """Finds out what becomes of the templates that one template reaches."""
+    """Finds the contexts and edits for all templates that one template calls."""
 
     def __init__(self, trees: Mapping[str, Tree]) -> None:
         self.trees = trees
         self.outputs: dict[str, Context] = {}
         """The context at the end of each template, by its name in its context."""
         self.sources: dict[str, Tree] = {}
-        """The tree of each."""
+        """This has the tree of each template, by its name in its context."""
         self.edits: dict[tuple[str, int], Any] = {}
-        """By template and ``id`` of a node: a text's text, an action's escapers, a call's other name."""
+        """The edits are by template and ``id`` of a node: new text, an action's escapers, or a call's new name."""
         self._called: dict[str, int] = {}
         """The position in the log of the last call of each template, by name."""
         self._log: list[tuple[dict[Any, Any], Any, Any]] = []
@@ -155,7 +155,8 @@ class Walker:
         inner = replace(body, loop=Loop())
         once = yield self._listing(context, node.body, inner)
         once = _loop_joined(once, inner)
-        if once.problem is None and once != context:  # else another round leads where the first one led
+        # Otherwise a second iteration would end where the first did.
+        if once.problem is None and once != context:
             mark = len(self._log)
             inner = replace(body, loop=Loop())
             twice = yield self._listing(once, node.body, inner)
@@ -203,7 +204,7 @@ class Walker:
 
 
 def _start(tree: Tree) -> int:
-    """The position of the first node of a template."""
+    """Return the position of the first node of a template."""
     first = tree.root.nodes[0]
     if tree.name == tree.parse_name:
         return 0
@@ -211,7 +212,7 @@ def _start(tree: Tree) -> int:
 
 
 def _loop_joined(context: Context, body: Body) -> Context:
-    """The context after a loop, with the rounds that ``break`` or ``continue`` has cut short."""
+    """Return the context after a loop, with the rounds that ``break`` or ``continue`` has cut short."""
     if context.problem is not None:
         return context
     leaving: list[tuple[Context, Node]] = [*body.loop.breaks, *body.loop.continues]
