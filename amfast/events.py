@@ -30,9 +30,8 @@ class Stopped:
     """The node stops."""
 
 
-@dataclass(frozen=True, slots=True)
-class GroupInfo:
-    """The group in which an event happened. Only notifications carry the matchers of the route and the group's UUID."""
+class GroupInfo(NamedTuple):
+    """How events name a group. Only those of notifications have the matchers of the route and the group's UUID."""
 
     key: str
     labels: Labels
@@ -198,10 +197,3 @@ class Recording:
         self.record: Callable[[Event], None] | None = None
         self.keep: Callable[[Kept], None] | None = None
         self.new_id = new_id
-
-    def tell(self, event: InhibitionMuted, *, is_kept: bool) -> None:
-        """Pass an event to the recorder, and to the history if ``is_kept``."""
-        if self.record is not None:
-            self.record(event)
-        if is_kept and self.keep is not None:
-            self.keep(event)

@@ -14,11 +14,11 @@ from amfast._ext.codec.pb import (
     encode_entry,
     encode_silence,
 )
-from amfast._ext.dedup import reason_to_notify
 from amfast.config.load import loads
 from amfast.dispatch.route import build_routes
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import Time
+from amfast.notify.dedup import reason_to_notify
 
 NOW = Time(1_800_000_000_000_000_000, 0)
 MINUTE_NS = 60 * 10**9

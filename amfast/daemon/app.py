@@ -40,7 +40,7 @@ from amfast.explain import explainer
 from amfast.history.history import History
 from amfast.matching.matcher import Matcher
 from amfast.model.errors import AmfastError
-from amfast.model.flush import GroupName
+from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Measured, single
 from amfast.model.timestamp import Time
 from amfast.model.version import API_VERSION
@@ -54,7 +54,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import RestoredAlerts
-from amfast.notify.stages import ActiveIntervals, Inhibit, MuteIntervals, Settle, Silence, Stage
+from amfast.notify.stages import Muters, Stage, build_stages
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.runtime.clock import Clock
@@ -231,7 +231,8 @@ class App:
         its_parts = explainer.Parts(
             clock=self._clock,
             store=self._store,
-            queries=self._queries,
+            routing=self._queries,
+            inhibitor=lambda: self._queries.mutes.inhibitor,
             silences=self._silences,
             nflog=self._nflog,
             intervals=() if self._coordinator is None else self._coordinator.config.intervals,
@@ -270,6 +271,7 @@ class App:
             nflog=self._nflog,
             counts=self._counts,
             cluster_wait_s=self._cluster_wait_s,
+            cluster_settled=self._settled,
             external_url=external_url,
             breakers=CircuitBreakers(self._clock),
             restored=RestoredAlerts(restored.pauses),
@@ -307,32 +309,16 @@ class App:
         )
 
     def _stages(self, config: Config, inhibitor: Inhibitor) -> list[Stage]:
-        """The stages that every flush passes, in this order (docs/alertmanager/notify.md, Pipeline)."""
-        holding = NamedIntervals(config.intervals).holding
-        inhibitions = RecordingInhibitor(inhibitor, self._recording, self._muted_by[0])
-        silences = RecordingSilences(self._silences, self._recording, self._muted_by[1])
-        mutes = self._queries.mutes
-        return [
-            Settle(self._settled),
-            Inhibit(
-                inhibitions.muting,
-                partial(mutes.inhibition_marks, inhibitor),
-                self._counts,
-                self._flush_clock,
-                inhibitions.verdicts,
-            ),
-            ActiveIntervals(holding, self._counts),
-            MuteIntervals(holding, self._counts),
-            Silence(
-                silences.muting,
-                lambda: self._silences.version,
-                mutes.silence_marks,
-                self._counts,
-                self._flush_clock,
-                silences.verdicts,
-                self._silences.settled_matchers,
-            ),
-        ]
+        """The stages that every flush passes under a configuration."""
+        mutes, clock, recording = self._queries.mutes, self._flush_clock, self._recording
+        marks = partial(mutes.inhibition_marks, inhibitor)
+        return build_stages(
+            Muters(
+                RecordingInhibitor(inhibitor, marks, clock, recording, self._muted_by[0]),
+                RecordingSilences(self._silences, mutes.silence_marks, clock, recording, self._muted_by[1]),
+                NamedIntervals(config.intervals),
+            )
+        )
 
     def _build_site(self, coordinator: Coordinator, url: str) -> Site:
         now_ns = self._clock.now_ns()

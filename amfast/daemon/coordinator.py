@@ -18,11 +18,12 @@ from amfast.config.types import Config
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
+from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.dispatch.route import Route, build_routes
 from amfast.matching.work_queue import WorkQueue
 from amfast.model.errors import AmfastError
-from amfast.model.flush import Flush, FlushPipeline, GroupName
 from amfast.model.flush_alerts import Alerts
+from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.model.notification import Notification
@@ -30,7 +31,7 @@ from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.notify.attempts import Known, carried_over
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.pipeline import build_pipeline
+from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import Stage
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
@@ -227,18 +228,18 @@ class Coordinator:
             not_before_us=parts.not_before_us,
             render_labels=partial(_render_labels, new.templates, parts.context.external_url),
             recording=parts.context.recording,
-            has_met=parts.context.nflog.has_met,
-            met_us=parts.context.nflog.met_us,
+            take_collision=parts.context.nflog.take_collision,
+            collided_us=parts.context.nflog.collided_us,
             destinations=new.destinations,
         )
         await parts.record(new.config.event_recorder)
-        await self._tell_of_all(new.inhibitor)
+        await self._observe_all(new.inhibitor)
         if parts.queries.dispatcher is not None:
             await parts.queries.dispatcher.halt(is_reload=True)
             self._leaving.append(parts.queries.dispatcher)
         parts.queries.dispatcher = dispatcher
         parts.store.place = dispatcher.place
-        parts.store.record(None if parts.context.recording.record is None else dispatcher.tell)
+        parts.store.record(None if parts.context.recording.record is None else dispatcher.record)
         dispatcher.begin()
         before, self._in_force = self._in_force, new
         parts.context.counts.show(
@@ -257,21 +258,21 @@ class Coordinator:
             self._leaving.pop()
         if before is not None and before is not new:
             await in_turns(before.inhibitor.let_go(), parts.clock)
-        await dispatcher.tell_all()
+        await dispatcher.record_all()
         if timers:
             dispatcher.resume(timers)
         await dispatcher.run()
 
-    async def _tell_of_all(self, inhibitor: Inhibitor) -> None:
+    async def _observe_all(self, inhibitor: Inhibitor) -> None:
         """Show the inhibition rules all stored alerts, before any group notifies by these rules."""
         store, mutes = self._parts.store, self._parts.queries.mutes
         before = store.on_news
 
-        def tell_both(stored: StoredAlert) -> None:
+        def observe_both(stored: StoredAlert) -> None:
             before(stored)
             inhibitor.observe(stored)
 
-        store.on_news = tell_both
+        store.on_news = observe_both
         mutes.watch_for(inhibitor)
         async for stored in store.sources():
             inhibitor.observe(stored)
@@ -289,7 +290,7 @@ class Coordinator:
         """Make a pipeline for each receiver that a route names, and count all their integrations."""
         used = {route.options.receiver for route in root.walk()}
         pipelines: dict[str, FlushPipeline] = {}
-        pause = partial(self._parts.context.clock.sleep, 0)
+        pause = self._parts.context.clock.pause
         count = 0
         for receiver in config.receivers:
             if receiver.name not in used:
@@ -307,7 +308,7 @@ class Coordinator:
                 self._parts.log.warning("A text of a receiver can never be rendered", extra={"attrs": attrs})
             count += len(integrations)
             attempts = [its_attempts for _, its_attempts in known[receiver.name]]
-            pipelines[receiver.name] = build_pipeline(stages, integrations, self._parts.context, attempts)
+            pipelines[receiver.name] = Pipeline(stages, integrations, self._parts.context, attempts)
         if without := used - pipelines.keys():
             raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(without))}")
         return pipelines, count

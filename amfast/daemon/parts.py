@@ -33,7 +33,7 @@ from amfast.history.history import History
 from amfast.history.store import Store as HistoryStore
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
-from amfast.model.flush import GroupName
+from amfast.model.group_name import GroupName
 from amfast.mute.silences import Limits, Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.receivers.payload import JSON_HEADERS
@@ -157,7 +157,7 @@ def data_folder(
     )
     alerts = AlertsFile(
         path,
-        Contents(store.dump, store.restore, timers, nflog.pending_resolved.rows, nflog.take_owed),
+        Contents(store.dump, store.restore, timers, nflog.pending_resolved.rows, nflog.restore_pending),
         clock=clock,
         log=logger("provider"),
         run=environment.run,

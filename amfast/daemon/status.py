@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from amfast._ext.attempts import Sending
 from amfast.cluster.peer import Peer
 from amfast.daemon.coordinator import Coordinator
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
+from amfast.notify.attempts import Attempt
 from amfast.runtime.clock import Clock
 from amfast.web.ports import ClusterStatus, IntegrationStatus, RouteStatus
 
@@ -46,7 +46,7 @@ class StatusQueries:
 
         counts: Counter[str] = Counter()
         for config, attempts in self._coordinator.integrations(receiver):
-            shown = attempts.shown(now_us) or Sending()
+            shown = attempts.shown(now_us) or Attempt()
             yield IntegrationStatus(
                 name=config.kind,
                 index=counts[config.kind],

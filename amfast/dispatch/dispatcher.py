@@ -5,52 +5,40 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
+from itertools import islice
 
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.table import StoredAlert
-from amfast._ext.containers.large import LargeDict, large_list
-from amfast._ext.deadlines import Deadlines
-from amfast._ext.flush_timers import Appointment
-from amfast._ext.group import GroupRoute
+from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.destination import Destination, Destinations
-from amfast.dispatch.flush_timers import FlushTimers
-from amfast.dispatch.group import Group, GroupContext, group_route
+from amfast.dispatch.flush import Flush, FlushPipeline, RenderLabels
+from amfast.dispatch.flush_timers import TASKS_AT_ONCE, Entry, FlushTimers
+from amfast.dispatch.group import Group, GroupContext, GroupRoute
+from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.route import Route
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.regex_threads import LongSearchError
 from amfast.matching.work_queue import WorkQueue
 from amfast.model.alert import Alert, make_alert
-from amfast.model.flush import FlushPipeline, GroupName, RenderLabels
+from amfast.model.flush_alerts import Alerts
+from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import completed, emptying, portions
+from amfast.runtime.slices import completed, emptying, in_turns, portions
 
-GROUPS_A_SLICE = 100
-"""Started or stopped before the event loop may go on."""
-HALTED_A_SLICE = 500
-"""Groups that are told to flush no more before the event loop gets its turn."""
-HALTED_A_FLUSH = 50
-"""Groups that take as long as one with a flush under way, which may get a task and be cut off."""
-CUT_OFF_A_SLICE = 10
-LET_GO_A_SLICE = 20_000
-"""Alerts that groups let go before the event loop gets its turn: a millisecond."""
-LET_GO_A_GROUP = 200
-"""Alerts that take as long as the group itself."""
 ANSWER_S = 1.0
-"""How long what is being sent may go on when a configuration, or the node, comes to its end."""
-TOLD_A_SLICE = 50
-"""Recorded before the recorder may put them into words."""
+"""At a reload or a stop, attempts that are under way get this long to be answered."""
 
 
 class Dispatcher:
     """Groups live from their first alert until their last one was notified as resolved.
 
     ``pipelines`` has one entry per receiver that a route names. A reload builds a new dispatcher, which takes over
-    ``places``. Its groups do not flush before :meth:`run` was called, so that none speaks of half its alerts.
+    ``places``. Its groups do not flush before :meth:`run` was called, so that none notifies only half its alerts.
     """
 
     def __init__(  # noqa: PLR0913 - all of it by name
@@ -65,9 +53,9 @@ class Dispatcher:
         not_before_us: int,
         render_labels: RenderLabels,
         recording: Recording | None = None,
-        has_met: Callable[[str], bool] = lambda _key: False,
-        met_us: Callable[[], int] = lambda: 0,
-        flush_timers: FlushTimers | None = None,
+        take_collision: Callable[[str], bool] = lambda _key: False,
+        collided_us: Callable[[], int] = lambda: 0,
+        on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None,
         flush_clock: Clock | None = None,
         destinations: Destinations | None = None,
     ) -> None:
@@ -77,23 +65,22 @@ class Dispatcher:
         self._places = places
         self._clock = clock
         self._groups = GroupList()
-        self._appointments: list[list[Appointment]] = []
-        """Of flushes that will not be, until there is time to let go of them."""
+        self._cancelled: list[list[Entry]] = []
+        """The cancelled timers, until there is time to free them."""
         self._group_routes: dict[Route, GroupRoute] = {}
         flush_clock = flush_clock or clock
         self._context = GroupContext(
             flush_clock,
-            flush_timers or FlushTimers(flush_clock),
-            FlushTimers(flush_clock, spacing_us=0),
-            Deadlines(clock, Group.give_up),
+            FlushTimers(flush_clock),
             log,
             cluster_wait_s,
-            has_met,
-            met_us,
+            take_collision,
+            collided_us,
             not_before_us,
             self._groups.forget,
             render_labels,
             recording or Recording(),
+            on_flushed,
         )
         self._late = WorkQueue(clock)
         """Finds the groups of alerts for which that takes long."""
@@ -122,10 +109,9 @@ class Dispatcher:
         """Let the groups flush."""
         self._is_running = True
         clock = self._clock
-        for count, group in enumerate(self._groups, 1):
+        for group in self._groups:
             group.start(clock.now_ns(), clock.monotonic_us())
-            if count % GROUPS_A_SLICE == 0:
-                await self._clock.sleep(0)
+            await clock.pause()
         self.loaded.set()
 
     def place(self, unplaced: Sequence[StoredAlert]) -> None:
@@ -156,7 +142,7 @@ class Dispatcher:
         self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
 
     def _place_late(self, stored: StoredAlert) -> None:
-        """Find the groups of one alert, and tell of them. Raises LongSearchError."""
+        """Find the groups of one alert, and record them. Raises LongSearchError."""
         if self._places.join(stored):
             return
         labels = self._places.routed_labels(stored)
@@ -164,7 +150,7 @@ class Dispatcher:
         self._put(stored, labels, to)
         record = self._context.recording.record
         if record is not None:
-            self._tell_groups(record, make_alert(*stored.fields()), to.routes)
+            self._record_groups(record, make_alert(*stored.fields()), to.routes)
 
     async def routed(self) -> None:
         """Return when those alerts have their groups, too, for which that takes long."""
@@ -174,11 +160,12 @@ class Dispatcher:
         """What the groups of a route have in common."""
         found = self._group_routes.get(route)
         if found is None:
-            found = group_route(route, self.pipeline_of(route), self._places, self._context)
+            details = GroupDetails(route, self._context.clock, self._context.render_labels)
+            found = GroupRoute(route, self.pipeline_of(route), self._places, details, self._context)
             self._group_routes[route] = found
         return found
 
-    def tell(self, posted: Sequence[tuple[bool, Alert]]) -> None:
+    def record(self, posted: Sequence[tuple[bool, Alert]]) -> None:
         """Record alerts that were posted: which are new, and which groups they are in."""
         record = self._context.recording.record
         if record is None:
@@ -187,30 +174,25 @@ class Dispatcher:
             if is_new:
                 record(AlertCreated(alert))
         for _, alert in posted:
-            with contextlib.suppress(LongSearchError):  # it is told of when it has its groups
-                self._tell_groups(record, alert, self._destinations.of(alert.labels).routes)
+            with contextlib.suppress(LongSearchError):  # It is recorded when it has its groups.
+                self._record_groups(record, alert, self._destinations.of(alert.labels).routes)
 
-    def _tell_groups(self, record: Callable[[Event], None], alert: Alert, routes: Iterable[Route]) -> None:
+    def _record_groups(self, record: Callable[[Event], None], alert: Alert, routes: Iterable[Route]) -> None:
         for route in routes:
             group = self.group_of(route, alert.labels)
             if group is not None:
-                record(AlertGrouped(alert, group.told_of))
+                record(AlertGrouped(alert, group.info))
 
-    async def tell_all(self) -> None:
-        """Record which groups everything stored is in now, after they were made anew."""
-        count = 0
+    async def record_all(self) -> None:
+        """Record the groups of all stored alerts, after the groups were made anew."""
         for group in self._groups:
-            for stored in group.members.stored():
-                record = self._context.recording.record
-                if record is None:
-                    return
-                record(AlertGrouped(make_alert(*stored.fields()), group.told_of))
-                count += 1
-                if count % TOLD_A_SLICE == 0:
-                    await self._clock.sleep(0)
+            for stored in group.members.stored() if self._context.recording.record else ():
+                if (record := self._context.recording.record) is not None:
+                    record(AlertGrouped(make_alert(*stored.fields()), group.info))
+                await self._clock.pause()
 
     def members_in_order(self) -> Generator[None, None, list[Members]]:
-        """The members of all groups, by the labels of the group, then its receiver; a slice of the work at each step.
+        """The members of all groups, by the labels of the group, then its receiver; in steps.
 
         Some may have ended.
         """
@@ -252,76 +234,57 @@ class Dispatcher:
         """
         is_rerouted = self._root.ways() != old._root.ways()
         before: LargeDict[GroupName, Group] = LargeDict()
-        for count, group in enumerate(old._groups, 1):
+        for group in old._groups:
             before[group.identity] = group
-            if count % GROUPS_A_SLICE == 0:
-                await self._clock.sleep(0)
-        for count, group in enumerate(self._groups, 1):
+            await self._clock.pause()
+        for group in self._groups:
             if (predecessor := before.get(group.identity)) is not None:
                 group.succeed(predecessor, at_once=is_rerouted)
-            if count % GROUPS_A_SLICE == 0:
-                await self._clock.sleep(0)
-        for _ in emptying(before):
-            await self._clock.sleep(0)
+            await self._clock.pause()
+        await in_turns(emptying(before), self._clock)
 
     async def halt(self, *, is_reload: bool = False) -> None:
-        """Flush no more. What is being sent gets a moment to be answered; then it is cut off, to be made again.
+        """Flush no more. Attempts get a moment to be answered; then their flushes are cut off, to be made again.
 
-        At a reload, what waits for its turn is cut off at once: it could begin to send in that moment, but not hear the
-        answer, and this node would send it again.
+        At a reload, a flush that waits for the peers is cut off at once. It could begin an attempt in that moment but
+        miss the answer, and this node would send the notification again.
         """
         self._is_running = False
         await self._late.stop()
         timers = self._context.flush_timers
-        flushes: list[asyncio.Task[None]] = large_list(())
-        self._appointments.append(timers.clear())
-        left = HALTED_A_SLICE
-        for group in self._groups:
-            left -= 1
-            if (flush := group.halt(is_reload=is_reload)) is not None:
-                flushes.append(flush)
-                left -= HALTED_A_FLUSH
-            if left <= 0:
-                left = HALTED_A_SLICE
-                await self._clock.sleep(0)
-        self._appointments += timers.clear(), self._context.turns.clear()  # some were set meanwhile
+        self._cancelled.append(timers.clear())
+        for groups in portions(self._groups):
+            for group in groups:
+                group.halt(is_reload=is_reload)
+            await self._clock.pause()
+        self._cancelled.append(timers.clear())  # Flushes may have set timers meanwhile.
+        flushing = self._context.flushing
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_S):
-                await self._wait_for(flushes)
-        # From the end of the lines at receivers. Else those behind would move up, begin to send, and be cut off, too.
-        for some in portions(self._context.deadlines.latest_first(), CUT_OFF_A_SLICE):
-            for group in some:
+                while flushing:
+                    await asyncio.wait([next(reversed(flushing.values()))])
+        # The latest go first. Otherwise they would move up in the queues of circuit breakers and begin attempts.
+        while latest := list(islice(reversed(flushing.items()), TASKS_AT_ONCE)):
+            for group, _ in latest:
                 group.cut_off()
-            await self._clock.sleep(0)
-        await self._wait_for(flushes)
-
-    async def _wait_for(self, flushes: list[asyncio.Task[None]]) -> None:
-        """Take each from the list when it has ended."""
-        while flushes:
-            await asyncio.wait(flushes[-GROUPS_A_SLICE:])
-            del flushes[-GROUPS_A_SLICE:]
+            await asyncio.wait([task for _, task in latest])
 
     async def stop(self) -> None:
-        """Halt, and let the alerts go."""
+        """Halt, and release the alerts."""
         await self.halt()
         await self.let_go()
 
     async def let_go(self) -> None:
-        """Hold no alert any more."""
-        self._context.deadlines.clear()
+        """Release all alerts."""
         groups = iter(self._groups)
         leaving = self._groups.clear()
-        self.loaded.set()  # who waits for its groups finds those of the next one
-        left = LET_GO_A_SLICE
+        self.loaded.set()  # A request that waits for these groups finds those of the next dispatcher.
         for group in groups:
-            left -= len(group.members) + LET_GO_A_GROUP
             await group.let_go()
-            if left <= 0:
-                left = LET_GO_A_SLICE
-                await self._clock.sleep(0)
-        for some in (leaving, *map(emptying, self._appointments)):
-            for _ in some:
-                await self._clock.sleep(0)
+            await self._clock.pause()
+        for steps in (leaving, *map(emptying, self._cancelled)):
+            for _ in steps:
+                await self._clock.pause()
 
     def metrics(self) -> Iterator[Family]:
         yield single(

@@ -1,37 +1,88 @@
-"""When which group is to be flushed: one timer for all of them, and turns for those that are due at one time.
+"""The timers of all groups, in one heap with one timer of the event loop.
 
-Tens of thousands of groups may have come to be with one request, and are then due together. Some at a time are called,
-so that whatever else the event loop has to do comes in between. And thousands may be due one shortly after the other:
-those that come to be due soon after a turn wait for one another, because several flushes at one time cost half of what
-they cost one by one, with a processor that has meanwhile fallen asleep and forgotten everything. Who is alone is never
-late.
+One request may make tens of thousands of groups, which are then due together. They are called a few at a time, and the
+next ones only when the flushes before them have had their turn, so that the node starts no more than it can finish.
 """
 
 from __future__ import annotations
 
-from typing import Protocol
+import asyncio
+from heapq import heappop, heappush
+from itertools import count
+from typing import Final, Protocol
 
-from amfast._ext.flush_timers import CALLS_A_TURN, EARLY_US, LONG_US, SPACING_US, PlainTimers
-from amfast.runtime.clock import Clock
-from amfast.runtime.tasks import tell
+from amfast.dispatch.flush import TIMER_RESOLUTION_US
+from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.tasks import attempt
 
-__all__ = ["CALLS_A_TURN", "EARLY_US", "LONG_US", "SPACING_US", "Due", "FlushTimers"]
+TASKS_AT_ONCE: Final = 10
+"""This many flushes are started or cancelled together. Their tasks do the work, so a pause would not notice it."""
+_RETRY_US: Final = 10_000_000
+"""A call that has failed is made again after this time."""
+_BUSY: Final = -(1 << 62)
 
 
 class Due(Protocol):
-    """Somebody with a next time."""
+    """Something that is called at a time."""
 
     due_us: int | None
-    """When to call on the monotonic clock. Whoever sets another or none cancels the timer before."""
+    """The monotonic time of the call. To set another time, or None, cancels the timer."""
 
     def tick(self) -> None:
-        """It is time."""
+        """Do what is due."""
 
 
-class FlushTimers(PlainTimers):
-    """Who is due, in the order of their times."""
+Entry = tuple[int, int, Due]
+"""A time, a number that keeps equal times in the order of their arrival, and what is due."""
 
-    __slots__ = ()
 
-    def __init__(self, clock: Clock, spacing_us: int = SPACING_US) -> None:
-        super().__init__(clock, spacing_us, tell)
+class FlushTimers:
+    """Calls what is due, in the order of the times."""
+
+    def __init__(self, clock: Clock) -> None:
+        self._clock = clock
+        self._heap: list[Entry] = []
+        self._numbers = count()
+        self._timer: Timer | asyncio.Task[None] | None = None
+        """What calls :meth:`_call_due` next."""
+        self._timer_us = 0
+
+    def put(self, due_us: int, due: Due) -> None:
+        """Have ``due`` called once, at a monotonic time."""
+        due.due_us = due_us
+        heappush(self._heap, (due_us, next(self._numbers), due))
+        if self._timer is None or due_us < self._timer_us:
+            self._set_timer()
+
+    def clear(self) -> list[Entry]:
+        """Cancel all calls. The entries are returned because freeing them at once may take long."""
+        if self._timer is not None:
+            self._timer.cancel()
+        left, self._heap, self._timer = self._heap, [], None
+        return left
+
+    def _set_timer(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer_us = self._heap[0][0]
+        self._timer = self._clock.call_later(
+            (self._timer_us - self._clock.monotonic_us()) / 1e6, self._call_due
+        )
+
+    def _call_due(self) -> None:
+        heap, now_us = self._heap, self._clock.monotonic_us()
+        self._timer_us = _BUSY  # What is put meanwhile sets no timer.
+        for _ in range(TASKS_AT_ONCE):
+            if not heap or heap[0][0] > now_us + TIMER_RESOLUTION_US:
+                self._timer = None
+                if heap:
+                    self._set_timer()
+                return
+            due_us, _, due = heappop(heap)
+            if due.due_us == due_us and not attempt(due.tick) and due.due_us == due_us:
+                self.put(now_us + _RETRY_US, due)
+        self._timer = asyncio.get_running_loop().create_task(self._go_on())
+
+    async def _go_on(self) -> None:
+        await self._clock.pause()
+        self._call_due()

@@ -1,6 +1,6 @@
 """An aggregation group: the alerts of one route that share their group labels, flushed together by a timer.
 
-The timer is set again at the start of every flush, so the period is fixed whatever a flush takes; a flush that
+The timer is set again at the start of every flush, so the period is fixed whatever a flush takes. A flush that
 outlasts the period delays the next one, which then starts at once (docs/alertmanager/notify.md, Groups).
 """
 
@@ -8,51 +8,32 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable, Coroutine
-from dataclasses import dataclass, field, replace
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Final, cast
+from typing import Final, NamedTuple
 
-from amfast._ext.alerts.grouping import Places
+from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.snapshot import Snapshot
-from amfast._ext.deadlines import Deadlines
-from amfast._ext.group import GroupRoute, PlainGroup, Sent
+from amfast.dispatch.flush import STAGGER, Flush, FlushedGroup, FlushPipeline, RenderLabels
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.route import Route
+from amfast.dispatch.snapshots import take_snapshot
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
-from amfast.model.alert import make_alert
-from amfast.model.flush import (
-    STAGGER,
-    Flush,
-    FlushCache,
-    FlushPipeline,
-    GroupName,
-    Outcome,
-    RenderLabels,
-    outcome_of,
-)
 from amfast.model.flush_alerts import Alerts
-from amfast.model.group_name import id_of
-from amfast.model.labels import labels_order
+from amfast.model.group_name import GroupName, id_of
+from amfast.model.labels import Labels, labels_order
 from amfast.model.notification import NotifyError
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_ITEMS, in_turns
 
-_NOTHING: Final[frozenset[int]] = frozenset()
-ALERTS_A_SLICE = 1000
-"""Looked at before the event loop may go on: a millisecond."""
-COMPARISONS_A_SLICE = 10_000
-"""For which there is as much time: among a million alerts each takes twice as long as among a few thousand."""
-
-
-def _is_cancelled() -> bool:
-    """Whether the task that runs was cancelled, and not just something that it waited for."""
-    task = asyncio.current_task()
-    return task is not None and task.cancelling() > 0
-
-
-def _ignore(_names: object) -> None:
-    """Leave the group as it is."""
+LATE_MAX_US: Final = 100_000
+"""A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
+is repeated."""
+_IN_STEP_US: Final = -500_000, 2_000_000
+"""A group is in step with a collision if that came between these times after the end of its own peer wait."""
+_NONE: Final[frozenset[int]] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,90 +42,156 @@ class GroupContext:
 
     clock: Clock
     flush_timers: FlushTimers
-    """Of flushes to begin."""
-    turns: FlushTimers
-    """Of this node's turns in flushes that had nothing to say when they began."""
-    deadlines: Deadlines[Group]
     log: logging.Logger
     cluster_wait_s: Callable[[], float]
-    has_met: Callable[[str], bool]
-    """Whether another node told of the group with this key at the moment at which this one did."""
-    met_us: Callable[[], int]
-    """When that was for the last time, of any group; 0 for never. Others that tell in step with it move with it."""
+    take_collision: Callable[[str], bool]
+    """Says once whether a peer has notified the group with this key at the same moment as this node."""
+    collided_us: Callable[[], int]
+    """Gives the monotonic time of the last collision of any group; 0 if there was none."""
     not_before_us: int
-    """Monotonic time before which no group flushes."""
+    """No group flushes before this monotonic time."""
     on_empty: Callable[[Group], None]
     render_labels: RenderLabels
     recording: Recording
-    turn: asyncio.Lock = field(default_factory=asyncio.Lock)
-    """Held for one round of the event loop between two slices of work; so however many groups have a long flush at one
-    time, other things come in between."""
+    on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
+    """Is awaited after each flush that has succeeded, while the group still holds all its alerts."""
+    flushing: dict[Group, asyncio.Task[None]] = field(default_factory=dict)
+    """The groups with a flush under way, in the order in which these began."""
 
 
-@dataclass(slots=True, eq=False)
-class _Turn:
-    """A flush that had nothing to say when it began, and looks again when it is this node's turn."""
-
-    group: Group
-    snapshot: Snapshot
-    cache: FlushCache
-    began_us: int
-    wait_s: float
-    next_us: int | None
-    """When the next flush of the group is due."""
-    due_us: int | None = None
-
-    def tick(self) -> None:
-        """See :class:`amfast.dispatch.flush_timers.Due`."""
-        self.group.take_turn(self)
-
-
-def group_route(route: Route, pipeline: FlushPipeline, places: Places, context: GroupContext) -> GroupRoute:
-    """What all groups of a route are made with."""
-    details = GroupDetails(route, context.clock, context.render_labels)
-    return GroupRoute(route, pipeline, context, places, details, make_alert)
-
-
-class Group(PlainGroup):
-    """Built for its first alert, which decides when the first flush comes once the group was started."""
-
-    # With anything in ``__dict__``, each group would take 300 bytes more from its first alert on.
-    __slots__ = ("__dict__", "__weakref__")
+class GroupRoute(NamedTuple):
+    """What the groups of one route share."""
 
     route: Route
     pipeline: FlushPipeline
-    _context: GroupContext
-    _flushing: asyncio.Task[None] | Sent | _Turn | None
+    places: Places
+    details: GroupDetails
+    context: GroupContext
 
-    @cached_property
-    def told_of(self) -> GroupInfo:
-        """What events say of the group."""
-        return GroupInfo(self.key, self.labels, self.members.receiver, name=self.identity)
 
-    @cached_property
-    def _told_of_with_route(self) -> GroupInfo:
-        """What notifications say of the group."""
-        return replace(self.told_of, matchers=self.route.matchers, uuid=self._context.recording.new_id())
+@dataclass(slots=True, eq=False)
+class _Running:
+    """A flush that is under way. It is also the timer of its deadline."""
+
+    task: asyncio.Task[None]
+    deadline_us: int
+    due_us: int | None = None
+    is_late: bool = False
+
+    def tick(self) -> None:
+        self.is_late = True
+        self.cancel()
+
+    def cancel(self) -> None:
+        # A task that is cancelled before its first step would never run its ``finally``.
+        asyncio.get_running_loop().call_soon(self.task.cancel)
+
+
+class Group:
+    """A group is built for its first alert, whose start decides when the first flush comes."""
+
+    # There may be tens of thousands of groups. ``__dict__`` is made only when a cached property is first used.
+    __slots__ = (
+        "__dict__",
+        "__weakref__",
+        "_began_us",
+        "_first_starts_ns",
+        "_flushes",
+        "_has_waited",
+        "_is_cut_off",
+        "_is_halted",
+        "_must_repeat",
+        "_pending",
+        "_phase_us",
+        "_running",
+        "_shared",
+        "_tick_missed",
+        "due_us",
+        "flushed_us",
+        "members",
+        "slot",
+    )
+
+    def __init__(self, shared: GroupRoute, values: tuple[str, ...], first_starts_ns: int) -> None:
+        options = shared.route.options
+        self._shared = shared
+        self.members = Members(
+            shared.places, options.receiver, shared.details, values, not options.labels_are_templates
+        )
+        self.slot = 0
+        """The group's position in the list of all groups."""
+        self.due_us: int | None = None
+        """The monotonic time of the next flush, once it is set."""
+        self.flushed_us: int | None = None
+        """The monotonic time at which the last flush began."""
+        self._first_starts_ns = first_starts_ns
+        self._phase_us = 0
+        """Flushes are due a whole number of intervals after this time. Neither a restart nor a delay changes it, so
+        that the nodes of a cluster stay in step."""
+        self._began_us = 0
+        """When the flush under way began, or the one that was cut off and which it replaces."""
+        self._flushes = 0
+        self._running: _Running | None = None
+        self._pending = _NONE
+        """The hashes of resolved alerts that stay in the group because their resolution is pending."""
+        self._has_waited = False
+        """Whether ``group_wait`` was over under an earlier configuration."""
+        self._must_repeat = False
+        """Whether the last flush has not succeeded. A reload makes it again at once, as it may mend the cause."""
+        self._tick_missed = self._is_halted = self._is_cut_off = False
+
+    @property
+    def route(self) -> Route:
+        return self._shared.route
+
+    @property
+    def values(self) -> tuple[str, ...]:
+        """The values of the group labels, as ``Route.group_values`` gives them."""
+        return self.members.values
 
     @property
     def identity(self) -> GroupName:
-        """What stays the same over a reload."""
+        """The name by which the group is found again after a reload."""
         return self.route.name, self.values
+
+    @property
+    def is_flushing(self) -> bool:
+        return self._running is not None
+
+    @cached_property
+    def labels(self) -> Labels:
+        return self.route.group_labels(self.values)
+
+    @cached_property
+    def key(self) -> str:
+        """The group's name in the notification log (docs/alertmanager/notify.md, Groups)."""
+        return self.route.group_key(self.labels)
 
     @cached_property
     def id(self) -> str:
-        """What clients ask for it by."""
+        """The id by which clients ask for the group."""
         return id_of(self.identity)
 
     @cached_property
     def order(self) -> tuple[object, str]:
-        """By what groups are listed: their labels, then the receiver."""
+        """Groups are listed by their labels, and then by their receiver."""
         return labels_order(self.labels), self.members.receiver
 
-    def succeed(self, old: Group, *, at_once: bool = False) -> None:
-        """Before the start: go on where a halted group of the same labels stopped, if the route is what it was.
+    @cached_property
+    def info(self) -> GroupInfo:
+        """How events name the group."""
+        return GroupInfo(self.key, self.labels, self.members.receiver, name=self.identity)
 
-        ``at_once`` has it flush now, unless it waits for its first flush, and then in the same beat.
+    @cached_property
+    def _info_with_route(self) -> GroupInfo:
+        return self.info._replace(matchers=self.route.matchers, uuid=self._shared.context.recording.new_id())
+
+    # Starting and stopping
+
+    def succeed(self, old: Group, *, at_once: bool = False) -> None:
+        """Before the start: take over the timer of a halted group of the same name, if its route has not changed.
+
+        With ``at_once`` the group flushes now, unless it still waits for its first flush, and then keeps its phase.
         """
         if old.route.options != self.route.options or (due_us := old.next_due_us()) is None:
             return
@@ -154,245 +201,260 @@ class Group(PlainGroup):
             self._began_us = old._began_us
         self._has_waited = old._has_waited or old._flushes > 0
         self.flushed_us = old.flushed_us
-        self._owed, self.members.on_join = old._owed, old.members.on_join and self._wake
-        self._beat_us = due_us
+        self._pending, self.members.on_join = old._pending, old.members.on_join and self._wait_as_new
+        self._phase_us = due_us
         if at_once and self._has_waited:
-            due_us = min(due_us, self._context.clock.monotonic_us())
-        self.due_us = max(due_us, self._context.not_before_us)
-
-    def next_due_us(self) -> int | None:
-        """When to flush next, for a life to come: a flush that is under way, was cut off or failed is made again."""
-        is_owed = self.is_flushing or self._is_cut_off or self._has_failed or self._tick_missed
-        if self.due_us is None or not is_owed:
-            return self.due_us
-        return self.due_us - self.route.options.group_interval_ns // 1000
+            due_us = min(due_us, self._shared.context.clock.monotonic_us())
+        self.due_us = max(due_us, self._shared.context.not_before_us)
 
     def resume(self, due_us: int) -> None:
-        """Before the start: wait until this time, or no longer than a wait can last, instead of beginning anew."""
-        clock, options = self._context.clock, self.route.options
+        """Before the start: flush at a time that the last process saved, but wait no longer than the route allows."""
+        context, options = self._shared.context, self.route.options
         longest_us = max(options.group_wait_ns, options.group_interval_ns) // 1000
-        self._beat_us = min(due_us, clock.monotonic_us() + longest_us)
-        self.due_us = max(self._beat_us, self._context.not_before_us)
+        self._phase_us = min(due_us, context.clock.monotonic_us() + longest_us)
+        self.due_us = max(self._phase_us, context.not_before_us)
 
-    def halt(self, *, is_reload: bool = False) -> asyncio.Task[None] | None:
-        """Begin no flush any more; returns the one that is under way.
+    def start(self, now_ns: int, now_us: int) -> None:
+        """Set the timer of the first flush. It is due at once if the first alert has fired for ``group_wait``."""
+        context, wait_ns = self._shared.context, self.route.options.group_wait_ns
+        due_us = self.due_us
+        if due_us is None:
+            self._phase_us = now_us if self._first_starts_ns + wait_ns < now_ns else now_us + wait_ns // 1000
+            due_us = max(self._phase_us, context.not_before_us)
+        context.flush_timers.put(due_us, self)
 
-        At a reload it is given up while it waits for its turn, as it has told nobody yet.
+    def next_due_us(self) -> int | None:
+        """When a successor has to flush. A flush that is under way, was cut off or has failed is made again."""
+        if self.due_us is None or not (self._must_repeat or self._is_cut_off or self._tick_missed):
+            return self.due_us
+        return self.due_us - self._interval_us
+
+    def halt(self, *, is_reload: bool = False) -> None:
+        """Begin no more flushes.
+
+        At a reload, a flush that still waits for the peers is cut off, as it has notified nobody yet.
         """
         self._is_halted = True
-        if self._flushing is None:
-            return None
-        wait_s = self._context.cluster_wait_s() * (1 + STAGGER)
-        awaits_turn = self._context.clock.monotonic_us() < self._began_us + int(wait_s * 1e6)
-        if self._is_late or (is_reload and awaits_turn):
+        if self._running is None:
+            return
+        context = self._shared.context
+        wait_us = int(context.cluster_wait_s() * (1 + STAGGER) * 1e6)
+        if self._running.is_late or (is_reload and context.clock.monotonic_us() < self._began_us + wait_us):
             self.cut_off()
-        return self._task()
 
     def cut_off(self) -> None:
-        """Give up a flush that is under way, to be made again."""
-        if self._flushing is not None:
+        """Cancel the flush that is under way, so that a successor makes it again."""
+        if self._running is not None and not self._is_cut_off:
             self._is_cut_off = True
-            self._cancel_flush()
+            self._running.cancel()
 
     async def let_go(self) -> None:
-        """Hold no alert any more."""
-        while not self.members.close(ALERTS_A_SLICE * 10):
-            await self._context.clock.sleep(0)
+        """Release all alerts."""
+        while not self.members.close(STEP_ITEMS):
+            await self._shared.context.clock.pause()
 
-    def foresee(self, now_ns: int) -> Flush:
-        """A flush as it would begin at that time. It changes nothing, but ``look_again`` is that of the group."""
-        flush = self._flush_at(now_ns, self._context.clock.monotonic_us())
-        return flush.replace(mark_muted=_ignore, renew=None, told_of=None)
+    # The timer
 
-    def _task(self) -> asyncio.Task[None] | None:
-        """The flush under way, as something that can be waited for."""
-        if isinstance(self._flushing, Sent):
-            self._go_on(self._flushing.outcome.wait())
-        elif isinstance(self._flushing, _Turn):
-            self._make_after_all(self._flushing)
-        return cast("asyncio.Task[None] | None", self._flushing)
+    @property
+    def _interval_us(self) -> int:
+        return self._shared.route.options.group_interval_ns // 1000
 
-    def _cancel_flush(self) -> None:
-        task = self._task()
-        if task is not None:
-            asyncio.get_running_loop().call_soon(task.cancel)  # once it has begun, so that it hears of it
+    def due_after(self, time_us: int) -> int:
+        """The first regular time of a flush after a monotonic time."""
+        interval_us = self._interval_us
+        return time_us + interval_us - (time_us - self._phase_us) % interval_us
 
-    def _log_flush(self) -> None:
-        attrs = {"aggrGroup": self.key, "receiver": self.members.receiver, "alerts": len(self.members)}
-        self._context.log.debug("Flushing", extra={"attrs": attrs})
+    def postponement_s(self, has_collided: Callable[[str], bool]) -> float:
+        """By how much the next flush is put off, because a peer has notified at the same moment as this node.
 
-    def _is_cached(self, cache: FlushCache, now_ns: int) -> bool:
-        """Whether the flush that begins has nothing to say, as the last one had not. Then it is counted, not made."""
-        members = self.members
-        self._cache = None  # unless they hold
+        Nodes that are out of step by the difference of their peer waits would otherwise collide again each time. The
+        groups that are in step with the one that has collided move with it.
+        """
+        context = self._shared.context
+        if has_collided(self.key) or self._is_in_step(context.collided_us()):
+            return context.cluster_wait_s() if self._flushes else 0.0
+        return 0.0
+
+    def _is_in_step(self, collided_us: int) -> bool:
+        """Whether this group would have notified at that time too, within the last interval."""
+        context = self._shared.context
         if (
-            members.version != self._cache_version
-            or not members.all_fire(now_ns)
-            or not cache.mute_alike(now_ns)
+            not collided_us
+            or self.due_us is None
+            or context.clock.monotonic_us() - collided_us > self._interval_us
         ):
             return False
-        wait_s = self._context.cluster_wait_s() if cache.awaits_turn else 0.0
-        if not wait_s and not cache.are_logged(now_ns):
-            return False
-        self._cache = cache
-        cache.count_muted()
-        if wait_s:
-            snapshot = Snapshot(members, now_ns, make_alert)
-            snapshot.look(len(members), closely=False)
-            self._flushing = turn = _Turn(self, snapshot, cache, self._began_us, wait_s, self.due_us)
-            self._context.turns.put(self._began_us + int(wait_s * 1e6), turn)
+        apart_us = (collided_us - self.due_us - int(context.cluster_wait_s() * 1e6)) % self._interval_us
+        return apart_us < _IN_STEP_US[1] or apart_us - self._interval_us > _IN_STEP_US[0]
+
+    def tick(self) -> None:
+        """Begin a flush, and set the timer of the next."""
+        if self._is_halted or self.due_us is None:
+            return
+        context, due_us = self._shared.context, self.due_us
+        now_us = context.clock.monotonic_us()
+        # No deadline comes before the next tick, so only a flush that is still under way now needs a timer for it.
+        if self._running is not None and self._running.due_us is None:
+            context.flush_timers.put(self._running.deadline_us, self._running)
+        if postponement_s := self.postponement_s(context.take_collision):
+            self._phase_us = now_us + int(postponement_s * 1e6)
+            context.flush_timers.put(self._phase_us, self)
+            return
+        context.flush_timers.put(self.due_after(max(now_us, due_us)), self)
+        if self._running is None:
+            self._begin_flush(now_us, due_us)
         else:
-            self._end_cached(cache, self.due_us)
-        return True
+            self._tick_missed = True
 
-    def _end_cached(self, cache: FlushCache, next_us: int | None) -> None:
-        """A flush has ended without a word."""
-        cache.count_looks(next_us)
-        self._has_failed = False
-        self._end_flush()
+    def flush_by(self, time_us: int) -> None:
+        """See :class:`amfast.dispatch.flush.FlushedGroup`."""
+        if self.due_us is not None and time_us < self.due_us and not self._is_halted:
+            self._shared.context.flush_timers.put(time_us, self)
 
-    def take_turn(self, turn: _Turn) -> None:
-        """Look whether there is still nothing to say."""
-        if turn.cache.are_logged(turn.snapshot.now_ns):
-            self._flushing = None
-            self._end_cached(turn.cache, turn.next_us)
-        else:
-            self._make_after_all(turn)
+    def skip_until(self, time_us: int) -> None:
+        """Flush next at the first regular time from a monotonic time on. Replay uses this to skip idle flushes."""
+        if self.due_us is not None:
+            self._shared.context.flush_timers.put(self.due_after(time_us - 1), self)
 
-    def _make_after_all(self, turn: _Turn) -> None:
-        """Have a task do what is left of a flush."""
-        self._cache = turn.due_us = None
-        limit_us = self.route.options.flush_limit_us + int(turn.wait_s * 1e6)
-        flush = self._flush_at(turn.snapshot.now_ns, turn.began_us + limit_us)
-        flush.began_us, flush.turn_s, flush.next_us = turn.began_us, turn.wait_s, turn.next_us
-        self._finish_in_task(flush, turn.snapshot, self._tell_late(flush, turn))
-
-    async def _tell_late(self, flush: Flush, turn: _Turn) -> frozenset[int]:
-        while not turn.snapshot.look_back(ALERTS_A_SLICE):
-            await self._pause()
-        return await outcome_of(turn.cache.tell(flush, turn.snapshot.told()))
-
-    def _finish_in_task(self, flush: Flush, snapshot: Snapshot | None, outcome: Outcome | None) -> None:
-        """Have a task wait for what a flush has to wait for."""
-        work = self._finish_flush(flush, snapshot, outcome, is_sent=isinstance(self._flushing, Sent))
-        self._flushing = asyncio.get_running_loop().create_task(work)
-
-    async def _finish_flush(
-        self, flush: Flush, snapshot: Snapshot | None, outcome: Outcome | None, *, is_sent: bool
-    ) -> None:
-        """Wait for what a flush has to wait for. Without a snapshot it has not begun: there are many alerts."""
-        self._context.deadlines.add(self, flush.deadline_us)
-        try:
-            if not is_sent:
-                await self._wait_in_line(outcome)
-            if snapshot is None or outcome is None:
-                snapshot = await self._snapshot(flush.now_ns)
-                alerts = snapshot.told()
-                outcome = self.pipeline(await self._with_labels(flush, alerts), alerts)
-            owed = outcome if isinstance(outcome, frozenset) else await outcome
-            self._forget_ended(snapshot, owed, is_recorded=flush.told_of is not None)
-            self._keep_cache(flush, snapshot)
-        except NotifyError as error:
-            error.with_traceback(None)  # which holds the error itself, in a circle; the log has heard of it
-        except asyncio.CancelledError:
-            if self._is_cut_off or (not self._is_late and _is_cancelled()):
-                raise  # whoever did that sees to the rest
-            limit_s = self._limit_us() / 1e6
-            self._log_failure(
-                f"the flush did not end within {limit_s:g} s"
-                if self._is_late
-                else "CancelledError: from within"
-            )
-        except Exception as defect:  # noqa: BLE001 - the log hears of it
-            self._log_defect(defect)
-        finally:
-            self._context.deadlines.discard(self, flush.deadline_us)
-            self._flushing = None
-        self._end_flush()
-
-    async def _wait_in_line(self, outcome: Outcome | None) -> None:
-        """Before the work of a flush: to begin one takes little, so that dozens have begun in this turn."""
-        try:
-            await self._context.clock.sleep(0)
-        except asyncio.CancelledError:
-            if isinstance(outcome, Coroutine):
-                outcome.close()
-            raise
-
-    def _still_owed(
-        self, snapshot: Snapshot, owed: frozenset[int], record: Callable[[AlertResolved], None] | None
-    ) -> frozenset[int]:
-        """Those of the alerts that have ended whose end is owed; the end of the others is recorded."""
-        ended, before = snapshot.told().ended(), self._owed
-        if record is not None:
-            for alert, its_hash in zip(ended, ended.hashes, strict=True):
-                if its_hash not in before:
-                    record(AlertResolved(alert, self.told_of))
-        return owed.intersection(ended.hashes)
-
-    def _wake(self) -> None:
-        """An alert came while all others here were over, and muted. It waits as the first one of a group does."""
+    def _wait_as_new(self) -> None:
+        """Give ``group_wait`` to an alert that joins a group which has nothing but pending resolutions."""
         self.members.on_join = None
         if self.due_us is not None and not self.is_flushing and not self._is_halted:
-            self._beat_us = self._context.clock.monotonic_us() + self.route.options.group_wait_ns // 1000
-            self._context.flush_timers.put(self._beat_us, self)
+            context = self._shared.context
+            self._phase_us = context.clock.monotonic_us() + self.route.options.group_wait_ns // 1000
+            context.flush_timers.put(self._phase_us, self)
 
-    def give_up(self) -> None:
-        """Give up the flush that is under way."""
-        if self._flushing is not None:
-            self._is_late = True
-            self._cancel_flush()
+    # The flush
 
-    async def _with_labels(self, flush: Flush, alerts: Alerts) -> Flush:
-        """The flush with route labels that are texts."""
-        if not self._way.renders_labels:
-            return flush
-        steps = self._context.render_labels(flush, alerts)
-        while True:
-            try:
-                next(steps)
-            except StopIteration as end:
-                labels, problems = end.value
-                break
-            await self._pause()
-        for problem in problems:
-            attrs = {"aggrGroup": self.key, "receiver": flush.receiver, "err": problem}
-            self._context.log.error("A route label is left out", extra={"attrs": attrs})
-        return flush.replace(route_labels=labels)
+    def _begin_flush(self, now_us: int, due_us: int) -> None:
+        context = self._shared.context
+        self._flushes += 1
+        self._must_repeat = True
+        self.flushed_us = now_us
+        self._began_us = self._began_us or now_us
+        deadline_us = now_us + self.route.options.flush_limit_us + int(context.cluster_wait_s() * 1e6)
+        task = asyncio.get_running_loop().create_task(self._run_flush(due_us, deadline_us))
+        self._running = _Running(task, deadline_us)
+        context.flushing[self] = task
 
-    def _mark_muted(self, names: tuple[str, ...]) -> None:
-        self.members.muted_by = names
-        if names and self._context.recording.keep is not None:
-            self._context.recording.keep(GroupMuted(self.told_of, names))
+    async def flush(self, due_us: int, deadline_us: int) -> None:
+        """Take the alerts through the receiver's pipeline, and forget those whose resolution was notified."""
+        context = self._shared.context
+        await context.clock.pause()
+        late_us = context.clock.monotonic_us() - due_us
+        now_ns = context.clock.now_ns() - (late_us * 1000 if 0 < late_us <= LATE_MAX_US else 0)
+        if context.log.isEnabledFor(logging.DEBUG):
+            self._log(logging.DEBUG, "Flushing", alerts=len(self.members))
+        flush, snapshot = await self._prepare(now_ns, deadline_us)
+        alerts = snapshot.alerts()
+        pending = await self._shared.pipeline(flush, alerts)
+        if context.on_flushed is not None:
+            await context.on_flushed(self, flush, alerts)
+        self._forget_resolved(flush, snapshot, pending)
 
-    def _look_again(self, time_us: int) -> None:
-        if self.due_us is not None and time_us < self.due_us and not self._is_halted:
-            self._context.flush_timers.put(time_us, self)
+    async def renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
+        """See :class:`amfast.dispatch.flush.FlushedGroup`."""
+        flush, snapshot = await self._prepare(self._shared.context.clock.now_ns(), flush.deadline_us)
+        return flush, snapshot.alerts()
 
-    async def _snapshot(self, now_ns: int) -> Snapshot:
-        """The same of as many as there are."""
-        closely = self._way.has_receivers or self._context.recording.record is not None
-        while not self.members.sort(COMPARISONS_A_SLICE):
-            await self._pause()
-        snapshot = Snapshot(self.members, now_ns, make_alert)
-        while not snapshot.look(ALERTS_A_SLICE, closely):
-            await self._pause()
-        return snapshot
+    def mark_muted(self, intervals: tuple[str, ...]) -> None:
+        """See :class:`amfast.dispatch.flush.FlushedGroup`."""
+        self.members.muted_by = intervals
+        if intervals and (keep := self._shared.context.recording.keep) is not None:
+            keep(GroupMuted(self.info, intervals))
 
-    async def _pause(self) -> None:
-        async with self._context.turn:
-            await self._context.clock.sleep(0)
+    def flush_at(
+        self, now_ns: int, deadline_us: int, group: FlushedGroup, info: GroupInfo | None = None
+    ) -> Flush:
+        """A flush of this group at a wall time. It changes ``group``, and is recorded if there is an ``info``."""
+        route = self._shared.route
+        return Flush(
+            group,
+            self.members.receiver,
+            self.key,
+            self.labels,
+            route.options.repeat_interval_ns,
+            now_ns,
+            deadline_us,
+            self._began_us,
+            self.due_us,
+            route.options.labels,
+            route.active_time_intervals,
+            route.mute_time_intervals,
+            self._flushes,
+            info,
+        )
 
-    async def _renew(self, flush: Flush) -> tuple[Flush, Alerts]:
-        """The flush as it would be if it began now. After a reload no alert joins any more; it tells what it has."""
-        now_ns = self._context.clock.now_ns()
-        alerts = (await self._snapshot(now_ns)).told()
-        return await self._with_labels(self._flush_at(now_ns, flush.deadline_us), alerts), alerts
+    async def _prepare(self, now_ns: int, deadline_us: int) -> tuple[Flush, Snapshot]:
+        """Take the snapshot of the alerts, and render the route labels over them."""
+        context, has_receivers = self._shared.context, self._shared.pipeline.has_receivers
+        recording = context.recording
+        info = self._info_with_route if recording.record else self.info if recording.keep else None
+        with_texts = has_receivers or recording.record is not None
+        snapshot = await in_turns(take_snapshot(self.members, now_ns, with_texts=with_texts), context.clock)
+        flush = self.flush_at(now_ns, deadline_us, self, info)
+        if has_receivers and self.route.options.labels_are_templates:
+            labels, errors = await in_turns(context.render_labels(flush, snapshot.alerts()), context.clock)
+            flush = flush._replace(route_labels=labels)
+            for error in errors:
+                self._log(logging.ERROR, "A route label is left out", err=error)
+        return flush, snapshot
 
-    def _log_defect(self, defect: Exception) -> None:
-        """Not a failure to notify but a defect of ours: the group goes on, and the log says what it was."""
-        self._log_failure(f"{type(defect).__name__}: {defect}")
+    def _forget_resolved(self, flush: Flush, snapshot: Snapshot, pending: frozenset[int]) -> None:
+        """Remove the resolved alerts, unless they were posted again meanwhile or their resolution is pending."""
+        record = self._shared.context.recording.record if flush.group_info and snapshot.has_texts else None
+        if pending or record is not None:
+            resolved = snapshot.alerts().only_resolved()
+            if record is not None:
+                for alert, its_hash in zip(resolved, resolved.hashes, strict=True):
+                    if its_hash not in self._pending:
+                        record(AlertResolved(alert, self.info))
+            pending = pending.intersection(resolved.hashes)
+        self._pending = pending or _NONE
+        self._must_repeat = False
+        snapshot.forget_resolved(pending)
+        if pending and len(pending) == len(self.members):
+            self.members.on_join = self._wait_as_new
 
-    def _log_failure(self, text: str) -> None:
-        attrs = {"aggrGroup": self.key, "receiver": self.route.options.receiver, "err": text}
-        self._context.log.error("Flush failed, trying again at the next interval", extra={"attrs": attrs})
+    async def _run_flush(self, due_us: int, deadline_us: int) -> None:
+        """Flush, log what goes wrong, and go on with the next flush or end the group."""
+        context, running = self._shared.context, self._running
+        assert running is not None  # noqa: S101 - it is set before the task begins
+        try:
+            await self.flush(due_us, deadline_us)
+        except NotifyError as error:
+            error.with_traceback(
+                None
+            )  # The delivery has logged it, and the traceback refers to the error itself.
+        except asyncio.CancelledError:
+            if self._is_cut_off or (running.task.cancelling() and not running.is_late):
+                raise
+            limit_s = (deadline_us - (self.flushed_us or 0)) / 1e6
+            late = f"the flush did not end within {limit_s:g} s"
+            self._log_failure(late if running.is_late else "CancelledError: from within")
+        except Exception as defect:  # noqa: BLE001 - a defect must not end the group
+            self._log_failure(f"{type(defect).__name__}: {defect}")
+        finally:
+            self._running = running.due_us = None
+            del (
+                context.flushing[self],
+                running,
+            )  # A cancelled task keeps this frame, which must not refer to it.
+        self._began_us = 0
+        if self._is_halted:
+            return
+        if not self.members:
+            self.due_us = None
+            self.members.close()
+            context.on_empty(self)
+        elif self._tick_missed:
+            self._tick_missed = False
+            now_us = context.clock.monotonic_us()
+            self._begin_flush(now_us, now_us)
+
+    def _log_failure(self, why: str) -> None:
+        self._log(logging.ERROR, "Flush failed, trying again at the next interval", err=why)
+
+    def _log(self, level: int, text: str, **more: object) -> None:
+        attrs = {"aggrGroup": self.key, "receiver": self.members.receiver, **more}
+        self._shared.context.log.log(level, text, extra={"attrs": attrs}, stacklevel=2)

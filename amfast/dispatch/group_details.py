@@ -5,24 +5,20 @@ from __future__ import annotations
 from collections.abc import Generator
 
 from amfast._ext.alerts.grouping import Members
-from amfast._ext.alerts.snapshot import Snapshot
+from amfast.dispatch.flush import DetachedGroup, Flush, RenderLabels
 from amfast.dispatch.route import Route
-from amfast.model.alert import make_alert
-from amfast.model.flush import Flush, RenderLabels
+from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode
 from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock
 
-ALERTS_A_STEP = 1000
-"""Looked at before the event loop may go on: a millisecond."""
-COMPARISONS_A_STEP = 30_000
 LABELS_SHOWN_US = 5_000_000
 """For how long the labels of a route are shown as they were rendered for one of the lists."""
 
 
 class GroupDetails:
-    """Written behind the alerts. The members of the groups know it; it does not know them, so they can go at once."""
+    """Writes the JSON behind a group's alerts. It keeps no reference to a group, so that none is part of a cycle."""
 
     def __init__(self, route: Route, clock: Clock, render_labels: RenderLabels) -> None:
         self._route = route
@@ -63,13 +59,9 @@ class GroupDetails:
         shown = self._shown.get(members.values)
         if shown is None:
             route, now_ns = self._route, self._clock.now_ns()
-            while not members.sort(COMPARISONS_A_STEP):
-                yield
-            held = members.stored()  # else a flush might let them go meanwhile, and others take their rows
-            snapshot = Snapshot(members, now_ns, make_alert)
-            while not snapshot.look(ALERTS_A_STEP, closely=True):
-                yield
+            snapshot, held = yield from take_held_snapshot(members, now_ns)
             flush = Flush(
+                DetachedGroup(),
                 receiver=route.options.receiver,
                 group_key=route.group_key(labels),
                 group_labels=labels,
@@ -78,7 +70,7 @@ class GroupDetails:
                 deadline_us=now_us,
                 route_labels=route.options.labels,
             )
-            shown, _problems = yield from self._render_labels(flush, snapshot.told())
+            shown, _problems = yield from self._render_labels(flush, snapshot.alerts())
             self._shown[members.values] = shown
             del held
         return shown

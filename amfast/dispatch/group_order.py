@@ -1,4 +1,4 @@
-"""The order in which groups are listed. It is looked after when somebody asks, a slice at a time."""
+"""The order in which groups are listed. It is looked after when somebody asks, in steps."""
 
 from __future__ import annotations
 
@@ -12,13 +12,8 @@ from typing import Final
 from amfast._ext.alerts.grouping import Members
 from amfast._ext.containers.large import large_list
 from amfast.dispatch.group import Group
-from amfast.runtime.slices import batches, emptying, portions
+from amfast.runtime.slices import STEP_ITEMS, batches, emptying, portions
 
-A_SLICE: Final = 100
-"""Groups, of which the labels are compared with a dozen others each."""
-INSERTED_A_SLICE: Final = 20
-"""Groups, for each of which all behind it are moved."""
-COPIED_A_SLICE: Final = 10_000
 MERGED_SHARE: Final = 50
 """If one of so many groups is new, it is quicker to go through all than to find the place of each."""
 WEEDED: Final = 4
@@ -66,7 +61,7 @@ class GroupOrder:
                 yield
         members, size = self._members, len(self._members)
         copy: list[Members] = large_list(())
-        for some in batches(members, COPIED_A_SLICE):
+        for some in batches(members):
             if copy:
                 yield
             if members is not self._members or len(members) != size:  # somebody else has put in new ones
@@ -91,21 +86,21 @@ class GroupOrder:
         self._sorted = came
 
     def _has_many_gone(self) -> bool:
-        return self._gone > A_SLICE + len(self._members) // 2
+        return self._gone > STEP_ITEMS + len(self._members) // 2
 
     def _insert(self, new: Iterator[_Placed]) -> Iterator[None]:
         for number, (place, members) in enumerate(new, 1):
             at = bisect(self._places, place)
             self._places.insert(at, place)
             self._members.insert(at, members)
-            if number % INSERTED_A_SLICE == 0:
+            if number % STEP_ITEMS == 0:
                 yield
 
     def _merge(self, new: Iterator[_Placed]) -> Iterator[None]:
         self._gone = 0
         leaving = self._places, self._members
         runs: list[Iterator[_Placed]] = []
-        for some in portions(new, A_SLICE):
+        for some in portions(new):
             if runs:
                 yield
             runs.append(_taking(sorted(some, reverse=True)))
@@ -116,7 +111,7 @@ class GroupOrder:
             if not its.is_closed:
                 places.append(place)
                 members.append(its)
-            if number % A_SLICE == 0:
+            if number % STEP_ITEMS == 0:
                 yield
         self._places, self._members = places, members
         for old in leaving:
@@ -126,7 +121,7 @@ class GroupOrder:
 def _merged(runs: list[Iterator[_Placed]]) -> Generator[None, None, Iterator[_Placed]]:
     """All in order. To find the first of a thousand runs takes several steps."""
     begun: list[Iterator[_Placed]] = []
-    for some in portions(runs, A_SLICE):
+    for some in portions(runs):
         if begun:
             yield
         together = iter(merge(*some))

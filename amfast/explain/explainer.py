@@ -2,41 +2,49 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from heapq import nsmallest
-from typing import Final, NamedTuple, Self
+from typing import NamedTuple, Protocol, Self
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
-from amfast._ext.attempts import Sending
 from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
 from amfast.config.types import Intervals
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.dispatcher import Dispatcher
+from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
-from amfast.explain import explanation as said
-from amfast.explain.dry_run import Mutes, key_of
+from amfast.explain import explanation as ex
+from amfast.explain.dry_run import key_of
 from amfast.explain.explanation_json import as_json
 from amfast.explain.forecast import Forecast, due_us
-from amfast.explain.intervals import RouteIntervals
+from amfast.explain.intervals import muting_intervals
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.alert import NEVER_NS
-from amfast.model.flush import STAGGER
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, make_labels
+from amfast.mute.inhibition import Inhibitor
+from amfast.mute.intervals import NamedIntervals
 from amfast.mute.silences import Silences
+from amfast.notify.attempts import Attempt
 from amfast.notify.delivery import Delivery
 from amfast.notify.nflog import LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_ITEMS
 
-ALERTS_A_SLICE: Final = 2000
-"""Alerts that are looked at before the event loop gets its turn."""
-SEARCHED_A_SLICE: Final = 50
-"""The same for filters with regular expressions."""
+
+class Routing(Protocol):
+    """Has the dispatcher of the configuration in force."""
+
+    @property
+    def dispatcher(self) -> Dispatcher | None: ...
+
+    async def wait_loaded(self) -> None:
+        """Return when the stored alerts have their groups."""
+        ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +53,8 @@ class Parts:
 
     clock: Clock
     store: AlertStore
-    queries: AlertQueries
+    routing: Routing
+    inhibitor: Callable[[], Inhibitor]
     silences: Silences
     nflog: NotificationLog
     intervals: Intervals
@@ -55,9 +64,7 @@ class Parts:
     """How long this node waits for the others to notify first."""
 
 
-async def explain(
-    parts: Parts, matchers: Sequence[Matcher], limit: int
-) -> tuple[int, list[said.Explanation]]:
+async def explain(parts: Parts, matchers: Sequence[Matcher], limit: int) -> tuple[int, list[ex.Explanation]]:
     """Explain the alerts that the matchers select, at most ``limit``. Also gives how many they select.
 
     If an alert has exactly the labels that the matchers name, it is the only one. If there is none, the answer says
@@ -65,16 +72,16 @@ async def explain(
     """
     labels = _labels(matchers)
     while True:
-        await parts.queries.wait_loaded()
-        dispatcher = parts.queries.dispatcher
+        await parts.routing.wait_loaded()
+        dispatcher = parts.routing.dispatcher
         count, found = await _find(parts, matchers, labels, limit)
         explainer = _Explainer(parts)
         if found or not labels:
-            said_of = [await explainer.explanation(alert.labels, alert) for alert in found]
+            explanations = [await explainer.explanation(alert.labels, alert) for alert in found]
         else:
-            said_of = [await explainer.explanation(labels, None)]
-        if parts.queries.dispatcher is dispatcher:  # otherwise a reload has replaced the groups
-            return count, said_of
+            explanations = [await explainer.explanation(labels, None)]
+        if parts.routing.dispatcher is dispatcher:  # otherwise a reload has replaced the groups
+            return count, explanations
 
 
 async def answer(
@@ -102,12 +109,11 @@ async def _find(
     now_ns = parts.clock.now_ns()
     pairs = [(one.name, one.value) for one in matchers if one.type is MatchType.EQUAL and one.value]
     others = [one for one in matchers if (one.name, one.value) not in pairs]
-    size = SEARCHED_A_SLICE if any(matcher.pattern for matcher in others) else ALERTS_A_SLICE
     count = 0
     found: list[StoredAlert] = []
     start = -1
     while start:
-        start, some = parts.store.table.having(pairs, max(start, 0), size)
+        start, some = parts.store.table.having(pairs, max(start, 0), STEP_ITEMS)
         for alert in some:
             its_labels = alert.labels
             if its_labels == labels:
@@ -116,7 +122,7 @@ async def _find(
                 count += 1
                 found.append(alert)
         found = nsmallest(limit, found, key=lambda alert: (alert.ends_at_ns <= now_ns, alert.fingerprint))
-        await parts.clock.sleep(0)
+        await parts.clock.pause()
     return count, found
 
 
@@ -129,20 +135,21 @@ class _Explainer:
         """The time at the start of the request, for all alerts."""
         self._forecasts: dict[tuple[Group, tuple[str, ...]], Forecast] = {}
         """Forecasts by group and matching silences, because the alerts of a group share them."""
+        self._intervals = NamedIntervals(parts.intervals)
         self._log: dict[LogKey, _Logged] = {}
 
-    async def explanation(self, labels: Labels, alert: StoredAlert | None) -> said.Explanation:
+    async def explanation(self, labels: Labels, alert: StoredAlert | None) -> ex.Explanation:
         """Explain an alert, or what would happen to one with these labels."""
-        await self._parts.clock.sleep(0)
+        await self._parts.clock.pause()
         now_ns = self._now_ns
         silences = tuple(self._silences(labels, now_ns))
-        dispatcher = self._parts.queries.dispatcher
+        dispatcher = self._parts.routing.dispatcher
         routes = [] if dispatcher is None else dispatcher.root.match(labels)
         about = _About(labels, alert_hash(labels), alert is not None, now_ns, silences)
         groups = [await self._group(about, dispatcher, route) for route in routes if dispatcher]
         ends_at_ns = None if alert is None or alert.ends_at_ns >= NEVER_NS else alert.ends_at_ns
         has_ended = ends_at_ns is not None and ends_at_ns <= now_ns
-        return said.Explanation(
+        return ex.Explanation(
             now_ns=now_ns,
             labels=labels,
             fingerprint=f"{label_fingerprint(labels):016x}",
@@ -161,14 +168,14 @@ class _Explainer:
             return None
         return clock.now_ns() + (monotonic_us - clock.monotonic_us()) * 1000
 
-    def _turn(self) -> said.Turn | None:
+    def _turn(self) -> ex.Turn | None:
         peer = self._parts.peer
         if peer is None:
             return None
-        before = tuple(said.Member(*member) for member in peer.members()[: peer.position()])
-        return said.Turn(peer.name, before, int(self._parts.wait_s * (1 + STAGGER) * 1e9), peer.is_settled)
+        before = tuple(ex.Member(*member) for member in peer.members()[: peer.position()])
+        return ex.Turn(peer.name, before, int(self._parts.wait_s * (1 + STAGGER) * 1e9), peer.is_settled)
 
-    def _silences(self, labels: Labels, now_ns: int) -> Iterator[said.Silenced]:
+    def _silences(self, labels: Labels, now_ns: int) -> Iterator[ex.Silenced]:
         for silence_id in self._parts.silences.matching(labels, None):
             silence = self._parts.silences.get(silence_id)
             if silence is not None and silence.state(now_ns) != "expired":
@@ -177,34 +184,33 @@ class _Explainer:
                     min(silence.starts_at_ns, now_ns) if holds else silence.starts_at_ns,
                     silence.ends_at_ns,
                 )
-                yield said.Silenced(silence.id, *times, silence.created_by, silence.comment)
+                yield ex.Silenced(silence.id, *times, silence.created_by, silence.comment)
 
-    def _inhibited(self, labels: Labels) -> said.Inhibited | None:
-        found = self._parts.queries.mutes.inhibitor.verdict(labels)
+    def _inhibited(self, labels: Labels) -> ex.Inhibited | None:
+        found = self._parts.inhibitor().verdict(labels)
         if found is None:
             return None
         rule, source = found
         fingerprint = f"{source.fingerprint:016x}"
-        return said.Inhibited(fingerprint, source.labels, rule.name, rule.source, rule.target, rule.equal)
+        return ex.Inhibited(fingerprint, source.labels, rule.name, rule.source, rule.target, rule.equal)
 
-    async def _group(self, about: _About, dispatcher: Dispatcher, route: Route) -> said.Group:
+    async def _group(self, about: _About, dispatcher: Dispatcher, route: Route) -> ex.Group:
         group = dispatcher.group_of(route, about.labels)
         pipeline = dispatcher.pipeline_of(route)
         deliveries = pipeline.deliveries if isinstance(pipeline, Pipeline) else ()
         options, values = route.options, route.group_values(about.labels)
-        intervals = RouteIntervals(route, self._parts.intervals)
-        tellings: Sequence[said.NextNotification | None] = [None] * len(deliveries)
-        has_alert, is_restored, unsure_until_us = False, False, None
+        coming: Sequence[ex.NextNotification | None] = [None] * len(deliveries)
+        has_alert, is_restored, held_until_us = False, False, None
         if about.is_there and group is not None and isinstance(pipeline, Pipeline) and deliveries:
-            forecast = self._forecast(about, group, pipeline, intervals)
-            tellings = await forecast.tellings(about.hash)
-            rehearsal = forecast.rehearsal
-            await rehearsal.look()
-            has_alert = rehearsal.has(about.hash)
-            is_restored = about.hash in rehearsal.restored
-            unsure_until_us = rehearsal.unsure_until_us if about.hash in rehearsal.unsure else None
+            forecast = self._forecast(about, group, pipeline)
+            coming = await forecast.next_notifications(about.hash)
+            dry_run = forecast.dry_run
+            await dry_run.inspect()
+            has_alert = dry_run.has(about.hash)
+            is_restored = about.hash in dry_run.restored
+            held_until_us = dry_run.held_until_us if about.hash in dry_run.maybe_inhibited else None
         labels = route.group_labels(values)
-        return said.Group(
+        return ex.Group(
             id=id_of((route.name, values)),
             labels=labels,
             receiver=options.receiver,
@@ -216,82 +222,69 @@ class _Explainer:
             is_there=group is not None,
             has_alert=has_alert,
             is_restored=is_restored,
-            unsure_until_ns=self._wall_ns(unsure_until_us),
+            held_until_ns=self._wall_ns(held_until_us),
             flushed_at_ns=None if group is None else self._wall_ns(group.flushed_us),
             is_flushing=group is not None and group.is_flushing,
             due_at_ns=None if group is None else self._wall_ns(due_us(group, self._parts.nflog)),
-            intervals=tuple(intervals.muting(about.now_ns)),
+            intervals=tuple(muting_intervals(route, self._intervals, about.now_ns)),
             integrations=tuple(
                 self._integration(about, (route.group_key(labels), options.receiver), *its)
-                for its in zip(deliveries, tellings, strict=True)
+                for its in zip(deliveries, coming, strict=True)
             ),
         )
 
-    def _forecast(
-        self, about: _About, group: Group, pipeline: Pipeline, intervals: RouteIntervals
-    ) -> Forecast:
+    def _forecast(self, about: _About, group: Group, pipeline: Pipeline) -> Forecast:
         key = group, tuple(silence.id for silence in about.silences)
-        forecast = self._forecasts.get(key)
-        if forecast is None:
-            times = [
-                time for silence in about.silences for time in (silence.starts_at_ns, silence.ends_at_ns)
-            ]
-
-            def next_change_ns(since_ns: int) -> int | None:
-                changes = (*times, intervals.changed_ns(since_ns) or 0)
-                return min((time for time in changes if time > since_ns), default=None)
-
-            mutes = Mutes(self._parts.silences, self._parts.queries.mutes.inhibitor)
-            forecast = Forecast(group, pipeline, mutes, self._parts.clock, self._now_ns, next_change_ns)
-            self._forecasts[key] = forecast
-        return forecast
+        if key not in self._forecasts:
+            self._forecasts[key] = Forecast(group, pipeline, self._parts.clock, self._now_ns, about.hash)
+        return self._forecasts[key]
 
     def _integration(
-        self, about: _About, where: tuple[str, str], delivery: Delivery, telling: said.NextNotification | None
-    ) -> said.Integration:
+        self, about: _About, where: tuple[str, str], delivery: Delivery, coming: ex.NextNotification | None
+    ) -> ex.Integration:
         integration = delivery.integration
-        return said.Integration(
+        return ex.Integration(
             kind=integration.kind,
             index=integration.index,
             send_resolved=integration.send_resolved,
-            told=self._told(about, key_of(*where, integration), integration.send_resolved),
-            telling=telling,
+            last=self._last(about, key_of(*where, integration), integration.send_resolved),
+            next=coming,
             attempt=self._attempt(delivery.attempts.of(where[0])),
             is_refusing=delivery.breaker.room <= 0,
         )
 
-    def _attempt(self, sending: Sending | None) -> said.Attempt | None:
-        if sending is None or (began_ns := self._wall_ns(sending.began_us)) is None:
+    def _attempt(self, attempt: Attempt | None) -> ex.Attempt | None:
+        if attempt is None or (began_ns := self._wall_ns(attempt.began_us)) is None:
             return None
-        is_under_way = sending.next_us is None and sending.took_us is None
-        return said.Attempt(began_ns, is_under_way, sending.error, self._wall_ns(sending.next_us))
+        is_under_way = attempt.next_us is None and attempt.took_us is None
+        return ex.Attempt(began_ns, is_under_way, attempt.error, self._wall_ns(attempt.next_us))
 
-    def _told(self, about: _About, key: LogKey, tells_ends: bool) -> said.LastNotification | None:
+    def _last(self, about: _About, key: LogKey, send_resolved: bool) -> ex.LastNotification | None:
         known = self._log.get(key)
         if known is None:
-            known = self._log[key] = _Logged.of(self._parts.nflog.part([key], self._parts.clock), key)
+            known = self._log[key] = _Logged.of(self._parts.nflog, key)
         if about.hash in known.firing:
-            return said.LastNotification(fires=True, at_ns=known.told_at_ns)
-        if about.hash in known.resolved and tells_ends:
-            return said.LastNotification(fires=False, at_ns=known.told_at_ns)
-        return said.LastNotification(fires=True, at_ns=None) if about.hash in known.left_out else None
+            return ex.LastNotification(fires=True, at_ns=known.notified_at_ns)
+        if about.hash in known.resolved and send_resolved:
+            return ex.LastNotification(fires=False, at_ns=known.notified_at_ns)
+        return ex.LastNotification(fires=True, at_ns=None) if about.hash in known.omitted else None
 
 
 class _Logged(NamedTuple):
     """What the notification log says of a group and an integration."""
 
-    told_at_ns: int
+    notified_at_ns: int
     firing: frozenset[int]
     resolved: frozenset[int]
-    left_out: frozenset[int]
+    omitted: frozenset[int]
 
     @classmethod
     def of(cls, log: NotificationLog, key: LogKey) -> Self:
         """Read an entry of the log."""
-        entry, left_out = log.query(key), log.left_out(key)
+        entry, omitted = log.peek(key), log.omitted(key)
         if entry is None:
-            return cls(0, frozenset(), frozenset(), left_out)
-        return cls(entry.timestamp_ns, frozenset(entry.firing), frozenset(entry.resolved), left_out)
+            return cls(0, frozenset(), frozenset(), omitted)
+        return cls(entry.timestamp_ns, frozenset(entry.firing), frozenset(entry.resolved), omitted)
 
 
 class _About(NamedTuple):
@@ -302,10 +295,10 @@ class _About(NamedTuple):
     """Its hash in the notification log."""
     is_there: bool
     now_ns: int
-    silences: tuple[said.Silenced, ...]
+    silences: tuple[ex.Silenced, ...]
 
 
-def _refusals(root: Route, taker: Route, labels: Labels) -> Iterator[said.Refusal]:
+def _refusals(root: Route, taker: Route, labels: Labels) -> Iterator[ex.Refusal]:
     """The routes that were asked before one took the labels. A route is asked after those below it."""
     way: Route | None = root
     while way is not None:
@@ -313,7 +306,7 @@ def _refusals(root: Route, taker: Route, labels: Labels) -> Iterator[said.Refusa
         for child in route.children:
             mismatch = next((one for one in child.matchers if not one.matches_labels(labels)), None)
             if mismatch is not None:
-                yield said.Refusal(child.options.receiver, child.matchers, mismatch)
+                yield ex.Refusal(child.options.receiver, child.matchers, mismatch)
             elif route is not taker and taker in child.walk():
                 way = child
                 break

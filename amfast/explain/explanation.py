@@ -70,23 +70,23 @@ class Refusal:
 
 @dataclass(frozen=True, slots=True)
 class LastNotification:
-    """What a receiver was last told of the alert."""
+    """An integration's last notification of the alert."""
 
     fires: bool
     at_ns: int | None
-    """None if the receiver has had a notification without this alert since, and only its end is still to be told."""
+    """None if the receiver has had a notification without this alert since, and only its resolution is pending."""
 
 
 @dataclass(frozen=True, slots=True)
 class NextNotification:
-    """What the next flush that mentions the alert tells a receiver, if nothing changes until then."""
+    """An integration's next notification of the alert, if nothing changes until then."""
 
     fires: bool
     at_ns: int
     """When this flush begins."""
     reason: str
     earliest_ns: int | None = None
-    """The time of the flush before. It tells this already if it begins some milliseconds late."""
+    """The time of the flush before. That one sends this already if it begins some milliseconds late."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,11 +107,11 @@ class Integration:
     kind: str
     index: int
     send_resolved: bool
-    told: LastNotification | None
-    telling: NextNotification | None
+    last: LastNotification | None
+    next: NextNotification | None
     attempt: Attempt | None
     is_refusing: bool
-    """Whether it has failed for everybody lately, so that attempts wait in line."""
+    """Whether it has failed for everybody lately, so that attempts wait at the circuit breaker."""
 
     @property
     def name(self) -> str:
@@ -136,11 +136,11 @@ class Group:
     is_there: bool
     """Whether the group has alerts."""
     has_alert: bool
-    """Whether this alert is in the group. It leaves when every receiver has heard of its end."""
+    """Whether this alert is in the group. It leaves when its resolution was notified."""
     is_restored: bool
     """Whether the alert was read from disk at the start and has not been repeated since."""
-    unsure_until_ns: int | None
-    """The alert that inhibits this one may not have been heard of since the start.
+    held_until_ns: int | None
+    """The alert that inhibits this one may not have been received since the start.
 
     From this time on, it is notified in any case.
     """

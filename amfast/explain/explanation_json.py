@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from amfast.explain import explanation as said
+from amfast.explain import explanation as ex
 from amfast.explain.sentences import sentence, sentences
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
 
 
-def as_json(about: said.Explanation) -> dict[str, object]:
+def as_json(about: ex.Explanation) -> dict[str, object]:
     """One alert."""
     return {
         "endsAt": _time(about.ends_at_ns),
@@ -24,7 +24,7 @@ def as_json(about: said.Explanation) -> dict[str, object]:
     }
 
 
-def _silence(silence: said.Silenced) -> dict[str, object]:
+def _silence(silence: ex.Silenced) -> dict[str, object]:
     return {
         "comment": silence.comment,
         "createdBy": silence.created_by,
@@ -34,7 +34,7 @@ def _silence(silence: said.Silenced) -> dict[str, object]:
     }
 
 
-def _inhibited(inhibited: said.Inhibited) -> dict[str, object]:
+def _inhibited(inhibited: ex.Inhibited) -> dict[str, object]:
     return {
         "equal": list(inhibited.equal),
         "fingerprint": inhibited.fingerprint,
@@ -45,7 +45,7 @@ def _inhibited(inhibited: said.Inhibited) -> dict[str, object]:
     }
 
 
-def _turn(turn: said.Turn) -> dict[str, object]:
+def _turn(turn: ex.Turn) -> dict[str, object]:
     return {
         "after": [{"address": member.address, "name": member.name} for member in turn.before],
         "node": turn.name,
@@ -54,7 +54,7 @@ def _turn(turn: said.Turn) -> dict[str, object]:
     }
 
 
-def _group(about: said.Explanation, group: said.Group) -> dict[str, object]:
+def _group(about: ex.Explanation, group: ex.Group) -> dict[str, object]:
     return {
         "flushing": group.is_flushing,
         "groupInterval": format_duration(group.group_interval_ns),
@@ -82,8 +82,8 @@ def _group(about: said.Explanation, group: said.Group) -> dict[str, object]:
     }
 
 
-def _integration(about: said.Explanation, group: said.Group, one: said.Integration) -> dict[str, object]:
-    told, telling, attempt = one.told, one.telling, one.attempt
+def _integration(about: ex.Explanation, group: ex.Group, one: ex.Integration) -> dict[str, object]:
+    last, coming, attempt = one.last, one.next, one.attempt
     return {
         "attempt": attempt
         and {
@@ -93,14 +93,14 @@ def _integration(about: said.Explanation, group: said.Group, one: said.Integrati
             "underWay": attempt.is_under_way,
         },
         "index": one.index,
-        "lastTold": told and {"at": _time(told.at_ns), "state": _state(fires=told.fires)},
+        "lastTold": last and {"at": _time(last.at_ns), "state": _state(fires=last.fires)},
         "name": one.kind,
-        "nextTold": telling
+        "nextTold": coming
         and {
-            "at": _time(telling.at_ns),
-            "earliest": _time(telling.earliest_ns or telling.at_ns),
-            "reason": telling.reason,
-            "state": _state(fires=telling.fires),
+            "at": _time(coming.at_ns),
+            "earliest": _time(coming.earliest_ns or coming.at_ns),
+            "reason": coming.reason,
+            "state": _state(fires=coming.fires),
         },
         "sendResolved": one.send_resolved,
         "sentence": sentence(about, group, one),

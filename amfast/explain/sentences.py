@@ -42,22 +42,22 @@ def _all(about: Explanation) -> Iterator[str]:
         elif not group.integrations:
             yield f"It goes to {group.receiver}, which has no integrations and notifies nobody."
         yield from filter(None, (sentence(about, group, one) for one in group.integrations))
-    tells = any(one.telling for group in about.groups for one in group.integrations)
-    if about.turn is not None and tells:
+    is_due = any(one.next for group in about.groups for one in group.integrations)
+    if about.turn is not None and is_due:
         yield from _turn(about, about.turn)
 
 
 def sentence(about: Explanation, group: Group, one: Integration) -> str:
-    """What one integration was told of the alert, and will be told."""
+    """One integration's last and next notification of the alert."""
     name = f"{group.receiver}/{one.name}" if len(about.groups) > 1 else one.name
     if about.state == "firing":
         return _firing(about, group, one, name)
     if about.state == "resolved":
-        return f"Ended at {_time(about.ends_at_ns or about.now_ns)}; {_end(group, one, name)}."
-    if one.told is None:
+        return f"Ended at {_time(about.ends_at_ns or about.now_ns)}; {_resolution(group, one, name)}."
+    if one.last is None:
         return ""
     return (
-        f"{name} was notified{_at(one.told)} that such an alert {'fires' if one.told.fires else 'has ended'}."
+        f"{name} was notified{_at(one.last)} that such an alert {'fires' if one.last.fires else 'has ended'}."
     )
 
 
@@ -104,50 +104,50 @@ def _is_muted(about: Explanation, group: Group) -> bool:
 
 
 def _firing(about: Explanation, group: Group, one: Integration, name: str) -> str:
-    told = one.told if one.told is not None and one.told.fires else None
-    telling = one.telling
-    if telling is None:
-        return "" if told is None else f"{name} was notified{_at(told)}."
-    if told is None and _is_muted(about, group):
-        return f"{name} is notified at {_when(telling)}, if the alert fires then."
+    last = one.last if one.last is not None and one.last.fires else None
+    coming = one.next
+    if coming is None:
+        return "" if last is None else f"{name} was notified{_at(last)}."
+    if last is None and _is_muted(about, group):
+        return f"{name} is notified at {_when(coming)}, if the alert fires then."
     trouble = _trouble(about, group, one)
-    if told is None:
+    if last is None:
         is_alone = len(about.groups) == len(group.integrations) == 1
         who = "Nobody has" if is_alone and not trouble else f"{name} has not"
         fails = "" if trouble or one.attempt is None else f"; at present {name} {_attempt(one.attempt)}"
-        return f"{who} been notified yet: {trouble or _waits(about, group, telling)}{fails}."
+        return f"{who} been notified yet: {trouble or _waits(about, group, coming)}{fails}."
     if trouble:
-        return f"{name} was notified{_at(told)}; the next notification has not arrived yet: {trouble}."
-    if telling.reason == "repeat interval elapsed":
-        return f"{name} was notified{_at(told)}; this repeats at {_when(telling)}."
-    return f"{name} was notified{_at(told)}, and is again at {_when(telling)}, as the group has changed."
+        return f"{name} was notified{_at(last)}; the next notification has not arrived yet: {trouble}."
+    if coming.reason == "repeat interval elapsed":
+        return f"{name} was notified{_at(last)}; this repeats at {_when(coming)}."
+    return f"{name} was notified{_at(last)}, and is again at {_when(coming)}, as the group has changed."
 
 
-def _waits(about: Explanation, group: Group, telling: NextNotification) -> str:
-    """Why an alert that an integration has yet to hear of has to wait."""
-    at = _when(telling)
-    if group.unsure_until_ns is not None:
+def _waits(about: Explanation, group: Group, coming: NextNotification) -> str:
+    """Why an alert that an integration has not been notified of has to wait."""
+    at = _when(coming)
+    if group.held_until_ns is not None:
         return f"until {at}, this node waits for alerts that may inhibit it"
-    if telling.at_ns <= about.now_ns:
+    if coming.at_ns <= about.now_ns:
         return "the notification is being sent"
     if group.flushed_at_ns is None:
         return f"the group waits until {at}"
     return f"changes of the group are sent every {format_duration(group.group_interval_ns)}, next at {at}"
 
 
-def _end(group: Group, one: Integration, name: str) -> str:
-    """When an integration hears of the end of an alert."""
-    telling, told = one.telling, one.told
-    if told is not None and not told.fires:
-        return f"{name} was notified{_at(told)}"
+def _resolution(group: Group, one: Integration, name: str) -> str:
+    """When an integration is notified of an alert's resolution."""
+    coming, last = one.next, one.last
+    if last is not None and not last.fires:
+        return f"{name} was notified{_at(last)}"
     if not one.send_resolved:
         return f"{name} gets no notifications of ends"
-    if telling is not None and one.attempt is not None:
-        what = "it does not know yet that the alert fired" if telling.fires else "it does not know yet"
+    if coming is not None and one.attempt is not None:
+        what = "it does not know yet that the alert fired" if coming.fires else "it does not know yet"
         return f"{name} {_attempt(one.attempt)}, so {what}"
-    if telling is not None:
-        return f"{name} is notified at {_when(telling)}"
-    if told is not None:
+    if coming is not None:
+        return f"{name} is notified at {_when(coming)}"
+    if last is not None:
         return f"{name} is notified when nothing mutes the alert any more"
     return f"{name} was never notified of it" if group.has_alert else f"{name} has no notification to come"
 
@@ -170,7 +170,7 @@ def _trouble(about: Explanation, group: Group, one: Integration) -> str:
 
 def _is_for_others(about: Explanation, group: Group, one: Integration) -> bool:
     """Whether a flush is under way that does not mention this alert."""
-    return group.is_flushing and one.telling is not None and one.telling.at_ns > about.now_ns
+    return group.is_flushing and one.next is not None and one.next.at_ns > about.now_ns
 
 
 def _attempt(attempt: Attempt) -> str:
@@ -201,8 +201,8 @@ def _turn(about: Explanation, turn: Turn) -> Iterator[str]:
 # Wording
 
 
-def _at(told: LastNotification) -> str:
-    return " before" if told.at_ns is None else f" at {_time(told.at_ns)}"
+def _at(last: LastNotification) -> str:
+    return " before" if last.at_ns is None else f" at {_time(last.at_ns)}"
 
 
 def _names(members: Sequence[Member]) -> str:
@@ -216,9 +216,9 @@ def _alert(labels: Labels) -> str:
     return labels.get("alertname", "") + (f"{{{others}}}" if others else "")
 
 
-def _when(telling: NextNotification) -> str:
-    early = "" if telling.earliest_ns is None else f"{_time(telling.earliest_ns)} or "
-    return early + _time(telling.at_ns)
+def _when(coming: NextNotification) -> str:
+    early = "" if coming.earliest_ns is None else f"{_time(coming.earliest_ns)} or "
+    return early + _time(coming.at_ns)
 
 
 def _time(time_ns: int) -> str:

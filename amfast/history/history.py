@@ -24,7 +24,7 @@ from amfast.history.event_format import EventFormatter, number_of
 from amfast.history.files import ASIDE
 from amfast.history.query import HistoryQuery, NoHistory
 from amfast.history.store import Store, Written
-from amfast.model.flush import GroupName
+from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode_in_parts
 from amfast.model.metric import Family, Kind, single
 from amfast.model.silence import Silence

@@ -1,4 +1,4 @@
-"""The alerts of a flush, as those see them who tell of them."""
+"""The alerts of a flush, as stages and receivers see them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ T = TypeVar("T")
 
 
 class AlertsJson(Protocol):
-    """What the message of a webhook says of alerts (docs/alertmanager/notify.md, Webhook), written some at a time."""
+    """The JSON of the alerts in a webhook message (docs/alertmanager/notify.md, Webhook), written some at a time."""
 
     def go_on(self, most: int, /) -> bool:
         """Write about so many bytes more; True when all is written."""
@@ -39,7 +39,7 @@ Make = Callable[[dict[str, str], dict[str, str], Moment, Moment | None, str, int
 
 
 class AlertsMade(Protocol[T]):
-    """What is made of each alert, some at a time."""
+    """Makes an object of each alert, some at a time."""
 
     def go_on(self, most: int, /) -> bool:
         """Make as many more as have about so many labels and annotations; True when all are made."""
@@ -58,35 +58,33 @@ class AlertsMade(Protocol[T]):
 
 
 Asked = Sequence[tuple[int, int]]
-"""The places of alerts, and for each a number that no other label set has, by which something can be remembered."""
+"""The positions of alerts, each with a key for caches that no other label set has."""
 
 
 class Alerts(Protocol):
-    """Alerts in group order, as they were when the flush began. Nothing of them changes.
+    """Alerts in group order, as they were when the flush began. They never change."""
 
-    Values of the alerts are made for those only who go through them.
-    """
+    @property
+    def now_ns(self) -> int:
+        """The wall time at which the alerts were taken, and which decides whether one is resolved."""
+        ...
 
     def __len__(self) -> int: ...
 
     def __iter__(self) -> Iterator[Alert]:
-        """Make them, one after the other; those that fire have no end."""
-        ...
-
-    def has_marked(self, marks: int, /) -> bool:
-        """Whether one of them has one of the marks."""
+        """Make an object of each alert. A firing one has no end."""
         ...
 
     def marked(self, start: int, count: int, marks: int, /) -> Asked:
-        """Those with one of the marks among ``count`` alerts from ``start``, while the flush goes on."""
+        """The alerts that have one of the marks, among ``count`` from ``start``. Valid only during the flush."""
         ...
 
-    def labels_at(self, place: int, /) -> Labels:
-        """The labels of one of them, while the flush goes on."""
+    def labels_at(self, position: int, /) -> Labels:
+        """The labels of one alert. Valid only during the flush."""
         ...
 
-    def without(self, gone: list[int], /) -> Alerts:
-        """All but those at these places, which are in order."""
+    def without(self, positions: list[int], /) -> Alerts:
+        """All alerts but those at these positions, which must be in order."""
         ...
 
     def first(self, count: int, /) -> Alerts: ...
@@ -94,29 +92,29 @@ class Alerts(Protocol):
     def still_firing(self) -> Alerts: ...
 
     def begun_before(self, time_ns: int, /) -> list[int]:
-        """The places of those that are said to have begun before."""
+        """The positions of the alerts that start before a time."""
         ...
 
-    def heard(self, since_ns: int, also: Container[int], /) -> Alerts:
-        """Those that somebody has told of since, and those whose hash is in ``also``.
+    def received_since(self, since_ns: int, also: Container[int], /) -> Alerts:
+        """The alerts that were received since a time, and those whose hash is in ``also``.
 
-        What this process was told counts, whatever the clock said then.
+        Every alert that was posted to this process counts, whatever the clock showed then.
         """
         ...
 
     @property
     def hashes(self) -> tuple[int, ...]:
-        """What log entries call the alerts."""
+        """The hashes by which the notification log names the alerts."""
         ...
 
     @property
     def firing(self) -> tuple[int, ...]:
-        """The hashes of those that fire."""
+        """The hashes of the firing alerts."""
         ...
 
     @property
     def resolved(self) -> tuple[int, ...]:
-        """The hashes of the others."""
+        """The hashes of the resolved alerts."""
         ...
 
     def json(self) -> AlertsJson: ...

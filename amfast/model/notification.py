@@ -1,25 +1,15 @@
-"""What a receiver is handed to send, and how it says that sending failed."""
+"""The notification that an integration gets, and the error by which it reports a failed attempt."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
 from contextvars import ContextVar
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
-from typing import Any, Final, Literal, Protocol, runtime_checkable
+from typing import Final, Literal, Protocol
 
-from amfast._ext.notification import Notification
-
-__all__ = [
-    "ANSWER_S",
-    "Begun",
-    "FailureReason",
-    "Integration",
-    "Notification",
-    "NotifyError",
-    "PromptIntegration",
-    "receiver_seen",
-]
+from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
 
 FailureReason = Literal[
     "other",
@@ -32,20 +22,47 @@ FailureReason = Literal[
 ]
 
 
+@dataclass(slots=True, eq=False)
+class Notification:
+    """One flush of one group to one integration. All attempts get the same object, and leave notes in it."""
+
+    receiver: str
+    group_key: str
+    group_labels: Labels
+    route_labels: Labels
+    alerts: Alerts
+    reason: str
+    external_url: str
+    now_ns: int
+    """The time of the flush."""
+    kept: dict[str, str] = field(default_factory=dict)
+    """What the integration stores in the notification log for the group's next notification."""
+    done: set[str] = field(default_factory=set)
+    """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
+    secrets: set[str] = field(default_factory=set, repr=False)
+    """Secrets that templates have rendered, which errors must not show."""
+    trouble: str = ""
+    """A warning for the log about an attempt that has succeeded nevertheless. It shows no secret."""
+
+    def of(self, alerts: Alerts) -> Notification:
+        """The same notification with other alerts."""
+        return replace(self, alerts=alerts)
+
+
 @lru_cache(1_000)
 def receiver_seen(name: str) -> str:
-    """The name of a receiver as notifications tell it: as Go's ``regexp.QuoteMeta`` quotes it."""
+    """The name of a receiver in notifications, quoted as Go's ``regexp.QuoteMeta`` quotes it."""
     return re.sub(r"[\\.+*?()|\[\]{}^$]", r"\\\g<0>", name)
 
 
 ANSWER_S: Final[ContextVar[float]] = ContextVar("answer_s", default=60.0)
-"""How long whoever is asked in this attempt may take to answer, where the configuration sets no limit."""
+"""How long a server may take in this attempt to answer, where the configuration sets no limit."""
 
 
 class NotifyError(Exception):
     """An attempt that failed. ``retry`` says whether trying again can help; the text shows no secret.
 
-    ``after_s`` is how long the other side wants to be left alone before that.
+    ``after_s`` is how long the server asks us to wait before a retry.
     """
 
     def __init__(
@@ -75,31 +92,4 @@ class Integration(Protocol):
 
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
-        ...
-
-
-class Begun(Protocol):
-    """An attempt that no task waits for."""
-
-    def wait(self) -> object:
-        """Tell nobody any more what becomes of it: somebody waits."""
-        ...
-
-
-@runtime_checkable
-class PromptIntegration(Integration, Protocol):
-    """One that may send without a task, while nothing unusual happens."""
-
-    def begin(
-        self, notification: Notification, answer_s: float, on_end: Callable[[bool], None]
-    ) -> Begun | None:
-        """Make one attempt at once; None where something has to be waited for but the answer.
-
-        ``answer_s`` is what :data:`ANSWER_S` says elsewhere. ``on_end`` is told once whether the attempt has worked. If
-        it has not, or nobody can tell yet, :meth:`notify` finds out.
-        """
-        ...
-
-    async def notify(self, notification: Notification, begun: Any = None) -> None:  # noqa: ANN401 - its own
-        """Make one attempt, or wait for what :meth:`begin` has made of the same one. Raises NotifyError."""
         ...

@@ -247,7 +247,7 @@ class Inhibitor:
         return found
 
     def verdicts(
-        self, labels_at: Callable[[int], Labels], asked: Sequence[tuple[int, int]]
+        self, labels_at: Callable[[int], Labels], asked: Sequence[tuple[int, int]], now_ns: int
     ) -> list[Verdict | None]:
         """As :meth:`verdict`, of each of many alerts that are named by places and keys.
 
@@ -255,7 +255,7 @@ class Inhibitor:
         """
         if self._undecided and self._clock.monotonic_us() < self._waits_until_us:
             raise LongSearchError
-        now_ns, known = self._clock.now_ns(), self._known.get
+        known = self._known.get
         found: list[Verdict | None] = []
         for place, key in asked:
             its = known(key)
@@ -292,19 +292,6 @@ class Inhibitor:
             if found is not None:
                 return first, found
         return NOTHING
-
-    def targets_of(self, keys: Iterable[int]) -> set[Targets] | None:
-        """What the answers are about that were given about the alerts with these keys. None if that is forgotten.
-
-        The answers stay the same while :meth:`expire` says True, the versions do not grow, and :attr:`forgotten` does
-        not.
-        """
-        found: set[Targets] = set()
-        for its in map(self._known.get, keys):
-            if its is None:
-                return None
-            found.update(its)
-        return found
 
     def _look_up(self, labels: Labels, key: int | None) -> tuple[Targets, ...]:
         """What is the same for other targets. That does not depend on time."""

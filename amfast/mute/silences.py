@@ -155,6 +155,10 @@ class Silences:
             self._steady_ns = now_ns, until_ns
         return until_ns
 
+    def next_change_ns(self, silence_ids: Iterable[str], since_ns: int) -> int | None:
+        """The first time after ``since_ns`` at which one of these silences begins or ends."""
+        return next_change_ns(filter(None, map(self._by_id.get, silence_ids)), since_ns)
+
     def _shown(self) -> Iterator[SilenceRecord]:
         return (stored for stored in self._by_id.values() if not self._is_past(stored))
 

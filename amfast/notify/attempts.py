@@ -1,53 +1,87 @@
-"""How sending through an integration goes, as the API shows it: the last attempt, or a failure that goes on.
+"""The state of an integration as the API shows it: its last attempt, or a failure that goes on.
 
-Many groups send through one integration, and what works for one may fail for another for ever, as a template does that
-its alerts are not made for. So a failure is shown, whatever works for others, until its group got through or has
-nothing left to say.
+Many groups notify through one integration. One of them may fail for ever while the others succeed, for example when
+a template does not fit its alerts. So a failure is shown until its own group has delivered or has nothing left to send.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Final
 
-from amfast._ext.attempts import PlainAttempts, Sending
 from amfast.config.types import IntegrationConfig
 from amfast.model.flush_alerts import Alerts
 
 FAILING_MAX: Final = 16
-"""Groups whose failures are remembered, of each integration: those that failed last."""
+"""An integration remembers the failures of this many groups, those that failed last."""
 OVERDUE_US: Final = 120_000_000
-"""After its time, how long the next attempt of a group may take to begin; if none does, the group is gone or muted."""
+"""If the next attempt of a group is overdue by this much, the group is gone or muted, and its failure is not shown."""
 
 
-class Attempts(PlainAttempts):
-    """What is known of one integration."""
+@dataclass(slots=True, eq=False)
+class Attempt:
+    """The latest attempt to deliver one notification. Times are monotonic."""
+
+    number: int = 0
+    """Attempts are numbered from 1; before the first this is 0."""
+    began_us: int | None = None
+    took_us: int | None = None
+    """None while there is no answer."""
+    error: str = ""
+    """The error of the last attempt that has ended; empty if it succeeded."""
+    next_us: int | None = None
+    """When the next attempt is due, if that is known; None while one is under way."""
+
+
+class Attempts:
+    """The attempts of one integration, by group key."""
+
+    def __init__(self) -> None:
+        self._last: Attempt | None = None
+        self._failing: dict[str, Attempt] = {}
+        """The group that has failed last comes last."""
+        self._under_way: dict[str, tuple[Attempt, Alerts | None]] = {}
+
+    def begin(self, group_key: str, attempt: Attempt, now_us: int, alerts: Alerts | None = None) -> None:
+        """Note that an attempt begins. If the group's last notification has failed, its error stays on show."""
+        attempt.began_us, attempt.took_us, attempt.next_us = now_us, None, None
+        attempt.number += 1
+        self._last = attempt
+        self._under_way[group_key] = attempt, alerts
+        if group_key in self._failing:
+            attempt.error = self._failing[group_key].error
+            self._failing[group_key] = attempt
 
     def fail(
-        self, group_key: str, sending: Sending, error: str, next_us: int | None, *, is_over: bool = False
+        self, group_key: str, attempt: Attempt, error: str, next_us: int | None, *, is_given_up: bool = False
     ) -> None:
-        """The last attempt has failed, and the next one is due then; if it is over, with other alerts."""
-        sending.error, sending.next_us = error, next_us
-        if is_over:
+        """Note that an attempt has failed, and when the next is due."""
+        attempt.error, attempt.next_us = error, next_us
+        if is_given_up:
             self._under_way.pop(group_key, None)
         self._failing.pop(group_key, None)
-        self._failing[group_key] = sending
+        self._failing[group_key] = attempt
         if len(self._failing) > FAILING_MAX:
             del self._failing[next(iter(self._failing))]
 
-    def of(self, group_key: str) -> Sending | None:
-        """What is being sent of a group, or has failed; None if there is nothing left to say, or it is forgotten."""
+    def settle(self, group_key: str) -> None:
+        """Note that a group has nothing left to send."""
+        self._under_way.pop(group_key, None)
+        self._failing.pop(group_key, None)
+
+    def of(self, group_key: str) -> Attempt | None:
+        """The attempt of a group that is under way or has failed; None if there is none, or it is forgotten."""
         under_way = self._under_way.get(group_key)
         return self._failing.get(group_key) if under_way is None else under_way[0]
 
-    def telling(self, group_key: str) -> Alerts | None:
-        """The alerts of a group that a receiver is being told of, or is tried again to be."""
+    def alerts_under_way(self, group_key: str) -> Alerts | None:
+        """The alerts of a group's notification that is being sent or will be retried."""
         under_way = self._under_way.get(group_key)
-        alerts: Alerts | None = None if under_way is None else under_way[1]
-        return alerts
+        return None if under_way is None else under_way[1]
 
-    def shown(self, now_us: int) -> Sending | None:
-        """The last attempt of those groups that go on to fail, or else of all; None if there was none."""
+    def shown(self, now_us: int) -> Attempt | None:
+        """The latest attempt of the groups that keep failing, or else of all groups; None if there was none."""
         failing = [
             one for one in self._failing.values() if one.next_us is None or one.next_us > now_us - OVERDUE_US
         ]
@@ -58,7 +92,7 @@ Known = tuple[IntegrationConfig, Attempts]
 
 
 def carried_over(integrations: Sequence[IntegrationConfig], before: Sequence[Known]) -> Sequence[Known]:
-    """What is known of a receiver's integrations after a reload: of those that are what they were, all as before."""
+    """A receiver's integrations after a reload. Those whose configuration has not changed keep their attempts."""
     left = list(before)
     found = []
     for config in integrations:

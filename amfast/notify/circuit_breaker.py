@@ -1,9 +1,9 @@
-"""When an attempt to send may begin, so that a dead receiver delays no other.
+"""Decides when an attempt may begin, so that a dead receiver delays no other.
 
-Thousands of groups may have something to say to one receiver that refuses, fails or hangs. If all of them tried as
-often as each alone would, the node would do little else. So every integration has a circuit breaker: it trips when
-none of the last attempts worked, and then the attempts wait in line. Of all tripped ones of the node, each in its turn,
-one attempt begins every few milliseconds. The first that works resets its breaker for all that wait at it.
+Thousands of groups may notify one receiver that refuses, fails or hangs. If each retried as often as it would alone,
+the node would do little else. So every integration has a circuit breaker. It trips when none of the last attempts has
+succeeded, and further attempts then wait in its queue. The tripped breakers of a node take turns to admit one attempt
+every few milliseconds. The first success resets a breaker for all that wait at it.
 """
 
 from __future__ import annotations
@@ -13,121 +13,143 @@ from collections import deque
 from collections.abc import Awaitable
 from typing import Final
 
-from amfast._ext.attempts import PlainBreaker, PlainBreakers
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import at_once
 
 FREE: Final = 100
-"""Attempts that may begin after the last one that worked, before the breaker trips."""
+"""A breaker trips when this many attempts have begun since the last success."""
 SPACING_US: Final = 5_000
-"""Between two attempts at tripped breakers."""
+"""The time between two attempts at tripped breakers."""
 UNDER_WAY_MAX: Final = 2_000
-"""Attempts of the whole node, each with a connection, beyond which none begins at a tripped breaker."""
+"""With this many attempts under way, each of which has a connection, tripped breakers admit no more."""
 
 
-class CircuitBreakers(PlainBreakers):
+class CircuitBreakers:
     """All circuit breakers of a node."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
-        self.waited_at: dict[CircuitBreaker, None]
+        self.under_way = 0
+        """How many attempts have begun and not ended."""
+        self._queued: dict[CircuitBreaker, None] = {}
+        """The breakers at which attempts wait. The one whose turn it is comes first."""
         self._next_us = 0
-        """Monotonic time before which no attempt begins at a tripped one."""
+        """Before this monotonic time, tripped breakers admit no attempt."""
         self._timer: Timer | None = None
         self._timer_us = 0
 
     def breaker(self) -> CircuitBreaker:
-        """A new one."""
+        """Make the breaker of another integration."""
         return CircuitBreaker(self)
 
-    def wait_at(self, breaker: CircuitBreaker) -> None:
-        """Have the breaker looked at, now and as long as somebody waits at it."""
-        self.waited_at.setdefault(breaker)
+    def watch(self, breaker: CircuitBreaker) -> None:
+        """Admit attempts at a breaker for as long as some wait there."""
+        self._queued.setdefault(breaker)
         now_us = self._clock.monotonic_us()
-        self._look_in(now_us, now_us if breaker.room > 0 else max(self._next_us, now_us))
+        self._admit_by(now_us, now_us if breaker.room > 0 else max(self._next_us, now_us))
 
-    def make_room(self) -> None:
-        """An attempt is under way no longer, so that another may begin."""
-        if self._timer is None:
+    def on_attempt_ended(self) -> None:
+        """Count one attempt less, which may make room for another."""
+        self.under_way -= 1
+        if self._queued and self._timer is None:
             now_us = self._clock.monotonic_us()
-            self._look_in(now_us, max(self._next_us, now_us))
+            self._admit_by(now_us, max(self._next_us, now_us))
 
-    def _look_in(self, now_us: int, at_us: int) -> None:
-        """Have a turn, at this monotonic time or before. Nobody puts a turn off, or a crowd would for ever."""
+    def _admit_by(self, now_us: int, at_us: int) -> None:
+        """Set the timer to a monotonic time. It is never put off, or steady attempts would do so for ever."""
         if self._timer is not None:
             if self._timer_us <= at_us:
                 return
             self._timer.cancel()
         self._timer_us = at_us
-        self._timer = self._clock.call_later((at_us - now_us) / 1e6, self._turn)
+        self._timer = self._clock.call_later((at_us - now_us) / 1e6, self._admit)
 
     def _next_tripped(self) -> CircuitBreaker | None:
-        """Whose turn it is: with too many attempts under way, only where there is none may one begin."""
+        """The breaker whose turn it is. With too many attempts under way, it must be one that has none of them."""
         if self.under_way < UNDER_WAY_MAX:
-            return next(iter(self.waited_at), None)
-        return next((breaker for breaker in self.waited_at if not breaker.under_way), None)
+            return next(iter(self._queued), None)
+        return next((breaker for breaker in self._queued if not breaker.under_way), None)
 
-    def _turn(self) -> None:
+    def _admit(self) -> None:
         self._timer = None
         left = at_once((self._clock.monotonic_us() - self._timer_us) / 1e6)
-        for breaker in list(self.waited_at):
-            left -= breaker.let_in(min(breaker.room, left))
-            if not breaker.is_waited_at:
-                del self.waited_at[breaker]
+        for breaker in list(self._queued):
+            left -= breaker.admit(min(breaker.room, left))
+            if not breaker.has_queue:
+                del self._queued[breaker]
         now_us = self._clock.monotonic_us()
         tripped = self._next_tripped() if now_us >= self._next_us else None
         if tripped is not None:
             self._next_us = now_us + SPACING_US
-            del self.waited_at[tripped]
+            del self._queued[tripped]
             tripped.probe()
-            if tripped.is_waited_at:
-                self.waited_at[tripped] = None
-        if any(breaker.room > 0 for breaker in self.waited_at):
-            self._look_in(now_us, now_us)
-        elif self._next_tripped() is not None:  # else who ends an attempt makes room for the next
-            self._look_in(now_us, max(self._next_us, now_us + SPACING_US // 5))
+            if tripped.has_queue:
+                self._queued[tripped] = None
+        if any(breaker.room > 0 for breaker in self._queued):
+            self._admit_by(now_us, now_us)
+        elif self._next_tripped() is not None:  # Otherwise the end of an attempt sets the timer.
+            self._admit_by(now_us, max(self._next_us, now_us + SPACING_US // 5))
 
 
-class CircuitBreaker(PlainBreaker):
-    """Of one integration."""
+class CircuitBreaker:
+    """The circuit breaker of one integration."""
 
     def __init__(self, breakers: CircuitBreakers) -> None:
-        super().__init__(breakers, FREE, deque())
-        self._line: deque[asyncio.Future[None]]
+        self._breakers = breakers
+        self._queue: deque[asyncio.Future[None]] = deque()
         self._is_too_long = False
-        """Whether the first in line was given up since the last probe."""
+        """Whether the first in the queue was given up since the last probe."""
+        self.room = FREE
+        """How many attempts may begin before the breaker trips; not positive once it has."""
+        self.under_way = 0
 
     @property
-    def is_waited_at(self) -> bool:
-        while self._line and self._line[0].done():  # given up
-            self._line.popleft()
+    def has_queue(self) -> bool:
+        """Whether an attempt waits here."""
+        while self._queue and self._queue[0].done():  # Its flush has reached the deadline.
+            self._queue.popleft()
             self._is_too_long = True
-        while self._line and self._line[-1].done():  # cut off
-            self._line.pop()
-        return bool(self._line)
+        while self._queue and self._queue[-1].done():  # A reload or a stop has cut its flush off.
+            self._queue.pop()
+        return bool(self._queue)
 
-    def turn(self) -> Awaitable[object] | None:
-        """Something to wait for until an attempt may begin; None if it may at once."""
-        if self.lets_in_at_once:
+    def admission(self) -> Awaitable[object] | None:
+        """What to await until an attempt may begin; None if it may begin now."""
+        if self.room > 0 and not self._queue:
             return None
-        mine = asyncio.get_running_loop().create_future()
-        self._line.append(mine)
-        self._breakers.wait_at(self)
-        return mine
+        admitted = asyncio.get_running_loop().create_future()
+        self._queue.append(admitted)
+        self._breakers.watch(self)
+        return admitted
+
+    def begin(self) -> None:
+        """Count an attempt that begins."""
+        self.room -= 1
+        self.under_way += 1
+        self._breakers.under_way += 1
+
+    def end(self, *, is_delivered: bool) -> None:
+        """Count an attempt that has ended. A success resets the breaker."""
+        self.under_way -= 1
+        self._breakers.on_attempt_ended()
+        if is_delivered:
+            self.room = FREE
+            if self._queue and self.has_queue:
+                self._breakers.watch(self)
 
     def probe(self) -> None:
-        """Let one begin, to see whether the receiver is back.
+        """Admit one attempt, to see whether the receiver is back.
 
-        In a line that is longer than a flush may take, that is the last: the first would not live to hear the answer.
+        If the queue is longer than a flush may take, the last is admitted: the first would be given up unanswered.
         """
-        if self.is_waited_at:
-            (self._line.pop() if self._is_too_long else self._line.popleft()).set_result(None)
+        if self.has_queue:
+            (self._queue.pop() if self._is_too_long else self._queue.popleft()).set_result(None)
         self._is_too_long = False
 
-    def let_in(self, count: int) -> int:
-        """Let some of those that wait begin; returns how many did."""
-        let_in = 0
-        while let_in < count and self.is_waited_at:
-            self._line.popleft().set_result(None)
-            let_in += 1
-        return let_in
+    def admit(self, count: int) -> int:
+        """Admit up to ``count`` attempts from the queue, and give their number."""
+        admitted = 0
+        while admitted < count and self.has_queue:
+            self._queue.popleft().set_result(None)
+            admitted += 1
+        return admitted

@@ -1,7 +1,7 @@
-"""What a process does not know that began without the alerts of an earlier life.
+"""Holds back alerts that may be inhibited, after a start without saved alerts.
 
-It hears every alert that fires again within the time after which senders repeat them, but in any order. So for so long,
-an old alert that a rule could inhibit may only seem to be free, as nobody has heard of its source yet.
+Prometheus repeats every firing alert within two minutes, but in any order. Until then an old alert that a rule could
+inhibit may only seem to be free, because the inhibiting alert has not been received yet.
 """
 
 from __future__ import annotations
@@ -12,43 +12,38 @@ from typing import Final
 
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
-from amfast.notify.stages import ALERTS_A_SLICE, Marks
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_ITEMS
 
 REPEATED_S: Final = 120.0
-"""Within this Prometheus repeats what fires, with its defaults."""
-_NOTHING: frozenset[int] = frozenset()
+"""With its defaults, Prometheus repeats a firing alert within this time."""
 
 
 @dataclass(frozen=True, slots=True)
 class ColdStart:
-    """Which alerts are not to be told of yet."""
+    """Knows which alerts must not be notified yet."""
 
     clock: Clock
     began_ns: int
-    """Wall time from which this process has heard everything that begins."""
+    """The wall time from which this process has received every alert that begins."""
     until_us: int
-    """Monotonic time at which it has heard everything that fires."""
-    marks: Marks
+    """The monotonic time by which it has received every alert that fires."""
+    marks: Callable[[], int]
+    """Gives the marks of which an alert has one if a rule may inhibit it."""
     can_be_inhibited: Callable[[Labels], bool]
-    """Whether there is a rule for alerts with these labels."""
+    """Says whether a rule has alerts with these labels as its target."""
 
     @property
     def is_over(self) -> bool:
         return self.clock.monotonic_us() >= self.until_us
 
-    async def among(self, alerts: Alerts) -> frozenset[int]:
-        """The hashes of those that fire and whose source may not have been heard yet."""
+    async def maybe_inhibited(self, alerts: Alerts) -> frozenset[int]:
+        """The hashes of the firing alerts whose inhibiting alert may not have been received yet."""
         old = frozenset(alerts.begun_before(self.began_ns))
-        found: list[int] = []
-        for start in range(0, len(alerts) if old else 0, ALERTS_A_SLICE):
-            if start:
-                await self.clock.sleep(0)
-            for place, _ in alerts.marked(start, ALERTS_A_SLICE, self.marks()):
-                if place in old and self.can_be_inhibited(alerts.labels_at(place)):
-                    found.append(place)
-        return (
-            frozenset(map(alerts.hashes.__getitem__, found)).intersection(alerts.firing)
-            if found
-            else _NOTHING
-        )
+        found: set[int] = set()
+        for start in range(0, len(alerts) if old else 0, STEP_ITEMS):
+            await self.clock.pause()
+            for position, _ in alerts.marked(start, STEP_ITEMS, self.marks()):
+                if position in old and self.can_be_inhibited(alerts.labels_at(position)):
+                    found.add(alerts.hashes[position])
+        return frozenset(found.intersection(alerts.firing) if found else ())

@@ -1,126 +1,202 @@
-"""The way of a flush to one integration: wait one's turn, ask the log, send with retries, write the log."""
+"""Delivers a flush to one integration: deduplicate, notify with retries, and write the notification log."""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 
 from amfast._ext.codec.pb import EntryFields
-from amfast._ext.delivery import PendingNotification, Telling
-from amfast.events import Notified
-from amfast.model.flush import STAGGER, Flush
+from amfast.dispatch.flush import Flush
+from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
-from amfast.model.notification import Notification
-from amfast.notify.cached_flush import CachedFlush, cache_of
+from amfast.model.notification import Integration, Notification
+from amfast.notify.attempts import Attempts
+from amfast.notify.dedup import FIRST, reason_to_notify
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
-from amfast.notify.retries import RetryingDelivery
+from amfast.notify.retries import Due, Retries
+from amfast.runtime.tracing import Attribute
 
-Renew = Callable[[Flush], Awaitable[tuple[Flush, Alerts]]]
-"""Gives a flush and its alerts as they are now."""
+Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
+"""Gives a flush, and those of its alerts that pass the stages, as they are now."""
 
 
-class Delivery(RetryingDelivery):
+class Delivery:
     """One integration's part of the pipeline."""
 
-    async def _wait_for_turn(
-        self, flush: Flush, alerts: Alerts, renew: Renew | None, wait_s: float
-    ) -> frozenset[int]:
-        """The peers before us in the order get their time to send and to tell us of it.
+    def __init__(self, integration: Integration, context: DeliveryContext, attempts: Attempts) -> None:
+        self.integration = integration
+        self.attempts = attempts
+        self.breaker = context.breakers.breaker()
+        self._context = context
 
-        Who then has something to say looks again a little later whether it still has: what it saw before may be older
-        than what the others have told meanwhile. Nobody speaks for that reason alone.
+    async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> frozenset[int]:
+        """Notify if that is due, and give the pending resolutions. Raises NotifyError when the attempts are given up.
+
+        A node that has waited for its peers waits ``stagger_s`` longer and takes the alerts anew, because its own may
+        be older than what the peers have notified meanwhile.
         """
-        clock = self.context.clock
-        waited_s = (clock.monotonic_us() - flush.began_us) / 1e6 if flush.began_us else 0.0
-        await clock.sleep(max(wait_s - waited_s, 0.0))
-        news = self._news(flush, alerts)
-        if news is not None and renew is not None:
-            await clock.sleep(wait_s * STAGGER)
-            flush, alerts = await renew(flush)
-            news = self._news(flush, alerts)
-        if news is None:
-            return self._end(flush)
-        return await self.tell(self._telling(flush, alerts, news, renew))
+        context, key = self._context, self._key(flush)
+        await context.clock.pause()
+        due = self._deduplicate(key, flush, alerts)
+        if due is not None and stagger_s:
+            await context.clock.sleep(stagger_s)
+            flush, alerts = await renew(flush, alerts)
+            due = self._deduplicate(key, flush, alerts)
+        while due is not None and not await self._notify(flush, due):
+            flush, alerts = await renew(flush, alerts)
+            due = self._deduplicate(key, flush, alerts)
+        self.attempts.settle(flush.group_key)
+        context.nflog.partial.pop(key, None)
+        if due is not None and due.resolved and (on_disk := context.nflog.settled()) is not None:
+            await (
+                on_disk
+            )  # The group is about to forget the resolved alerts, and a crash must not lose the entry too.
+        return context.nflog.pending_resolved.of(key)
 
-    async def tell(self, telling: Telling) -> frozenset[int]:
-        """Notify, and write the log. Who is about to try again looks again if somebody else has written it."""
-        while telling.notification is not None and not await self._retry(telling):
-            flush, alerts, renew = telling.flush, telling.alerts, telling.renew
-            if renew is not None:
-                flush, alerts = await renew(flush)
-            news = self._news(flush, alerts)
-            if news is None:
-                return self._end(flush)
-            telling = self._telling(flush, alerts, news, renew)
-        settled = self._succeed(telling)
-        return self.owed(telling.flush) if settled is None else await self._settle(telling.flush, settled)
+    def keep_pending(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        """Remember the muted alerts that were notified as firing, and give all whose resolution is pending.
 
-    def _end(self, flush: Flush) -> frozenset[int]:
-        """With nothing left to say, the next notification is a new one for all recipients."""
-        if partial := self.context.nflog.partial:
-            partial.pop(self._key(flush), None)
-        return super()._end(flush)
+        ``alerts`` are the other alerts of the group.
+        """
+        nflog, key = self._context.nflog, self._key(flush)
+        if self.integration.send_resolved and (flush.muted or key in nflog.pending_resolved):
+            nflog.keep_pending(key, flush.muted, alerts.hashes, flush.next_us)
+        return nflog.pending_resolved.of(key)
 
-    async def _settle(self, flush: Flush, settled: Awaitable[None]) -> frozenset[int]:
-        await settled  # the group forgets the end that was told; a crash must not
-        return self.owed(flush)
+    def has_muted_resolution(self, flush: Flush) -> bool:
+        """Whether the log must be written although all alerts are muted.
 
-    async def _raise(self, defect: Exception) -> frozenset[int]:
-        raise defect
+        Without ``send_resolved`` the group forgets a resolved alert even if it is muted. If the log kept it as firing,
+        nobody would be notified when it fires again.
+        """
+        if self.integration.send_resolved or not flush.muted_resolved:
+            return False
+        entry = self._context.nflog.peek(self._key(flush))
+        return entry is not None and not frozenset(entry.firing).isdisjoint(flush.muted_resolved)
 
-    def withhold(self, flush: Flush, alerts: Alerts) -> None:
-        """Note whose end will be owed, as they are muted now. ``alerts`` are the others of the group."""
-        if self.integration.send_resolved and (flush.muted or self.owed(flush)):
-            others = alerts.hashes if alerts else ()
-            self.context.nflog.withhold(self._key(flush), flush.muted, others, flush.next_us)
+    def next_repeat_ns(self, flush: Flush) -> int | None:
+        """The time after a flush at which the repeat interval of the last notification is over; None if it is."""
+        nflog, key = self._context.nflog, self._key(flush)
+        entry = nflog.peek(key)
+        if entry is None:
+            return None
+        left_ns = flush.repeat_interval_ns - nflog.age_ns(key, entry, flush.now_ns)
+        return flush.now_ns + left_ns + 1 if left_ns >= 0 else None
 
-    def note(self, flush: Flush, cache: CachedFlush) -> None:
-        """Note what the log has, of which the ends depend that are owed."""
-        key = self._key(flush)
-        cache.see(key, self.context.nflog.peek(key))
+    def _key(self, flush: Flush) -> Key:
+        return flush.group_key.encode(), flush.receiver, self.integration.kind, self.integration.index
 
-    # What few notifications need
+    def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
+        """The notification that is due, if the notification log does not have it yet."""
+        if flush.muted or self._context.nflog.pending_resolved:
+            self.keep_pending(flush, alerts)
+        if not alerts and not self.has_muted_resolution(flush):
+            return None
+        with self._context.tracing.span(
+            "notify.DedupStage.Exec", _attributes(flush, alerts), stays=True
+        ) as span:
+            due = self._compare(key, flush, alerts)
+            if due is not None:
+                span.event("notify.DedupStage.Exec nflog needs update")
+        return due
 
-    def _sure(self, alerts: Alerts, flush: Flush, entry: EntryFields | None) -> Alerts:
-        """All but those that may be muted, unless they were told to fire."""
-        unsure = flush.unsure.difference(() if entry is None else entry.firing)
-        return alerts.without([place for place, one in enumerate(alerts.hashes) if one in unsure])
+    def _compare(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
+        nflog, restored = self._context.nflog, self._context.restored
+        send_resolved = self.integration.send_resolved
+        entry = nflog.query(key)
+        if restored.downtimes:
+            alerts = restored.trusted(alerts, entry, nflog.pending_resolved.of(key))
+        if flush.maybe_inhibited:
+            alerts = _without_new(alerts, flush.maybe_inhibited, entry)
+        firing, resolved = alerts.firing, alerts.resolved
+        if not send_resolved and not firing:
+            resolved += flush.muted_resolved
+        reason = reason_to_notify(
+            entry,
+            firing,
+            resolved,
+            nflog.omitted(key),
+            send_resolved=send_resolved,
+            repeat_interval_ns=flush.repeat_interval_ns,
+            age_ns=0 if entry is None else nflog.age_ns(key, entry, flush.now_ns),
+        )
+        if reason is None:
+            nflog.forget_omitted(key)
+        if reason is None or not restored.allows(reason, alerts):
+            return None
+        return Due(key, entry, alerts, firing, resolved, reason)
 
-    def _see(self, flush: Flush, key: Key, entry: EntryFields | None) -> None:
-        """There was nothing to say, as the log has this entry."""
-        if (cache := cache_of(flush)) is not None:
-            cache.see(key, entry)
+    async def _notify(self, flush: Flush, due: Due) -> bool:
+        """Notify and write the log. False if a peer has written the log meanwhile, and nothing was delivered."""
+        context, integration = self._context, self.integration
+        due_us = context.clock.monotonic_us()
+        context.counts.of(integration.kind, flush.receiver).notifications += 1
+        data = b"" if due.entry is None or due.reason == FIRST else due.entry.receiver_data
+        kept = texts_in(data) if data else {}
+        alerts = due.alerts if integration.send_resolved or not due.resolved else due.alerts.still_firing()
+        if alerts:
+            notification = Notification(
+                flush.receiver,
+                flush.group_key,
+                flush.group_labels,
+                flush.route_labels,
+                alerts,
+                due.reason,
+                context.external_url,
+                flush.now_ns,
+                kept,
+            )
+            retries = Retries(integration, context, self.breaker, self.attempts, flush, due, notification)
+            if not await retries.run():
+                return False
+            self._record(flush, due, notification)
+        with context.tracing.span("notify.SetNotifiesStage.Exec", _attributes(flush, due.alerts)) as span:
+            span.set("alerting.alerts.firing.count", len(due.firing))
+            span.set("alerting.alerts.resolved.count", len(due.resolved))
+            context.nflog.record(
+                due.key,
+                due.firing,
+                due.resolved,
+                flush.repeat_interval_ns,
+                with_texts(data, kept) if data or kept else b"",
+                is_on_time=(context.clock.monotonic_us() - due_us) * 1000 < COLLISION_NS,
+            )
+        return True
 
-    def _texts(self, data: bytes) -> dict[str, str]:
-        return texts_in(data)
-
-    def _data(self, news: PendingNotification) -> bytes:
-        """What the integration leaves in the log."""
-        return with_texts(news.data, news.kept)
-
-    def _record(self, flush: Flush, news: PendingNotification, notification: Notification) -> None:
-        """Have the recorder know."""
-        record = self.context.recording.record
-        if record is not None and flush.told_of is not None:
-            record(
+    def _record(self, flush: Flush, due: Due, notification: Notification) -> None:
+        """Report a delivered notification to the event recorder and the history."""
+        group, recording, integration = flush.group_info, self._context.recording, self.integration
+        if group is None:
+            return
+        if recording.record is not None:
+            recording.record(
                 Notified(
                     alerts=notification.alerts,
-                    firing=news.firing,
-                    resolved=news.resolved,
+                    firing=due.firing,
+                    resolved=due.resolved,
                     muted=flush.muted,
-                    group=flush.told_of,
+                    group=group,
                     repeat_interval_ns=flush.repeat_interval_ns,
-                    reason=notification.reason,
+                    reason=due.reason,
                     flush_id=flush.number,
-                    integration=self.integration.kind,
-                    index=self.integration.index,
+                    integration=integration.kind,
+                    index=integration.index,
                 )
             )
+        if recording.keep is not None:
+            resolved = due.resolved if integration.send_resolved else ()
+            recording.keep(
+                Delivered(group, integration.kind, integration.index, due.reason, due.firing, resolved)
+            )
 
-    def _log_success(self, telling: Telling, notification: Notification, level: int) -> None:
-        log, who = self.context.log, self._who(telling.flush)
-        if notification.trouble:
-            attrs = {**who, "err": notification.trouble}
-            log.warning("Notified, but not all of it worked", extra={"attrs": attrs})
-        attrs = {**who, "attempts": telling.sending.count, "reason": notification.reason}
-        log.log(level, "Notified", extra={"attrs": attrs})
+
+def _attributes(flush: Flush, alerts: Alerts) -> dict[str, Attribute]:
+    return {"alerting.group.key": flush.group_key, "alerting.alerts.count": len(alerts)}
+
+
+def _without_new(alerts: Alerts, hashes: frozenset[int], entry: EntryFields | None) -> Alerts:
+    """Leave out the alerts with these hashes, unless the entry has them as firing."""
+    new = hashes.difference(() if entry is None else entry.firing)
+    return alerts.without([position for position, one in enumerate(alerts.hashes) if one in new])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import random
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
 from amfast.events import Recording
@@ -30,9 +30,10 @@ class DeliveryContext:
     """This node's position among the peers times the peer timeout."""
     external_url: str
     breakers: CircuitBreakers
+    cluster_settled: Callable[[], Callable[[], Awaitable[object]] | None] = lambda: None
+    """Gives a function that waits until the cluster has settled; None if it has."""
     tracing: Tracing = field(default_factory=Tracing)
     recording: Recording = field(default_factory=Recording)
     restored: RestoredAlerts = NOTHING_RESTORED
-    """What is known of alerts that were read from disk."""
     cold_start: ColdStart | None = None
-    """What is not known of alerts, as none were read; None if nothing is missing."""
+    """None if the node has started with saved alerts."""

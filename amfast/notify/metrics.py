@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
 from typing import get_args
 
-from amfast._ext.attempts import Sent
-from amfast.model.flush import Flush
 from amfast.model.metric import Family, Histogram
 from amfast.model.notification import FailureReason
 
@@ -20,8 +19,16 @@ INTEGRATIONS = (
 LATENCY_BOUNDS_S = (1.0, 5.0, 10.0, 15.0, 20.0)
 
 
-def _nothing_sent() -> Sent:
-    return Sent(dict.fromkeys(get_args(FailureReason), 0), Histogram(LATENCY_BOUNDS_S))
+@dataclass(slots=True)
+class Sent:
+    """The counters of one kind of integration."""
+
+    notifications: int = 0
+    requests: int = 0
+    failed_requests: int = 0
+    failures: dict[str, int] = field(default_factory=lambda: dict.fromkeys(get_args(FailureReason), 0))
+    """The notifications that were given up, by reason."""
+    latency: Histogram = field(default_factory=lambda: Histogram(LATENCY_BOUNDS_S))
 
 
 class Counts:
@@ -31,34 +38,26 @@ class Counts:
         self._by_receiver = by_receiver
         self._sent: dict[tuple[str, ...], Sent] = {}
         if not by_receiver:
-            self._sent = {(kind,): _nothing_sent() for kind in INTEGRATIONS}
+            self._sent = {(kind,): Sent() for kind in INTEGRATIONS}
         self._shown: Iterable[tuple[str, ...]] = self._sent
-        self._suppressed: defaultdict[str, int] = defaultdict(int)
+        self.suppressed: defaultdict[str, int] = defaultdict(int)
+        """The alerts that stages have dropped, by reason."""
 
     def of(self, integration: str, receiver: str) -> Sent:
-        """Where to count what a receiver is told through a kind of integration."""
+        """The counters for the notifications of a receiver through a kind of integration."""
         key: tuple[str, ...] = (integration, receiver) if self._by_receiver else (integration,)
         sent = self._sent.get(key)
         if sent is None:
-            sent = self._sent[key] = _nothing_sent()
+            sent = self._sent[key] = Sent()
         return sent
 
     def show(self, integrations: Iterable[tuple[str, str]]) -> None:
-        """Those that there are, each kind with its receiver. The others are not forgotten: they may come again."""
+        """Show only these pairs of a kind and a receiver. The others keep their counts, as they may come back."""
         if self._by_receiver:
             shown = dict.fromkeys(integrations)
             for integration, receiver in shown:
                 self.of(integration, receiver)
             self._shown = shown
-
-    def suppressed(self, alerts: int, reason: str, flush: Flush) -> None:
-        """Once a flush: what is kept back when it looks again was counted before, or will be by the next one."""
-        if alerts and not flush.is_renewed:
-            self.suppressed_again(alerts, reason)
-
-    def suppressed_again(self, alerts: int, reason: str) -> None:
-        """By a flush that is counted, but not made."""
-        self._suppressed[reason] += alerts
 
     def metrics(self) -> Iterator[Family]:
         prefix = "alertmanager_notification"
@@ -89,6 +88,6 @@ class Counts:
             f"{prefix}s_suppressed_total",
             "counter",
             "Alerts that were not notified, by what held them back.",
-            [((reason,), count) for reason, count in self._suppressed.items()],
+            [((reason,), count) for reason, count in self.suppressed.items()],
             ("reason",),
         )

@@ -9,28 +9,28 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Collection, Generator, Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
+from amfast._ext.codec.log_records import LogRecord, without_known
 from amfast._ext.codec.pb import EntryFields, decode_entries, in_portions
-from amfast._ext.containers.large import large_list
+from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import Timed
-from amfast._ext.notification_log import MET_NS, Logged, PlainLog, without_known
-from amfast.model.flush import Flush
+from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.pending_resolved import KEPT_US, Key, PendingResolved
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
-from amfast.runtime.slices import batches, completed, emptying, portions
+from amfast.runtime.slices import STEP_BYTES, batches, completed, emptying, portions
 
-PORTION_BYTES: Final = 64 << 10
-"""So much of what a peer sends is read before the event loop may go on: a millisecond."""
-ENTRIES_A_SLICE: Final = 500
-"""As many are then stored, which takes as long."""
+LOGGED_INTERVALS: Final = 2
+"""An entry is kept for this many repeat intervals."""
+COLLISION_NS: Final = 2_000_000_000
+"""Two nodes whose entries are this close have collided: neither could know of the other's notification in time."""
 _NOTHING: frozenset[int] = frozenset()
 
 
 class LogKey(NamedTuple):
-    """To whom, about what. The log takes any tuple of these, which costs a flush less to make."""
+    """Names a group and an integration. The log also takes a plain tuple, which is cheaper to make."""
 
     group_key: bytes
     receiver: str
@@ -51,63 +51,139 @@ class PartialNotification(NamedTuple):
     """When to forget it, as its group is no longer flushed."""
 
 
-class NotificationLog(PlainLog):
+class NotificationLog:
     """The latest entry of every key."""
 
     def __init__(
         self, *, clock: Clock, retention_ns: int, stopwatch_ns: Callable[[], int] | None = None
     ) -> None:
-        super().__init__(
-            clock.now_ns, clock.monotonic_us, retention_ns, PendingResolved(clock), NoPersistence()
-        )
         self._clock = clock
-        self._met_us = 0
-        self._expiry: Expiry[Key] = Expiry(clock)
-        self._query_times = Histogram()
+        self._retention_ns = retention_ns
+        self.on_change: Callable[[bytes], object] | None = None
+        """Is called with the delimited record of every entry that this node writes."""
+        self.persistence: Persistence = NoPersistence()
+        self.pending_resolved = PendingResolved(clock)
         self.partial: dict[Key, PartialNotification] = {}
         """These are no entries: peers and files do not get them, and their groups count as not notified."""
-        self.persistence: Persistence
-        self.find: Timed = Timed(
+        self._logged: LargeDict[Key, LogRecord] = LargeDict()
+        self._omitted: dict[Key, frozenset[int]] = {}
+        """The alerts that a replaced entry had as firing, and that its successor does not have at all."""
+        self._ahead_since_us: dict[Key, int] = {}
+        """When an entry arrived whose timestamp lay in the future."""
+        self._collided: set[bytes] = set()
+        """The keys of the groups that a peer has notified at the same moment as this node."""
+        self._collided_us = 0
+        self._expiry: Expiry[Key] = Expiry(clock)
+        self._query_times = Histogram()
+        self._find = Timed(
             self._logged.get, stopwatch_ns or (lambda: clock.monotonic_us() * 1000), self._query_times
         )
 
     def query(self, key: Key) -> EntryFields | None:
-        """The entry of a key, if there is one."""
-        logged: Logged | None = self.find(key)
+        """The entry of a key, for deduplication. The metrics count and time this look-up."""
+        logged: LogRecord | None = self._find(key)
+        if logged is None:
+            return None
+        if logged.entry.timestamp_ns - self._clock.now_ns() > COLLISION_NS:
+            self._ahead_since_us.setdefault(key, self._clock.monotonic_us())
+        return logged.entry
+
+    def peek(self, key: Key) -> EntryFields | None:
+        """The entry of a key, without any effect."""
+        logged = self._logged.get(key)
         return None if logged is None else logged.entry
 
-    def withhold(
+    def age_ns(self, key: Key, entry: EntryFields, now_ns: int) -> int:
+        """The age of a key's entry at a time. An entry from a clock that is ahead ages from its first query."""
+        age_ns = now_ns - entry.timestamp_ns
+        since_us = self._ahead_since_us.get(key) if self._ahead_since_us else None
+        return age_ns if since_us is None else max(age_ns, (self._clock.monotonic_us() - since_us) * 1000)
+
+    def omitted(self, key: Key) -> frozenset[int]:
+        """The alerts that were notified as firing although the entry does not have them.
+
+        Its writer had not received them, or they were muted.
+        """
+        omitted = self._omitted.get(key, _NOTHING) if self._omitted else _NOTHING
+        return omitted | self.pending_resolved.of(key) if self.pending_resolved else omitted
+
+    def forget_omitted(self, key: Key) -> None:
+        """Forget what replaced entries had as firing, because a flush has taken it into account."""
+        if self._omitted:
+            self._omitted.pop(key, None)
+
+    def record(
+        self,
+        key: Key,
+        firing: Collection[int],
+        resolved: Collection[int],
+        repeat_interval_ns: int,
+        receiver_data: bytes = b"",
+        *,
+        is_on_time: bool = False,
+    ) -> None:
+        """Write the entry of a notification. ``is_on_time`` says that it was delivered right after the peer wait.
+
+        The entry is stamped later than the one that it replaces, even if that came from a peer whose clock is ahead.
+        Alertmanager keeps the peer's entry then, which goes on deduplicating against an outdated state.
+        """
+        now_ns, old = self._clock.now_ns(), self._logged.get(key)
+        stamp_ns = now_ns if old is None else max(now_ns, old.entry.timestamp_ns + 1)
+        kept_ns = LOGGED_INTERVALS * repeat_interval_ns
+        expires_ns = now_ns + (kept_ns if firing else min(kept_ns, self._retention_ns))
+        entry = EntryFields(
+            *key, stamp_ns, tuple(sorted(firing)), tuple(sorted(resolved)), receiver_data, b"", expires_ns
+        )
+        self.forget_omitted(key)
+        self._note_omitted(key, old, entry)
+        logged = self._store(key, entry, old)
+        if is_on_time:
+            logged.notified_ns = stamp_ns
+        if logged.record:
+            self.persistence.add(logged.record)
+            if self.on_change is not None:
+                self.on_change(logged.record)
+
+    def _store(self, key: Key, entry: EntryFields, old: LogRecord | None) -> LogRecord:
+        if self._ahead_since_us:
+            self._ahead_since_us.pop(key, None)
+        logged = self._logged[key] = LogRecord(entry, 0 if old is None else old.notified_ns)
+        return logged
+
+    def keep_pending(
         self, key: Key, muted: Collection[int], others: Collection[int], next_us: int | None
     ) -> None:
-        """Keep in mind what was told to fire of the alerts of a group that are muted now, until their end was told.
+        """Remember the muted alerts of a group that were notified as firing, until their resolution is notified.
 
         ``others`` are the rest of the group, which is flushed again at ``next_us``.
         """
-        logged = self._logged.get(key)
-        told = self.left_out(key).union(() if logged is None else logged.entry.firing).intersection(muted)
-        self.pending_resolved.keep(key, told | self.pending_resolved.of(key).intersection(others), next_us)
+        entry = self.peek(key)
+        notified = self.omitted(key).union(() if entry is None else entry.firing).intersection(muted)
+        self.pending_resolved.keep(
+            key, notified | self.pending_resolved.of(key).intersection(others), next_us
+        )
 
     def record_partial(
         self, key: Key, flush: Flush, alerts: Alerts, recipients: Collection[str], *, send_resolved: bool
     ) -> None:
         """Remember that a flush has ended with only these recipients notified of the alerts.
 
-        They must hear of every change from there, also of one that leads back to what the entry of the log says.
+        They must be notified of every change from there, also of one that leads back to what the entry of the log says.
         """
         before = self.partial_of(key, flush, alerts)
         sent_ns = flush.now_ns if before is None else before.sent.timestamp_ns
         sent = EntryFields(*key, sent_ns, alerts.firing, alerts.resolved, b"", b"", 0)
         if (entry := self.peek(key)) is not None:
-            self._doubt(key, sent, entry)
+            self._drop_contradictions(key, sent, entry)
         if send_resolved:
             self.pending_resolved.keep(key, self.pending_resolved.of(key).union(sent.firing), flush.next_us)
         until_us = (flush.next_us or flush.deadline_us) + KEPT_US
         self.partial[key] = PartialNotification(frozenset(recipients), sent, self.peek(key), until_us)
 
     def partial_of(self, key: Key, flush: Flush, alerts: Alerts) -> PartialNotification | None:
-        """What an earlier flush has sent to some recipients, if these alerts are neither news nor a repeat to them."""
+        """What an earlier flush has sent to some recipients, unless these alerts are a change or a repeat to them."""
         partial = self.partial.get(key)
-        if partial is None or self.is_newer(key, partial.logged):
+        if partial is None or self.peek(key) is not partial.logged:
             return None
         sent = partial.sent
         is_known = set(sent.firing).issuperset(alerts.firing) and set(sent.resolved).issuperset(
@@ -117,20 +193,20 @@ class NotificationLog(PlainLog):
         return partial if is_known and not is_repeat else None
 
     def part(self, keys: Iterable[Key], clock: Clock) -> NotificationLog:
-        """A log of its own that knows of these keys what this one does, and goes by another clock."""
+        """A separate log with a copy of what this one knows of some keys, and with another clock."""
         part = NotificationLog(clock=clock, retention_ns=self._retention_ns)
         for key in keys:
             if (logged := self._logged.get(key)) is not None:
-                part._logged[key] = logged.copy()
-            if key in self._left_out:
-                part._left_out[key] = self._left_out[key]
+                part._logged[key] = LogRecord(logged.entry, logged.notified_ns, logged.record)
+            if key in self._omitted:
+                part._omitted[key] = self._omitted[key]
             if key in self._ahead_since_us:
                 part._ahead_since_us[key] = self._ahead_since_us[key]
             part.pending_resolved.keep(key, self.pending_resolved.of(key), None)
         return part
 
-    def take_owed(self, rows: Sequence[object]) -> None:
-        """Take back what the file of alerts has of :attr:`pending_resolved`, but for what peers have told since.
+    def restore_pending(self, rows: Sequence[object]) -> None:
+        """Take the pending resolutions from the file of alerts, except those that peers have notified since.
 
         Raises ValueError for rows that make no sense, once it has taken the others.
         """
@@ -138,54 +214,74 @@ class NotificationLog(PlainLog):
             self.pending_resolved.restore(rows)
         finally:
             for key in list(self.pending_resolved):
-                if (logged := self._logged.get(key)) is not None:
-                    self.pending_resolved.settle(key, (*logged.entry.firing, *logged.entry.resolved))
+                if (entry := self.peek(key)) is not None:
+                    self.pending_resolved.settle(key, (*entry.firing, *entry.resolved))
 
-    def _compare(self, key: Key, old: EntryFields | None, new: EntryFields) -> None:
-        """See what the new entry leaves out, as who wrote it had not heard of it, or as it was muted.
+    def _note_omitted(self, key: Key, old: LogRecord | None, new: EntryFields) -> None:
+        """Note the firing alerts of the old entry that the new one does not have.
 
-        That takes no more room than the old entry did, whatever peers send.
+        That takes no more memory than the old entry did, whatever peers send.
         """
         if self.pending_resolved:
             self.pending_resolved.settle(key, (*new.firing, *new.resolved))
-        if not self._left_out and (old is None or old.firing == new.firing):
+        was_firing = () if old is None else old.entry.firing
+        if not self._omitted and (not was_firing or was_firing == new.firing):
             return
-        was_firing = _NOTHING if old is None else frozenset(old.firing)
-        left_out = was_firing.difference(new.firing, new.resolved)
-        before = self._left_out.get(key, _NOTHING)
-        if left_out := left_out or before.difference(new.firing, new.resolved):
-            self._left_out[key] = left_out
+        omitted = frozenset(was_firing).difference(new.firing, new.resolved)
+        if omitted := omitted or self._omitted.get(key, _NOTHING).difference(new.firing, new.resolved):
+            self._omitted[key] = omitted
         else:
-            self.looked(key)
+            self.forget_omitted(key)
 
-    def _doubt(self, key: Key, own: EntryFields, other: EntryFields) -> None:
-        """Take what two entries contradict each other about for not told.
+    def _drop_contradictions(self, key: Key, one: EntryFields, other: EntryFields) -> None:
+        """Treat an alert as not notified if one entry has it as firing and the other as resolved.
 
-        They crossed, so nobody knows which the receiver took last. Peers and files get the later one as it is.
+        The two notifications have crossed, so nobody knows which the receiver got last. Peers and files get the later
+        entry unchanged.
         """
-        said = frozenset(own.firing), frozenset(own.resolved)
-        doubtful = said[0].intersection(other.resolved) | said[1].intersection(other.firing)
+        doubtful = (
+            frozenset(one.firing)
+            .intersection(other.resolved)
+            .union(set(one.resolved).intersection(other.firing))
+        )
         if doubtful:
-            entry = self._logged[key].entry
-            firing, resolved = (
-                tuple(one for one in hashes if one not in doubtful)
-                for hashes in (entry.firing, entry.resolved)
+            logged = self._logged[key]
+            entry = logged.entry._replace(
+                firing=tuple(it for it in logged.entry.firing if it not in doubtful),
+                resolved=tuple(it for it in logged.entry.resolved if it not in doubtful),
             )
-            self._logged[key].entry = entry._replace(firing=firing, resolved=resolved)
-            self._left_out[key] = self._left_out.get(key, _NOTHING) | doubtful
+            self._logged[key] = LogRecord(entry, logged.notified_ns, logged.record)
+            self._omitted[key] = self._omitted.get(key, _NOTHING) | doubtful
+
+    # Collisions
+
+    def has_collision(self, group_key: str) -> bool:
+        """Whether a peer has notified a group at the same moment as this node, since :meth:`take_collision`."""
+        return bool(self._collided) and group_key.encode() in self._collided
+
+    def take_collision(self, group_key: str) -> bool:
+        """Give what :meth:`has_collision` does, and forget the collision."""
+        if not self.has_collision(group_key):
+            return False
+        self._collided.remove(group_key.encode())
+        return True
+
+    def collided_us(self) -> int:
+        """The monotonic time of the last collision of any group; 0 if there was none."""
+        return self._collided_us
+
+    # Replication and files: both carry the same delimited records
 
     def settled(self) -> Awaitable[None] | None:
         """Something to wait for until all entries so far are on disk; None if they are."""
         return self.persistence.settled()
 
-    # Replication and files: both carry the same delimited records
-
     def marshal(self) -> bytes:
         return b"".join(self.marshalling())
 
     def marshalling(self) -> Iterator[bytes]:
-        """Give the parts of what :meth:`marshal` does, a slice at each step."""
-        for keys in portions(self._logged, ENTRIES_A_SLICE):
+        """Give the parts of what :meth:`marshal` does, in steps."""
+        for keys in portions(self._logged):
             yield b"".join([logged.record for logged in map(self._logged.get, keys) if logged is not None])
 
     def merge(self, data: bytes) -> int:
@@ -196,12 +292,12 @@ class NotificationLog(PlainLog):
         return self._take(decode_entries(without_known(data, self._logged)))
 
     def merging(self, data: bytes | memoryview) -> Iterator[None]:
-        """Do as :meth:`merge` does, a slice at each step."""
+        """Do as :meth:`merge` does, in steps."""
         entries: list[EntryFields] = large_list(())
-        for portion in in_portions(data, PORTION_BYTES, of_entries=True):
+        for portion in in_portions(data, STEP_BYTES, of_entries=True):
             entries += decode_entries(without_known(portion, self._logged))
             yield
-        for some in batches(entries, ENTRIES_A_SLICE):
+        for some in batches(entries):
             self._take(some)
             yield
         yield from emptying(entries)
@@ -214,18 +310,17 @@ class NotificationLog(PlainLog):
             key = entry[:4]
             logged = self._logged.get(key)
             old = None if logged is None else logged.entry
-            is_later = old is None or old.timestamp_ns < entry.timestamp_ns
-            if is_later and entry.expires_at_ns >= now_ns:
-                self._compare(key, old, entry)
+            if (old is None or old.timestamp_ns < entry.timestamp_ns) and entry.expires_at_ns >= now_ns:
+                self._note_omitted(key, logged, entry)
                 logged = self._store(key, entry, logged)
                 self.persistence.add(logged.record)
                 changed += 1
-            if logged is not None and 0 < abs(entry.timestamp_ns - logged.told_ns) < MET_NS:
-                self._met_us = self._clock.monotonic_us() - (now_ns - logged.told_ns) // 1000
-                logged.told_ns = 0
-                self._met.add(entry.group_key)
-                if old is not None and abs(entry.timestamp_ns - old.timestamp_ns) < MET_NS:
-                    self._doubt(key, old, entry)
+            if logged is not None and 0 < abs(entry.timestamp_ns - logged.notified_ns) < COLLISION_NS:
+                self._collided_us = self._clock.monotonic_us() - (now_ns - logged.notified_ns) // 1000
+                logged.notified_ns = 0
+                self._collided.add(entry.group_key)
+                if old is not None and abs(entry.timestamp_ns - old.timestamp_ns) < COLLISION_NS:
+                    self._drop_contradictions(key, old, entry)
         return changed
 
     def load(self, data: bytes) -> None:
@@ -243,48 +338,44 @@ class NotificationLog(PlainLog):
         names = entry.group_key and entry.receiver and entry.integration
         return bool(names) and min(entry.timestamp_ns, entry.expires_at_ns) > 0
 
-    def met_us(self) -> int:
-        """The monotonic time at which this node last told something at the moment at which another did; 0 for never."""
-        return self._met_us
-
     def collect_garbage(self) -> int:
         """Forget entries whose time has been over for a while; returns how many."""
         return completed(self.collecting())
 
     def collecting(self) -> Generator[None, None, int]:
-        """Do as :meth:`collect_garbage` does, a slice at each step."""
+        """Do as :meth:`collect_garbage` does, in steps."""
         now_ns = self._clock.now_ns()
         yield from self.pending_resolved.collecting()
         now_us = self._clock.monotonic_us()
-        for keys in batches(list(self.partial), ENTRIES_A_SLICE):
+        for keys in batches(list(self.partial)):
             for key in keys:
                 if key in self.partial and self.partial[key].until_us <= now_us:
                     del self.partial[key]
             yield
         over: list[Key] = large_list(())
-        for keys in portions(self._logged, ENTRIES_A_SLICE):
+        for keys in portions(self._logged):
             for key in keys:
                 logged = self._logged.get(key)
                 if logged is not None and logged.entry.expires_at_ns <= now_ns:
                     over.append(key)
             yield
         gone = yield from self._expiry.look(over)
-        for keys in portions(gone, ENTRIES_A_SLICE):
+        for keys in portions(gone):
             for key in keys:
                 logged = self._logged.get(key)
                 if logged is None or logged.entry.expires_at_ns > now_ns:
                     continue  # it was written anew meanwhile
                 self._logged.pop(key)
                 self._ahead_since_us.pop(key, None)
-                self.looked(key)
-                self._met.discard(key[0])
+                self.forget_omitted(key)
+                self._collided.discard(key[0])
             yield
         count = len(gone)
         yield from emptying(gone)
         return count
 
     def metrics(self) -> Iterator[Family]:
-        yield single("alertmanager_nflog_queries_total", "counter", "Look-ups in the log.", self.find.calls)
+        yield single("alertmanager_nflog_queries_total", "counter", "Look-ups in the log.", self._find.calls)
         yield single(
             "alertmanager_nflog_query_duration_seconds",
             "histogram",
@@ -295,5 +386,5 @@ class NotificationLog(PlainLog):
             "alertmanager_nflog_query_errors_total",
             "counter",
             "Look-ups that found no entry.",
-            self.find.misses,
+            self._find.misses,
         )

@@ -1,4 +1,4 @@
-"""Ends that are owed to receivers: of alerts that they were told to fire, and that are muted since."""
+"""Pending resolutions: alerts that were notified as firing and have been muted since."""
 
 from __future__ import annotations
 
@@ -10,17 +10,16 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import portions
 
 KEPT_US: Final = 86_400 * 1_000_000
-"""After the time at which the group should have been flushed again: it is gone, or goes another way since a reload."""
-A_SLICE: Final = 500
+"""If a group's flush is overdue by this much, the group is gone, and its pending resolutions are forgotten."""
 _NOTHING: frozenset[int] = frozenset()
 Key: TypeAlias = tuple[bytes, str, str, int]
 """Group, receiver, integration and its number, as the log has them."""
 
 
 class PendingResolved(dict[Key, frozenset[int]]):
-    """Per integration and group, the hashes of alerts that are muted now and were told to fire before.
+    """Per integration and group, the hashes of alerts that are muted now and were notified as firing before.
 
-    The log alone does not say: its entry goes with the next notification of the group, and with time. Alerts of which
+    The log is not enough: its entry expires, and the next notification of the group replaces it. Alerts of which
     only some recipients were notified are here too, because the log has no entry for that.
     """
 
@@ -33,7 +32,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
         return self.get(key, _NOTHING)
 
     def keep(self, key: Key, hashes: frozenset[int], next_us: int | None) -> None:
-        """Owe the ends of these and no others; ``next_us`` is when the group is flushed next."""
+        """Keep these resolutions pending and no others; ``next_us`` is when the group is flushed next."""
         if not hashes:
             self.pop(key, None)
             self._until_us.pop(key)
@@ -41,14 +40,14 @@ class PendingResolved(dict[Key, frozenset[int]]):
         self[key] = hashes
         self._until_us[key] = max(next_us or 0, self._clock.monotonic_us()) + KEPT_US
 
-    def settle(self, key: Key, told: Collection[int]) -> None:
-        """A receiver was told how these are, by whomever."""
-        self.keep(key, self.of(key).difference(told), (self._until_us.get(key) or KEPT_US) - KEPT_US)
+    def settle(self, key: Key, notified: Collection[int]) -> None:
+        """Note that this node or a peer has notified the state of these alerts."""
+        self.keep(key, self.of(key).difference(notified), (self._until_us.get(key) or KEPT_US) - KEPT_US)
 
     def collecting(self) -> Iterator[None]:
-        """Forget what is owed by groups that are no longer flushed, a slice at each step."""
+        """Forget the pending resolutions of groups that are no longer flushed, in steps."""
         now_us = self._clock.monotonic_us()
-        for keys in portions(self._until_us, A_SLICE):
+        for keys in portions(self._until_us):
             for key in keys:
                 if (self._until_us.get(key) or 0) <= now_us:
                     self.keep(key, _NOTHING, None)
@@ -65,7 +64,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
         """Take back what :meth:`rows` gave. Raises ValueError, once all others are taken, for what it never gave."""
         wrong = [row for row in rows if not self._take(row)]
         if wrong:
-            raise ValueError(f"{wrong[0]!r:.40} is no list of ends that are owed")
+            raise ValueError(f"{wrong[0]!r:.40} is no list of pending resolutions")
 
     def _take(self, row: object) -> bool:
         match row:

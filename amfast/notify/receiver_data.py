@@ -33,7 +33,7 @@ def with_texts(data: bytes, texts: Mapping[str, str]) -> bytes:
 
 
 def _values(data: bytes) -> dict[str, bytes]:
-    """The encoded values by name. What cannot be read counts for nothing: the alerts are to be told all the same."""
+    """The encoded values by name. What cannot be read counts for nothing: the alerts must be notified anyway."""
     try:
         found = dict(map(decode_part, _fields(data)))
         for value in found.values():

@@ -1,7 +1,7 @@
-"""What alerts are worth that were read from disk and not heard of since.
+"""Decides how far to trust alerts that were read from disk and have not been received again.
 
-Their senders could not be heard between the writing of the file and the start, so a log entry of that time, of a peer
-or of a life that ended by a crash, knows more of them than this node does.
+The node received nothing between the writing of the file and the start. So an entry of the notification log from that
+time, written by a peer or before a crash, is newer than these alerts.
 """
 
 from __future__ import annotations
@@ -11,36 +11,34 @@ from dataclasses import dataclass
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.flush_alerts import Alerts
+from amfast.notify.dedup import REPEAT
 
 
 @dataclass(frozen=True, slots=True)
 class RestoredAlerts:
-    """``pauses`` are the times in which nobody was heard, each from the writing of a file to its reading, in order."""
+    """``downtimes`` are in order, and each lasts from the writing of a file to its reading."""
 
-    pauses: Sequence[tuple[int, int]] = ()
+    downtimes: Sequence[tuple[int, int]] = ()
 
-    def counting(
-        self, alerts: Alerts, entry: EntryFields | None, owed: frozenset[int] = frozenset()
+    def trusted(
+        self, alerts: Alerts, entry: EntryFields | None, pending: frozenset[int] = frozenset()
     ) -> Alerts:
-        """The alerts to speak of.
+        """The alerts that a notification may have.
 
-        Those not heard of since a pause that began before the entry count only if it has them as firing, or their end
-        is owed. Else they are over, and it was told; or whoever told of others did not know of them, and they will be
-        heard.
+        An alert that is older than the entry counts only if the entry has it as firing, or its resolution is pending.
+        Otherwise its resolution was notified already, or the peer did not know it and its sender will repeat it.
         """
         if entry is not None:
-            for began_ns, ended_ns in reversed(self.pauses):
+            for began_ns, ended_ns in reversed(self.downtimes):
                 if began_ns < entry.timestamp_ns:
-                    return alerts.heard(ended_ns, owed.union(entry.firing))
+                    return alerts.received_since(ended_ns, pending.union(entry.firing))
         return alerts
 
     def allows(self, reason: str, alerts: Alerts) -> bool:
-        """Whether to speak of the alerts that count, if any. What was said is repeated only if some is still true."""
-        if not self.pauses:
+        """Whether to notify. A notification is repeated only if one of its alerts was received since the start."""
+        if reason != REPEAT or not self.downtimes:
             return True
-        told = alerts.heard(self.pauses[-1][1], ()) if reason == "repeat interval elapsed" else alerts
-        return len(told) > 0
+        return len(alerts.received_since(self.downtimes[-1][1], ())) > 0
 
 
 NOTHING_RESTORED = RestoredAlerts()
-"""All that is known was heard."""

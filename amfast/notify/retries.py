@@ -1,40 +1,47 @@
-"""Sending a notification until it works, or until trying is of no use."""
+"""Attempts a notification until it is delivered, or until retrying is of no use."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from typing import Final, cast
+from typing import Final, NamedTuple
 
-from amfast._ext.delivery import PlainDelivery, Telling, answer_s
-from amfast.events import Delivered, NotNotified
-from amfast.model.flush import Flush
-from amfast.model.notification import (
-    ANSWER_S,
-    FailureReason,
-    Integration,
-    NotifyError,
-    PromptIntegration,
-)
-from amfast.notify.attempts import Attempts
+from amfast._ext.codec.pb import EntryFields
+from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
+from amfast.events import NotNotified
+from amfast.model.flush_alerts import Alerts
+from amfast.model.notification import ANSWER_S, FailureReason, Integration, Notification, NotifyError
+from amfast.notify.attempts import Attempt, Attempts
 from amfast.notify.circuit_breaker import CircuitBreaker
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.pending_resolved import Key
+from amfast.runtime.tracing import Attribute
 
-FIRST_PAUSE_S: Final = 0.5
-PAUSE_GROWTH: Final = 1.5
-PAUSE_JITTER: Final = 0.5
-PAUSE_MAX_S: Final = 60.0
+FIRST_BACKOFF_S: Final = 0.5
+BACKOFF_GROWTH: Final = 1.5
+BACKOFF_JITTER: Final = 0.5
+BACKOFF_MAX_S: Final = 60.0
 _GROWTHS_MAX: Final = 20
-"""By then a pause has grown to the longest."""
+"""After this many attempts the backoff has reached its maximum, and the power need not grow further."""
+ANSWER_MIN_S: Final = 10.0
+"""Every server gets this long to answer, unless the configuration sets a timeout."""
 
 
-class RetryingDelivery(PlainDelivery):
-    """Has the attempts that need a task: after the first, and where something has to be waited for."""
+class Due(NamedTuple):
+    """A notification that deduplication has found to be due."""
 
-    integration: Integration
-    context: DeliveryContext
-    breaker: CircuitBreaker
-    attempts: Attempts
+    key: Key
+    entry: EntryFields | None
+    """The entry of the notification log that the alerts were compared with."""
+    alerts: Alerts
+    firing: tuple[int, ...]
+    """The hashes that the new entry will have as firing."""
+    resolved: tuple[int, ...]
+    reason: str
+
+
+class Retries:
+    """The attempts to deliver one notification to one integration."""
 
     def __init__(
         self,
@@ -42,142 +49,179 @@ class RetryingDelivery(PlainDelivery):
         context: DeliveryContext,
         breaker: CircuitBreaker,
         attempts: Attempts,
+        flush: Flush,
+        due: Due,
+        notification: Notification,
     ) -> None:
-        begin = integration.begin if isinstance(integration, PromptIntegration) else None
-        super().__init__(integration, context, breaker, attempts, begin, Delivered)
+        self._integration = integration
+        self._context = context
+        self._breaker = breaker
+        self._attempts = attempts
+        self._flush = flush
+        self._due = due
+        self._notification = notification
+        self._counts = context.counts.of(integration.kind, flush.receiver)
+        self._attempt = Attempt()
+        self._logged_error = ""
 
-    async def _retry(self, telling: Telling) -> bool:
-        """Try until it works, with growing pauses, until an error says that trying is of no use.
+    async def run(self) -> bool:
+        """True once the notification is delivered; False if a peer has written the notification log meanwhile.
 
-        Each attempt waits until the circuit breaker lets it begin. The log gets a line when it fails otherwise than the
-        last one.
-        False when somebody else has written the log meanwhile.
+        Raises NotifyError for an error that a retry cannot mend.
         """
+        flush, kind = self._flush, self._integration.kind
+        attributes: dict[str, Attribute] = {
+            "alerting.group.name": flush.receiver,
+            "alerting.integration.name": kind,
+            "alerting.label.values": (kind,),
+            "alerting.alerts.count": len(self._notification.alerts),
+        }
+        with self._context.tracing.span("notify.RetryStage.Exec", attributes, stays=True) as span:
+            try:
+                return await self._retry()
+            except NotifyError as error:
+                span.fail(str(error))
+                raise
+
+    async def _retry(self) -> bool:
+        due, nflog = self._due, self._context.nflog
+        if partial := nflog.partial_of(due.key, self._flush, self._notification.alerts):
+            self._notification.done.update(
+                partial.recipients
+            )  # An earlier flush has reached these recipients.
         error: NotifyError | None = None
-        news, nflog = telling.news, self.context.nflog
-        self._resume_partial(telling)
         try:
-            if telling.request is None:
-                if (turn := self.breaker.turn()) is not None:
-                    await turn
-                if nflog.is_newer(news.key, news.entry):
+            while error is None or error.retry:
+                if error is not None:
+                    await self._back_off(error)
+                if (admission := self._breaker.admission()) is not None:
+                    await admission
+                if nflog.peek(due.key) is not due.entry:
                     return False
-            while (error := await self._attempt(telling)) is not None:
-                if not error.retry:
-                    break
-                await self._pause(telling, error)
-                if nflog.is_newer(news.key, news.entry):
-                    return False
+                if (error := await self._attempt_once()) is None:
+                    self._log_success()
+                    return True
         except asyncio.CancelledError:
             why = "no answer" if error is None else str(error)
-            self._give_up(telling, why, self._reason_for_stopping(telling.flush, error))
-            level = logging.WARNING if telling.sending.count else logging.DEBUG  # thousands may be in line
-            self._say(level, "Sending was cut off", telling, why)
+            self._give_up(why, self._why_cancelled() if error is None else error.reason)
+            # Thousands may have waited at a circuit breaker without any attempt, and would flood the log.
+            self._log(
+                logging.WARNING if self._attempt.number else logging.DEBUG, "Sending was cut off", err=why
+            )
             raise
-        except Exception as defect:  # which the group tells the log
-            self._give_up(telling, f"a defect of amfast ({type(defect).__name__}), see the log", "other")
+        except Exception as defect:  # The group logs it.
+            self._give_up(f"a defect of amfast ({type(defect).__name__}), see the log", "other")
             raise
-        if error is not None:
-            self._give_up(telling, str(error), error.reason)
-            # At once: the other integrations may take minutes, and then be cut off.
-            self._say(logging.ERROR, "Sending failed, trying again at the next interval", telling, str(error))
-            who = f"{telling.flush.receiver}/{self.integration.kind}[{self.integration.index}]"
-            error.args = (f"{who}: {error}",)
-            raise error
-        return True
+        self._give_up(str(error), error.reason)
+        # This is logged here because the other integrations may take minutes, and may then be cut off.
+        self._log(logging.ERROR, "Sending failed, trying again at the next interval", err=str(error))
+        error.args = (f"{self._flush.receiver}/{self._name}: {error}",)
+        raise error
 
-    async def _attempt(self, telling: Telling) -> NotifyError | None:
-        """Make an attempt, or wait for one that has begun."""
-        notification, request = telling.notification, telling.request
-        assert notification is not None  # noqa: S101 - without one nothing is tried
-        if request is None:
-            self._begin_attempt(telling, self.context.clock.monotonic_us())
-        telling.request = None
-        worked = False
-        try:
-            ANSWER_S.set(answer_s(telling.flush, telling.started_us))
-            if request is None:
-                await self.integration.notify(notification)
-            else:
-                await cast("PromptIntegration", self.integration).notify(notification, request)
-            worked = True
-        except NotifyError as error:
-            error.__cause__ = error.__context__ = None
-            return error.with_traceback(None)  # all of which may hold the error itself, in a circle
-        finally:
-            self._end_attempt(telling, worked)
+    async def _attempt_once(self) -> NotifyError | None:
+        """Make one attempt, and give its error."""
+        context, notification, attempt = self._context, self._notification, self._attempt
+        began_us = context.clock.monotonic_us()
+        # An answer may take half of the time that is left, so that another attempt is possible.
+        ANSWER_S.set(max(float((self._flush.deadline_us - began_us) // 2_000_000), ANSWER_MIN_S))
+        self._counts.requests += 1
+        self._attempts.begin(self._flush.group_key, attempt, began_us, notification.alerts)
+        self._breaker.begin()
+        attributes: dict[str, Attribute] = {
+            "alerting.notify.integration.name": self._integration.kind,
+            "alerting.alerts.count": len(notification.alerts),
+        }
+        is_delivered = False
+        with context.tracing.span("notify.Integration.Notify", attributes, kind="client") as span:
+            try:
+                await self._integration.notify(notification)
+                is_delivered, attempt.error = True, ""
+            except NotifyError as error:
+                span.set("alerting.notify.error.recoverable", error.retry)
+                span.fail(str(error))
+                # The traceback and the causes may refer to the error, and only the cycle collector would free them.
+                error.__cause__ = error.__context__ = None
+                return error.with_traceback(None)
+            finally:
+                self._counts.failed_requests += not is_delivered
+                self._breaker.end(is_delivered=is_delivered)
+                attempt.took_us = context.clock.monotonic_us() - began_us
+                self._counts.latency.observe(attempt.took_us / 1e6)
+            span.set("alerting.notify.error.recoverable", value=False)
         return None
 
-    async def _pause(self, telling: Telling, error: NotifyError) -> None:
-        """Say why an attempt failed, if it was another reason than before, and wait until the next may begin."""
-        why, sending, clock = str(error), telling.sending, self.context.clock
-        if why != sending.said:
-            sending.said = why
-            self._say(logging.WARNING, "Sending failed, trying again", telling, why)
-            self._keep_failure(telling, why, goes_on=True)
-        pause_s = FIRST_PAUSE_S * PAUSE_GROWTH ** min(sending.count - 1, _GROWTHS_MAX)
-        jitter = 1 - PAUSE_JITTER + 2 * PAUSE_JITTER * self.context.random.random()
-        wait_s = max(min(pause_s, PAUSE_MAX_S) * jitter, error.after_s)
-        self._note_failure(telling, why, clock.monotonic_us() + int(wait_s * 1e6))
+    async def _back_off(self, error: NotifyError) -> None:
+        """Report the error if it differs from the last one, and wait until the next attempt may begin."""
+        why, clock = str(error), self._context.clock
+        if why != self._logged_error:
+            self._logged_error = why
+            self._log(logging.WARNING, "Sending failed, trying again", err=why)
+            self._record_failure(why, is_retried=True)
+        backoff_s = FIRST_BACKOFF_S * BACKOFF_GROWTH ** min(self._attempt.number - 1, _GROWTHS_MAX)
+        jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * self._context.random.random()
+        wait_s = max(min(backoff_s, BACKOFF_MAX_S) * jitter, error.after_s)
+        self._show_failure(why, clock.monotonic_us() + int(wait_s * 1e6))
         await clock.sleep(wait_s)
-        if (turn := self.breaker.turn()) is not None:
-            await turn
 
-    def _give_up(self, telling: Telling, why: str, reason: FailureReason) -> None:
-        telling.counts.failures[reason] += 1
-        self._note_failure(telling, why)
-        self._keep_failure(telling, why)
-        self._record_partial(telling)
-
-    def _record_partial(self, telling: Telling) -> None:
-        """Remember which recipients have a notification that was given up, or each flush would send them a copy."""
-        news, notification, nflog = telling.news, telling.notification, self.context.nflog
-        if notification is not None and notification.done and not nflog.is_newer(news.key, news.entry):
-            ends = self.integration.send_resolved
+    def _give_up(self, why: str, reason: FailureReason) -> None:
+        self._counts.failures[reason] += 1
+        self._show_failure(why, None)
+        self._record_failure(why, is_retried=False)
+        due, notification, nflog = self._due, self._notification, self._context.nflog
+        if notification.done and nflog.peek(due.key) is due.entry:
+            # Without this, each flush would send another copy to the recipients who have the notification.
+            send_resolved = self._integration.send_resolved
             nflog.record_partial(
-                news.key, telling.flush, notification.alerts, notification.done, send_resolved=ends
+                due.key, self._flush, notification.alerts, notification.done, send_resolved=send_resolved
             )
 
-    def _resume_partial(self, telling: Telling) -> None:
-        """Leave out the recipients who have got the same from an earlier flush."""
-        notification, nflog = telling.notification, self.context.nflog
-        if notification is not None and (
-            partial := nflog.partial_of(telling.news.key, telling.flush, notification.alerts)
-        ):
-            notification.done.update(partial.recipients)
+    def _why_cancelled(self) -> FailureReason:
+        is_late = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US >= self._flush.deadline_us
+        return "contextDeadlineExceeded" if is_late else "contextCanceled"
 
-    def _keep_failure(self, telling: Telling, error: str, *, goes_on: bool = False) -> None:
-        """Have the history know."""
-        keep, group, news = self.context.recording.keep, telling.flush.told_of, telling.news
+    def _record_failure(self, why: str, *, is_retried: bool) -> None:
+        keep, group, due = self._context.recording.keep, self._flush.group_info, self._due
         if keep is not None and group is not None:
-            who = self.integration.kind, self.integration.index
-            keep(NotNotified(group, *who, news.firing, news.resolved, error, telling.sending.count, goes_on))
+            kind, index = self._integration.kind, self._integration.index
+            keep(
+                NotNotified(
+                    group, kind, index, due.firing, due.resolved, why, self._attempt.number, is_retried
+                )
+            )
 
-    def _note_failure(self, telling: Telling, error: str, due_us: int | None = None) -> None:
-        """Tell why the last attempt failed and when the next is due: then, or at this node's turn in the next flush."""
-        flush, sending = telling.flush, telling.sending
-        if sending.began_us is None:
-            return  # it waited in line, and never came to an attempt
-        is_over = due_us is None
-        if due_us is None or due_us >= flush.deadline_us:
-            wait_us = int(self.context.cluster_wait_s() * 1e6)
-            due_us = None if flush.next_us is None else flush.next_us + wait_us
-        self.attempts.fail(flush.group_key, sending, error, due_us, is_over=is_over)
+    def _show_failure(self, why: str, retry_us: int | None) -> None:
+        """Have the API show the error and the time of the next attempt, which may be one of the next flush."""
+        flush = self._flush
+        if self._attempt.began_us is None:
+            return  # The circuit breaker has admitted no attempt.
+        next_us = retry_us
+        if retry_us is None or retry_us >= flush.deadline_us:
+            next_us = (
+                None if flush.next_us is None else flush.next_us + int(self._context.cluster_wait_s() * 1e6)
+            )
+        self._attempts.fail(flush.group_key, self._attempt, why, next_us, is_given_up=retry_us is None)
 
-    def _reason_for_stopping(self, flush: Flush, last_error: NotifyError | None) -> FailureReason:
-        if last_error is not None:
-            return last_error.reason
-        expired = self.context.clock.monotonic_us() >= flush.deadline_us
-        return "contextDeadlineExceeded" if expired else "contextCanceled"
+    def _log_success(self) -> None:
+        log, notification = self._context.log, self._notification
+        if notification.trouble:
+            attrs = {**self._log_fields(), "err": notification.trouble}
+            log.warning("Notified, but not all of it worked", extra={"attrs": attrs})
+        # After a warning about a failed attempt, the log must also show the success.
+        level = logging.DEBUG if self._attempt.number == 1 else logging.INFO
+        if log.isEnabledFor(level):
+            self._log(level, "Notified", reason=notification.reason)
 
-    def _say(self, level: int, text: str, telling: Telling, error: str) -> None:
-        attrs = {**self._who(telling.flush), "attempts": telling.sending.count, "err": error}
-        self.context.log.log(level, text, extra={"attrs": attrs}, stacklevel=2)
+    def _log(self, level: int, text: str, **more: str) -> None:
+        attrs = {**self._log_fields(), "attempts": self._attempt.number, **more}
+        self._context.log.log(level, text, extra={"attrs": attrs}, stacklevel=2)
 
-    def _who(self, flush: Flush) -> dict[str, object]:
-        """What the log says of every sending."""
+    def _log_fields(self) -> dict[str, object]:
         return {
-            "receiver": flush.receiver,
-            "integration": f"{self.integration.kind}[{self.integration.index}]",
-            "aggrGroup": flush.group_key,
+            "receiver": self._flush.receiver,
+            "integration": self._name,
+            "aggrGroup": self._flush.group_key,
         }
+
+    @property
+    def _name(self) -> str:
+        return f"{self._integration.kind}[{self._integration.index}]"

@@ -19,27 +19,28 @@ from amfast.alerts.store import AlertStore
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
+from amfast.dispatch.flush import Flush
 from amfast.dispatch.route import build_routes
-from amfast.model.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.notification import Integration, Notification
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
+from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
 from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pipeline import build_pipeline
-from amfast.notify.stages import ActiveIntervals, Inhibit, MuteIntervals, Silence, Stage, one_by_one
-from amfast.replay.idle_flushes import Holding, IdleCheck, SkippingFlushTimers
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.stages import Muters, build_stages
 from amfast.replay.past import Change, Past
+from amfast.replay.skipping import Skipping
 from amfast.sim.contract.loop import START_NS, Process, ProcessClock, VirtualLoop, WallClock
 
 FAR_NS: Final = 365 * 24 * 3600 * NS
-"""The end that a firing alert is given. Its real end is told when it comes."""
+"""The end that a firing alert is given. Its real end is posted when it comes."""
 GARBAGE_S: Final = 1800.0
 RETENTION_NS: Final = 120 * 3600 * NS
 log = logging.getLogger("amfast.replay")
@@ -56,20 +57,20 @@ class RecordedNotification(NamedTuple):
     resolved: tuple[int, ...]
 
 
-class _Listed:
+class _RecordingIntegration:
     """An integration that only writes down the notifications."""
 
     def __init__(
-        self, config: IntegrationConfig, index: int, on_told: Callable[[Integration, Notification], None]
+        self, config: IntegrationConfig, index: int, on_notified: Callable[[Integration, Notification], None]
     ) -> None:
         self.kind = config.kind
         self.index = index
         self.send_resolved = config.send_resolved
-        self._on_told = on_told
+        self._on_notified = on_notified
 
     async def notify(self, notification: Notification) -> None:
         """See :class:`Integration`."""
-        self._on_told(self, notification)
+        self._on_notified(self, notification)
 
 
 def replay(
@@ -103,7 +104,7 @@ class _Node:
         wall = WallClock()
         wall.wrong_ns = past.begin_ns - START_NS
         self._clock = clock = ProcessClock(loop, Process(loop), wall)
-        self._told: list[RecordedNotification] = []
+        self._notified: list[RecordedNotification] = []
         self._store = AlertStore(
             clock=clock,
             log=log,
@@ -114,78 +115,57 @@ class _Node:
         self._silences = Silences(clock=clock, retention_ns=RETENTION_NS, new_id=lambda: "", log=log)
         self._mutes = Mutes(self._store.table, self._silences, clock)
         self._inhibitor = Inhibitor(config.inhibit_rules, clock, StoredAlert.tell_again)
-        holding = NamedIntervals(config.intervals).holding
-        self._rest = IdleCheck(config.inhibit_rules, holding, self._bounds_of, self._wall_ns)
-        self._flush_timers = SkippingFlushTimers(clock, self._rest)
-        self._dispatcher = self._build_dispatcher(config, holding)
+        self._pipelines = self._build_pipelines(config)
+        root = build_routes(config.route)
+        self._skipping = Skipping(root, config.inhibit_rules, self._pipelines, clock, self._loop_us)
+        self._dispatcher = Dispatcher(
+            root,
+            self._pipelines,
+            self._store.places,
+            clock=clock,
+            log=log,
+            cluster_wait_s=lambda: 0.0,
+            not_before_us=0,
+            render_labels=_render_nothing,
+            on_flushed=self._skipping.on_flushed,
+        )
 
-    def _wall_ns(self, monotonic_us: int) -> int:
-        return self._past.begin_ns + monotonic_us * 1000
-
-    def _bounds_of(self, labels: Labels) -> list[int]:
-        """When silences that match these labels begin and end."""
-        found = (self._silences.get(one) for one in self._silences.matching(labels, None))
-        return [bound for one in found if one is not None for bound in (one.starts_at_ns, one.ends_at_ns)]
-
-    def _build_dispatcher(self, config: Config, holding: Holding) -> Dispatcher:
-        clock, counts = self._clock, Counts()
+    def _build_pipelines(self, config: Config) -> dict[str, Pipeline]:
+        clock = self._clock
         context = DeliveryContext(
             clock=clock,
             random=random.Random(0),  # noqa: S311 - no attempt is repeated
             log=log,
             nflog=NotificationLog(clock=clock, retention_ns=RETENTION_NS),
-            counts=counts,
+            counts=Counts(),
             cluster_wait_s=lambda: 0.0,
             external_url="",
             breakers=CircuitBreakers(clock),
         )
-        stages: list[Stage] = [  # the same as in ``daemon/app.py``
-            Inhibit(
-                one_by_one(self._inhibitor.inhibiting),
-                partial(self._mutes.inhibition_marks, self._inhibitor),
-                counts,
-                clock,
-            ),
-            ActiveIntervals(holding, counts),
-            MuteIntervals(holding, counts),
-            Silence(
-                one_by_one(self._silences.silencing),
-                lambda: self._silences.version,
-                self._mutes.silence_marks,
-                counts,
-                clock,
-            ),
-        ]
-        pipelines = {
-            receiver.name: build_pipeline(stages, list(self._integrations(receiver)), context)
-            for receiver in config.receivers
-        }
-        return Dispatcher(
-            build_routes(config.route),
-            pipelines,
-            self._store.places,
-            clock=clock,
-            log=log,
-            cluster_wait_s=context.cluster_wait_s,
-            not_before_us=0,
-            render_labels=_render_nothing,
-            flush_timers=self._flush_timers,
+        marks = partial(self._mutes.inhibition_marks, self._inhibitor)
+        stages = build_stages(
+            Muters(
+                RecordingInhibitor(self._inhibitor, marks, clock, context.recording),
+                RecordingSilences(self._silences, self._mutes.silence_marks, clock, context.recording),
+                NamedIntervals(config.intervals),
+            )
         )
+        return {
+            one.name: Pipeline(stages, list(self._integrations(one)), context) for one in config.receivers
+        }
 
     def _integrations(self, receiver: Receiver) -> Iterator[Integration]:
         counts: Counter[str] = Counter()
         for config in receiver.integrations:
-            yield _Listed(config, counts[config.kind], self._on_told)
+            yield _RecordingIntegration(config, counts[config.kind], self._on_notified)
             counts[config.kind] += 1
 
-    def _on_told(self, integration: Integration, notification: Notification) -> None:
+    def _on_notified(self, integration: Integration, notification: Notification) -> None:
         now_ns, alerts = self._clock.now_ns(), notification.alerts
         whom = f"{notification.receiver}/{integration.kind}[{integration.index}]"
-        self._told.append(
+        self._notified.append(
             RecordedNotification(now_ns, whom, notification.group_key, alerts.firing, alerts.resolved)
         )
-        # Only now is it known when the notification will be repeated.
-        self._flush_timers.wake(self._rest.told(notification.receiver, notification.group_key, now_ns))
 
     async def run(self, on_progress: Callable[[float], object]) -> list[RecordedNotification]:
         """Run from the beginning to the end."""
@@ -204,16 +184,15 @@ class _Node:
         def go_on() -> None:
             """Wait for the next change of an alert. A task that sleeps again and again would cost twice as much."""
             at_ns, changes = next(moments, (past.end_ns, None))
-            said = [] if changes is None else list(changes)
-            self._flush_timers.nothing_until(self._loop_us(at_ns))
-            self._loop.call_at(self._loop_us(at_ns) / 1e6, say, said)
+            due = [] if changes is None else list(changes)
+            self._loop.call_at(self._loop_us(at_ns) / 1e6, post, due)
 
-        def say(changes: Sequence[Change]) -> None:
+        def post(changes: Sequence[Change]) -> None:
             if not changes:
                 ended.set_result(None)
                 return
             for change in changes:
-                self._wake(change.labels)
+                self._skipping.on_change(change.labels)
             store.post(json.dumps([_body(change) for change in changes]).encode(), FAR_NS)
             go_on()
 
@@ -222,17 +201,11 @@ class _Node:
             await asyncio.wait([ended], timeout=GARBAGE_S)
             await store.collect_garbage()
             on_progress(self._loop.now_us / self._loop_us(past.end_ns))
-        return self._told
+        return self._notified
 
     def _loop_us(self, wall_ns: int) -> int:
         """The time on the event loop's clock, rounded up. At an earlier time, an end would still lie ahead."""
         return (wall_ns - self._past.begin_ns) // 1000 + 1
-
-    def _wake(self, labels: Labels) -> None:
-        """Flush the groups to which a change of an alert may matter, at their next regular time."""
-        keys = [(route, route.group_values(labels)) for route in self._dispatcher.root.match(labels)]
-        for group in self._rest.changed(keys, labels):
-            self._flush_timers.wake(group)
 
 
 def _body(change: Change) -> dict[str, object]:

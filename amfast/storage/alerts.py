@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from amfast.model.errors import AmfastError
-from amfast.model.flush import GroupName
+from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Kind, Summary, Value, single
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread, portions

@@ -82,9 +82,9 @@ def alerts_of(body: bytes, now_ns: int) -> Alerts:
     while not members.sort(_MANY):
         pass
     snapshot = Snapshot(members, now_ns, make_alert)
-    while not snapshot.look(_MANY, True):
+    while not snapshot.read(_MANY, True):
         pass
-    alerts = snapshot.told()
+    alerts = snapshot.alerts()
     if not alerts:
         raise AmfastError("there is no alert")
     return alerts

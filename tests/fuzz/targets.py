@@ -10,7 +10,7 @@ import re2
 from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
 from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Members, Places
-from amfast._ext.alerts.snapshot import Snapshot, Told
+from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import Table
 from amfast._ext.codec import pb
 from amfast._ext.codec.silence_records import scan_with_needs
@@ -297,19 +297,19 @@ def _told(group: Members, table: Table, now_ns: int) -> None:
     while not group.sort(3):
         pass
     snapshot = Snapshot(group, now_ns, make_alert)
-    while not snapshot.look(2, closely=True):
+    while not snapshot.read(2, with_texts=True):
         pass
-    told = snapshot.told()
+    told = snapshot.alerts()
     pieces = _written(told)
-    snapshot.forget_ended()
+    snapshot.forget_resolved()
     table.collect(now_ns * 2, 0, 1 << 20)
     table.sweep(0, 1 << 20)
     assert _written(told) == pieces
-    assert [_written(some) for some in (told.still_firing(), told.ended(), told.first(1))]
+    assert [_written(some) for some in (told.still_firing(), told.only_resolved(), told.first(1))]
     assert len(told.firing) + len(told.resolved) == len(told.hashes) == len(list(told))
 
 
-def _written(told: Told) -> list[object]:
+def _written(told: SnapshotAlerts) -> list[object]:
     written = told.json()
     while not written.go_on(100):
         pass

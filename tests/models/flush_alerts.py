@@ -37,9 +37,6 @@ class PlainAlerts:
     def __iter__(self) -> Iterator[Alert]:
         return iter(self.alerts)
 
-    def has_marked(self, _marks: int) -> bool:
-        return bool(self.alerts)
-
     def marked(self, start: int, count: int, _marks: int) -> list[tuple[int, int]]:
         part = list(enumerate(self.alerts))[start : start + count]
         return [(place, one.fingerprint) for place, one in part]
@@ -56,13 +53,13 @@ class PlainAlerts:
     def still_firing(self) -> PlainAlerts:
         return self._those([not one.resolved_at(self.now_ns) for one in self.alerts])
 
-    def ended(self) -> PlainAlerts:
+    def only_resolved(self) -> PlainAlerts:
         return self._those([one.resolved_at(self.now_ns) for one in self.alerts])
 
     def begun_before(self, time_ns: int) -> list[int]:
         return [place for place, one in enumerate(self.alerts) if one.starts_at.ns < time_ns]
 
-    def heard(self, _since_ns: int, _also: Container[int]) -> PlainAlerts:
+    def received_since(self, _since_ns: int, _also: Container[int]) -> PlainAlerts:
         return self  # by this process
 
     def _those(self, wanted: list[bool]) -> PlainAlerts:
@@ -79,7 +76,7 @@ class PlainAlerts:
 
     @property
     def resolved(self) -> tuple[int, ...]:
-        return self.ended().hashes
+        return self.only_resolved().hashes
 
     def json(self) -> PlainJson:
         return PlainJson(self)

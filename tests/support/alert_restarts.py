@@ -6,7 +6,6 @@ import json
 import logging
 import random
 from collections.abc import Callable, Mapping
-from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
@@ -24,7 +23,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import RestoredAlerts
-from amfast.notify.stages import Inhibit, one_by_one
+from amfast.notify.stages import Inhibit
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.storage.alerts import AlertsFile, Contents
@@ -32,6 +31,7 @@ from amfast.template import gotime
 from amfast.template.loading import load_templates
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import make_store, post
+from tests.support.flushes import muters
 from tests.support.virtual import VirtualClock
 
 T = TypeVar("T")
@@ -100,7 +100,7 @@ class Life:
                 self.store.restore,
                 self._timers,
                 self.nflog.pending_resolved.rows,
-                self.nflog.take_owed,
+                self.nflog.restore_pending,
             ),
             clock=clock,
             log=LOG,
@@ -136,14 +136,7 @@ class Life:
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),
                 store=self.store,
                 queries=self.queries,
-                stages=lambda _config, inhibitor: [
-                    Inhibit(
-                        one_by_one(inhibitor.inhibiting),
-                        partial(self.queries.mutes.inhibition_marks, inhibitor),
-                        self.counts,
-                        self.clock,
-                    )
-                ],
+                stages=lambda _config, inhibitor: [Inhibit(muters(inhibitor, None, self.clock))],
                 context=context,
                 http=self._people,  # type: ignore[arg-type]
                 mail=self.mail,

@@ -14,11 +14,11 @@ from amfast.config.load import loads
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
+from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.dispatch.route import Route, build_routes
 from amfast.events import Recording
 from amfast.matching.work_queue import WorkQueue
 from amfast.model.alert import Alert, make_alert
-from amfast.model.flush import Flush, FlushPipeline
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, format_nano

@@ -14,10 +14,10 @@ from datetime import datetime
 from random import Random
 from typing import NamedTuple
 
+from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.matching.matcher import Matcher, MatchType
-from amfast.model.flush import GroupName
-from amfast.notify.delivery import STAGGER
+from amfast.model.group_name import GroupName
 from amfast.notify.nflog import LogKey
 from amfast.sim.contract.draw import add_operators, add_senders, draw_promises
 from amfast.sim.contract.faults import NAMES, plan

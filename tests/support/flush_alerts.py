@@ -5,7 +5,7 @@ from __future__ import annotations
 from amfast._ext.alerts.alert_parser import AlertParser
 from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Members, Places
-from amfast._ext.alerts.snapshot import Snapshot, Told
+from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import Table
 from amfast.model.alert import Alert, make_alert
 from amfast.web.uri import is_request_uri
@@ -41,19 +41,19 @@ class OneGroup:
         for stored in self._places.take_unplaced():
             self._places.put(stored, (self.members,), b"[]", ("r",))
 
-    def snapshot(self, now_ns: int = START_NS, *, closely: bool = True) -> Snapshot:
+    def snapshot(self, now_ns: int = START_NS, *, with_texts: bool = True) -> Snapshot:
         """All of them in order, looked at."""
         while not self.members.sort(1000):
             pass
         snapshot = Snapshot(self.members, now_ns, make_alert)
-        while not snapshot.look(1000, closely):
+        while not snapshot.read(1000, with_texts):
             pass
         return snapshot
 
 
-def told(*alerts: Alert, now_ns: int = START_NS) -> Told:
+def told(*alerts: Alert, now_ns: int = START_NS) -> SnapshotAlerts:
     """The alerts, in group order, as a flush sees them."""
     group = OneGroup()
     if alerts:
         group.post(*alerts)
-    return group.snapshot(now_ns).told()
+    return group.snapshot(now_ns).alerts()

@@ -21,7 +21,7 @@ STATION = (*LEAVES, "config")
 EVERYTHING = ("",)
 ALLOWED = {
     "_ext": (),
-    "model": ("_ext.alerts.fingerprint", "_ext.containers.histogram", "_ext.flush", "_ext.notification"),
+    "model": ("_ext.alerts.fingerprint", "_ext.containers.histogram"),
     "runtime": ("model", "_ext.containers"),
     "matching": ("model", "runtime", "_ext.matching", "_ext.containers"),
     "events": ("model", "matching"),
@@ -30,7 +30,7 @@ ALLOWED = {
     "alerts": STATION,
     "dispatch": STATION,
     "mute": STATION,
-    "notify": STATION,
+    "notify": (*STATION, "dispatch.flush"),
     "template": STATION,
     "client": STATION,
     "receivers": (*STATION, "client", "template"),
@@ -41,7 +41,7 @@ ALLOWED = {
     "storage": ("model", "runtime"),
     "logs": ("model",),
     "cli": ("model", "runtime", "matching"),
-    "explain": EVERYTHING,
+    "explain": (*STATION, "alerts", "dispatch", "mute", "notify", "cluster.peer"),
     "daemon": EVERYTHING,
     "sim": EVERYTHING,
     "replay": EVERYTHING,

@@ -70,7 +70,6 @@ cdef class Members:
     cdef uint32_t* rows
     cdef uint32_t size, room, sorted_size
     cdef uint32_t epoch
-    cdef readonly uint64_t version
     cdef readonly flag is_closed, keeps_tail
     cdef uint64_t id  # what the history calls it, 0 until that is asked for
     cdef Merge* merge

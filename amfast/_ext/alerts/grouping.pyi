@@ -63,8 +63,6 @@ class Members:
     muted_by: tuple[str, ...]
     """The time intervals that muted the group at its last flush."""
     is_closed: bool
-    version: int
-    """Grows with every alert that comes or goes."""
     keeps_tail: bool
     """Whether the tail is the same for good; else it is asked for with every listing."""
     on_join: Callable[[], None] | None
@@ -98,6 +96,3 @@ class Members:
 
     def stored(self) -> list[StoredAlert]:
         """The alerts as they are held."""
-
-    def all_fire(self, now_ns: int) -> bool:
-        """Whether none of them has ended by then."""

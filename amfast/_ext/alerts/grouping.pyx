@@ -429,7 +429,6 @@ cdef class Members:
             slots_add(&self.index, tag_of_row(row), row)
         self.rows[self.size] = row
         self.size += 1
-        self.version += 1
         self.table.rows[row].groups += 1
         if self.on_join is not None:
             self.on_join()
@@ -545,7 +544,6 @@ cdef class Members:
     cdef void drop(self, uint32_t id) noexcept:
         """Let a row know that it is here no more."""
         cdef Row* row = &self.table.rows[id]
-        self.version += 1
         row.groups -= 1
         if self.epoch == self.places.epoch and row.placed > 0:
             row.placed -= 1
@@ -553,16 +551,6 @@ cdef class Members:
 
     def stored(self):
         return [self.table.look_at(self.rows[i]) for i in range(self.size)]
-
-    def all_fire(self, now_ns):
-        cdef Instant now = instant_of(now_ns, 0)
-        cdef Instant* ends
-        cdef uint32_t i
-        for i in range(self.size):
-            ends = &self.table.rows[self.rows[i]].ends
-            if not is_unset(ends) and not is_before(&now, ends):
-                return False
-        return True
 
 
 cdef bint merge_runs(Table table, Merge* merge, uint32_t* comparisons) noexcept:

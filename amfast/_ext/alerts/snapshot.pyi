@@ -10,58 +10,44 @@ class Snapshot:
     """The alerts of a group at one moment, in order."""
 
     now_ns: int
-    version: int
-    """That of the members."""
-    has_ended: bool
-    """Whether any of those that were looked at closely does not fire any more."""
 
     def __init__(self, members: Members, now_ns: int, make_alert: Callable[..., Any]) -> None:
-        """Those members that are in order, as a flush at ``now_ns`` sees them.
-
-        ``make_alert`` is given ``StoredAlert.fields`` and ``now_ns``.
-        """
+        """Take the members that are sorted. ``make_alert`` is given ``StoredAlert.fields`` and ``now_ns``."""
 
     def __len__(self) -> int: ...
-    def look(self, count: int, closely: bool) -> bool:
-        """Note what state up to ``count`` more of them are in, with ``closely`` also what is told of them.
+    @property
+    def has_texts(self) -> bool: ...
+    def read(self, count: int, with_texts: bool) -> bool:
+        """Copy the state of up to ``count`` more alerts; True when all are read. The group must still hold them."""
 
-        True when there are no more. It is to be called while the group holds them.
-        """
+    def alerts(self) -> SnapshotAlerts:
+        """All alerts. Raises ValueError before all were read."""
 
-    def look_back(self, count: int) -> bool:
-        """After :meth:`look`, at a time at which all of them fired: look closely after all, at up to ``count`` more.
+    def forget_resolved(self, pending: Container[int] = ...) -> int:
+        """Remove the resolved alerts from the group unless they were posted again since, and give their number.
 
-        True when there are no more. What is told of them may be later news, but all of them fire.
-        """
-
-    def told(self) -> Told:
-        """All of them. Raises ValueError before all were looked at."""
-
-    def forget_ended(self, owed: Container[int] = ...) -> int:
-        """Have the group drop those that had ended and were not reported since; returns how many.
-
-        ``owed`` are hashes of such that stay, which takes that they were looked at closely.
+        The alerts whose hashes are in ``pending`` stay, which needs a snapshot with texts.
         """
 
 @final
-class Told:
-    """All alerts of a snapshot, or some of them, as a flush sees them; see ``amfast.model.flush_alerts.Alerts``.
+class SnapshotAlerts:
+    """All alerts of a snapshot, or some of them; see ``amfast.model.flush_alerts.Alerts``.
 
-    What is not asked of the labels alone raises ValueError unless they were looked at closely.
+    If the snapshot has no texts, whatever needs more than the labels raises ValueError.
     """
 
     def __len__(self) -> int: ...
+    @property
+    def now_ns(self) -> int: ...
     def __iter__(self) -> Iterator[Any]: ...
-    def has_marked(self, marks: int) -> bool: ...
     def marked(self, start: int, count: int, marks: int) -> list[tuple[int, int]]: ...
     def labels_at(self, i: int) -> dict[str, str]: ...
-    def without(self, gone: list[int]) -> Told: ...
-    def first(self, count: int) -> Told: ...
-    def still_firing(self) -> Told: ...
-    def ended(self) -> Told:
-        """Those that do not fire any more."""
+    def without(self, gone: list[int]) -> SnapshotAlerts: ...
+    def first(self, count: int) -> SnapshotAlerts: ...
+    def still_firing(self) -> SnapshotAlerts: ...
+    def only_resolved(self) -> SnapshotAlerts: ...
     def begun_before(self, time_ns: int) -> list[int]: ...
-    def heard(self, since_ns: int, also: Container[int]) -> Told: ...
+    def received_since(self, since_ns: int, also: Container[int]) -> SnapshotAlerts: ...
     @property
     def hashes(self) -> tuple[int, ...]: ...
     @property
@@ -76,14 +62,14 @@ class Told:
 class Walk:
     """Goes through alerts, and knows the pairs that all it has seen have in common."""
 
-    def __init__(self, told: Told, *_: object) -> None: ...
+    def __init__(self, told: SnapshotAlerts, *_: object) -> None: ...
 
 @final
 class AlertsMade(Walk):
-    """What somebody makes of each alert, some at a time; see ``amfast.model.flush_alerts.AlertsMade``."""
+    """Makes an object of each alert, some at a time; see ``amfast.model.flush_alerts.AlertsMade``."""
 
     made: list[Any]
-    def __init__(self, told: Told, make: Callable[..., Any]) -> None: ...
+    def __init__(self, told: SnapshotAlerts, make: Callable[..., Any]) -> None: ...
     def go_on(self, most: int) -> bool: ...
     @property
     def common_labels(self) -> dict[str, str]: ...
@@ -92,7 +78,7 @@ class AlertsMade(Walk):
 
 @final
 class AlertsJson(Walk):
-    """What the message of a webhook says of alerts, written some at a time; see ``flush_alerts.AlertsJson``."""
+    """Writes the JSON of the alerts in a message, some at a time; see ``flush_alerts.AlertsJson``."""
 
     def go_on(self, most: int) -> bool: ...
     @property

@@ -1,7 +1,7 @@
 # cython: freethreading_compatible=True
-"""The alerts of a group as one flush sees them, and those of them that are told.
+"""The alerts of a group at the moment of a flush, and selections of them.
 
-The group goes on meanwhile: what is told is noted, and its texts are held, so that it stays what it was.
+The group goes on changing. So a snapshot copies the state of each alert and holds references to its texts.
 """
 
 cimport cython
@@ -40,7 +40,6 @@ cdef class Snapshot:
         self.rows = <uint32_t*>memory(members.sorted_size * sizeof(uint32_t))
         self.changes = <uint32_t*>memory(members.sorted_size * sizeof(uint32_t))
         self.size = members.sorted_size
-        self.version = members.version
         if self.size:
             memcpy(self.rows, members.rows, self.size * sizeof(uint32_t))
 
@@ -56,26 +55,20 @@ cdef class Snapshot:
     def __len__(self):
         return self.size
 
-    cpdef bint look(self, uint32_t count, bint closely) except -1:
+    cpdef bint read(self, uint32_t count, bint with_texts) except -1:
         cdef uint32_t end = min(self.size, self.noted + min(count, self.size))
-        if closely and self.seen == NULL:
+        if with_texts and self.seen == NULL:
             self.seen = <Seen*>memory(self.size * sizeof(Seen))
         while self.noted < end:
             self.changes[self.noted] = self.table.rows[self.rows[self.noted]].changes
-            if closely:
+            if with_texts:
                 self._see(self.rows[self.noted], &self.seen[self.noted])
             self.noted += 1
         return self.noted == self.size
 
-    def look_back(self, uint32_t count):
-        cdef uint32_t end = min(self.size, self.looked_back + min(count, self.size))
-        if self.seen == NULL:
-            self.seen = <Seen*>memory(self.size * sizeof(Seen))
-        while self.looked_back < end:
-            self._see(self.rows[self.looked_back], &self.seen[self.looked_back])
-            self.seen[self.looked_back].has_ended = False
-            self.looked_back += 1
-        return self.looked_back == self.size
+    @property
+    def has_texts(self):
+        return self.seen != NULL
 
     cdef int _see(self, uint32_t id, Seen* seen) except -1:
         cdef Row* row = &self.table.rows[id]
@@ -84,7 +77,6 @@ cdef class Snapshot:
         seen.hash = hash_of(self.table.pool, row.labels, row.labels_size)
         seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated
         seen.has_ended = not is_unset(&row.ends) and not is_before(&self.now, &row.ends)
-        self.has_ended |= seen.has_ended
         seen.is_timeout = self.table.states[id] & TIMEOUT
         seen.is_restored = self.table.states[id] & RESTORED
         seen.first = self.pairs_size
@@ -112,22 +104,22 @@ cdef class Snapshot:
             self.pairs_size += 1
         return 0
 
-    cpdef Told told(self):
+    cpdef SnapshotAlerts alerts(self):
         if self.noted < self.size:
-            raise ValueError("not everything was looked at")
-        cdef Told told = Told.__new__(Told)
-        told.snapshot = self
-        told.size = self.size
-        return told
+            raise ValueError("not all alerts were read")
+        cdef SnapshotAlerts chosen = SnapshotAlerts.__new__(SnapshotAlerts)
+        chosen.snapshot = self
+        chosen.size = self.size
+        return chosen
 
-    cpdef uint32_t forget_ended(self, owed=frozenset()) except? 0xFFFFFFFF:
-        """See the stub. Both lists are in the same order, but for what came to the group in between."""
+    cpdef uint32_t forget_resolved(self, pending=frozenset()) except? 0xFFFFFFFF:
+        """The snapshot and the group have the same order, except for alerts that have joined since."""
         cdef Members members = self.members
         cdef uint32_t i, row, next = 0, to = 0, sorted_size = 0
         if members.is_closed:
             return 0
-        self.owed = owed if owed else None
-        next = self._next_ended(0)
+        self.pending = pending if pending else None
+        next = self._next_resolved(0)
         if next == self.size:
             return 0
         members._stop_sorting()
@@ -135,7 +127,7 @@ cdef class Snapshot:
         for i in range(members.size):
             row = members.rows[i]
             if next < self.size and row == self.rows[next]:
-                next = self._next_ended(next + 1)
+                next = self._next_resolved(next + 1)
                 members.drop(row)
                 continue
             members.rows[to] = row
@@ -148,20 +140,20 @@ cdef class Snapshot:
             members._resize(to + to // 2 + 4)
         return i
 
-    cdef uint32_t _next_ended(self, uint32_t at) except? 0xFFFFFFFF:
-        """The next that had ended and was not said anew since, and whose end is not owed."""
+    cdef uint32_t _next_resolved(self, uint32_t at) except? 0xFFFFFFFF:
+        """The next alert that was resolved, was not posted again since, and whose resolution is not pending."""
         cdef Row* row
         while at < self.noted:
             row = &self.table.rows[self.rows[at]]
             if not is_unset(&row.ends) and not is_before(&self.now, &row.ends) and row.changes == self.changes[at]:
-                if self.owed is None or self.seen[at].hash not in self.owed:
+                if self.pending is None or self.seen[at].hash not in self.pending:
                     return at
             at += 1
         return self.size
 
 
 @cython.final
-cdef class Told:
+cdef class SnapshotAlerts:
     """All alerts of a snapshot, or some of them."""
 
     def __dealloc__(self):
@@ -170,17 +162,21 @@ cdef class Told:
     def __len__(self):
         return self.size
 
+    @property
+    def now_ns(self):
+        return self.snapshot.now_ns
+
     cdef uint32_t _place(self, uint32_t i) noexcept:
         return i if self.places == NULL else self.places[i]
 
     cdef Seen* _seen(self) except NULL:
         if self.snapshot.seen == NULL:
-            raise ValueError("nobody looked closely")
+            raise ValueError("the snapshot has no texts")
         return self.snapshot.seen
 
-    cdef Told _some(self, uint32_t* places, uint32_t size):
+    cdef SnapshotAlerts _some(self, uint32_t* places, uint32_t size):
         """Those at these places of the snapshot (malloc'ed, taken over)."""
-        cdef Told some = Told.__new__(Told)
+        cdef SnapshotAlerts some = SnapshotAlerts.__new__(SnapshotAlerts)
         some.snapshot = self.snapshot
         some.places = places
         some.size = size
@@ -210,13 +206,6 @@ cdef class Told:
     cdef bint _is_marked(self, uint32_t i, uint32_t marks) except -1:
         return marks == ALL_MARKS or self.snapshot.table.has_mark(self.snapshot.rows[self._place(i)], marks)
 
-    cpdef bint has_marked(self, uint32_t marks) except -1:
-        cdef uint32_t i
-        for i in range(self.size):
-            if self._is_marked(i, marks):
-                return True
-        return False
-
     cpdef list marked(self, uint32_t start, uint32_t count, uint32_t marks):
         cdef Table table = self.snapshot.table
         cdef uint32_t i
@@ -234,7 +223,7 @@ cdef class Told:
 
     # Some of them
 
-    cpdef Told without(self, list gone):
+    cpdef SnapshotAlerts without(self, list gone):
         cdef uint32_t* places
         cdef uint32_t i, size = 0
         cdef Py_ssize_t next = 0
@@ -259,11 +248,11 @@ cdef class Told:
             places[i] = self._place(i)
         return self._some(places, count)
 
-    cpdef Told still_firing(self):
+    cpdef SnapshotAlerts still_firing(self):
         cdef Seen* seen = self._seen()
         return self.without([i for i in range(self.size) if seen[self._place(i)].has_ended])
 
-    def ended(self):
+    def only_resolved(self):
         cdef Seen* seen = self._seen()
         return self.without([i for i in range(self.size) if not seen[self._place(i)].has_ended])
 
@@ -273,7 +262,7 @@ cdef class Told:
         cdef uint32_t i
         return [i for i in range(self.size) if is_before(&seen[self._place(i)].starts, &time)]
 
-    def heard(self, since_ns, also):
+    def received_since(self, since_ns, also):
         cdef Seen* seen = self._seen()
         cdef Instant since = instant_of(since_ns, 0)
         cdef Seen* one
@@ -303,7 +292,7 @@ cdef class Told:
         return self.hashes_of(True)
 
     cdef tuple hashes_of(self, bint has_ended):
-        """Of those that have ended, or of those that fire."""
+        """The hashes of the resolved alerts, or of the firing ones."""
         if has_ended:
             if self.known_resolved is None:
                 self.known_resolved = self._hashes(True)
@@ -334,20 +323,20 @@ cdef class Told:
 cdef class Walk:
     """Goes through alerts, and knows the pairs that all it has seen have in common."""
 
-    cdef Told told
+    cdef SnapshotAlerts chosen
     cdef uint32_t next
     cdef uint32_t* labels  # in common so far
     cdef uint32_t* notes
     cdef uint32_t labels_size, notes_size
 
-    def __cinit__(self, Told told not None, *_):
+    def __cinit__(self, SnapshotAlerts chosen not None, *_):
         cdef Seen* first
-        self.told = told
-        if told.size:
-            first = &told._seen()[told._place(0)]
-            self.labels = copied(told.snapshot.pairs + first.first, first.labels_size)
+        self.chosen = chosen
+        if chosen.size:
+            first = &chosen._seen()[chosen._place(0)]
+            self.labels = copied(chosen.snapshot.pairs + first.first, first.labels_size)
             self.labels_size = first.labels_size
-            self.notes = copied(told.snapshot.pairs + first.first + first.labels_size, first.notes_size)
+            self.notes = copied(chosen.snapshot.pairs + first.first + first.labels_size, first.notes_size)
             self.notes_size = first.notes_size
 
     def __dealloc__(self):
@@ -356,9 +345,9 @@ cdef class Walk:
 
     cdef Seen* step(self) except NULL:
         """The next alert."""
-        cdef Pool pool = self.told.snapshot.table.pool
-        cdef Seen* seen = &self.told._seen()[self.told._place(self.next)]
-        cdef const uint32_t* labels = self.told.snapshot.pairs + seen.first
+        cdef Pool pool = self.chosen.snapshot.table.pool
+        cdef Seen* seen = &self.chosen._seen()[self.chosen._place(self.next)]
+        cdef const uint32_t* labels = self.chosen.snapshot.pairs + seen.first
         cdef const uint32_t* notes = labels + seen.labels_size
         self.labels_size = keep_common(pool, self.labels, self.labels_size, labels, seen.labels_size)
         self.notes_size = keep_common(pool, self.notes, self.notes_size, notes, seen.notes_size)
@@ -368,7 +357,7 @@ cdef class Walk:
 
 @cython.final
 cdef class AlertsMade(Walk):
-    """What somebody makes of each alert, some at a time."""
+    """Makes an object of each alert, some at a time."""
 
     cdef object make
     cdef readonly list made
@@ -378,12 +367,12 @@ cdef class AlertsMade(Walk):
         self.made = []
 
     def go_on(self, int64_t most):
-        cdef Table table = self.told.snapshot.table
+        cdef Table table = self.chosen.snapshot.table
         cdef Seen* seen
         cdef const uint32_t* labels
-        while self.next < self.told.size and most > 0:
+        while self.next < self.chosen.size and most > 0:
             seen = self.step()
-            labels = self.told.snapshot.pairs + seen.first
+            labels = self.chosen.snapshot.pairs + seen.first
             self.made.append(self.make(
                 table._texts(labels, seen.labels_size),
                 table._texts(labels + seen.labels_size, seen.notes_size),
@@ -393,20 +382,20 @@ cdef class AlertsMade(Walk):
                 seen.fingerprint,
             ))
             most -= 1 + seen.labels_size + seen.notes_size
-        return self.next == self.told.size
+        return self.next == self.chosen.size
 
     @property
     def common_labels(self):
-        return self.told.snapshot.table._texts(self.labels, self.labels_size)
+        return self.chosen.snapshot.table._texts(self.labels, self.labels_size)
 
     @property
     def common_annotations(self):
-        return self.told.snapshot.table._texts(self.notes, self.notes_size)
+        return self.chosen.snapshot.table._texts(self.notes, self.notes_size)
 
 
 @cython.final
 cdef class AlertsJson(Walk):
-    """What a message says of alerts, written some at a time."""
+    """Writes the JSON of the alerts in a message, some at a time."""
 
     cdef Text text
     cdef Second second  # the one that was written last
@@ -415,13 +404,13 @@ cdef class AlertsJson(Walk):
         free(self.text.bytes)
 
     def go_on(self, size_t most):
-        cdef Snapshot snapshot = self.told.snapshot
+        cdef Snapshot snapshot = self.chosen.snapshot
         cdef size_t end = self.text.size + most
         cdef bint follows
-        while self.next < self.told.size and self.text.size < end:
+        while self.next < self.chosen.size and self.text.size < end:
             follows = self.next > 0
             write_alert(&self.text, snapshot.table.pool, self.step(), snapshot.pairs, &self.second, follows)
-        return self.next == self.told.size
+        return self.next == self.chosen.size
 
     @property
     def alerts(self):
@@ -429,11 +418,11 @@ cdef class AlertsJson(Walk):
 
     @property
     def common_labels(self):
-        return object_of(self.told.snapshot.table.pool, self.labels, self.labels_size)
+        return object_of(self.chosen.snapshot.table.pool, self.labels, self.labels_size)
 
     @property
     def common_annotations(self):
-        return object_of(self.told.snapshot.table.pool, self.notes, self.notes_size)
+        return object_of(self.chosen.snapshot.table.pool, self.notes, self.notes_size)
 
 
 cdef inline uint32_t* copied(const uint32_t* pairs, uint32_t size) except NULL:

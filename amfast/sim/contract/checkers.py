@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
-from amfast._ext.notification_log import MET_NS
+from amfast.notify.nflog import COLLISION_NS
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.node import Node
@@ -124,7 +124,7 @@ class RepeatedNotifications:
         self._world = world
         self._violations = violations
         self._skew_us = round(skew_s * MILLION)
-        self._met_us = MET_NS // 1000 + round(world.promises.usual_answer_s * MILLION)
+        self._met_us = COLLISION_NS // 1000 + round(world.promises.usual_answer_s * MILLION)
         self._last: dict[tuple[str, str], _Last] = {}
         self._firing: dict[str, frozenset[str]] = defaultdict(frozenset)
         """For each receiver, the alerts that fire as far as it knows."""

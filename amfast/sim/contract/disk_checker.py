@@ -7,7 +7,7 @@ from pathlib import Path
 from random import Random
 
 from amfast._ext.codec.pb import decode_entries, decode_silences
-from amfast.model.flush import GroupName
+from amfast.model.group_name import GroupName
 from amfast.mute.silences import Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.sim.checkers import Violations

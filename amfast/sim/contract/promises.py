@@ -8,10 +8,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from math import floor
 
-from amfast._ext.notification_log import LOGGED_INTERVALS
+from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.route import FLUSH_TIME_MIN_S
-from amfast.model.flush import STAGGER
-from amfast.notify.retries import FIRST_PAUSE_S, PAUSE_GROWTH, PAUSE_JITTER, PAUSE_MAX_S
+from amfast.notify.nflog import LOGGED_INTERVALS
+from amfast.notify.retries import BACKOFF_GROWTH, BACKOFF_JITTER, BACKOFF_MAX_S, FIRST_BACKOFF_S
 from amfast.sim.clock import MILLION
 from amfast.sim.timing import Timing
 from amfast.storage.alerts import APART_S
@@ -157,10 +157,10 @@ class Promises:
     @property
     def attempts(self) -> int:
         """The most attempts of one flush if a receiver fails at once, with the shortest pauses."""
-        spent_s, pause_s, count = 0.0, FIRST_PAUSE_S, 1
-        while (spent_s := spent_s + pause_s * (1 - PAUSE_JITTER)) <= self.flush_s:
+        spent_s, pause_s, count = 0.0, FIRST_BACKOFF_S, 1
+        while (spent_s := spent_s + pause_s * (1 - BACKOFF_JITTER)) <= self.flush_s:
             count += 1
-            pause_s = min(pause_s * PAUSE_GROWTH, PAUSE_MAX_S)
+            pause_s = min(pause_s * BACKOFF_GROWTH, BACKOFF_MAX_S)
         return count
 
     @property

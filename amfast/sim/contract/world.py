@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 
-from amfast.model.flush import GroupName
+from amfast.model.group_name import GroupName
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.config import RECEIVERS, config_text

@@ -71,7 +71,7 @@ def test_what_is_told_is_what_python_would_tell(count: int) -> None:
         for number in range(count):
             group.post(any_alert(rng, number), now_ns=START_NS + number)
         now_ns = rng.choice((0, START_NS, START_NS + count, 9 * 10**18))
-        native = group.snapshot(now_ns).told()
+        native = group.snapshot(now_ns).alerts()
         twin = plain(group, now_ns)
         places = sorted(rng.sample(range(count), rng.randint(0, count)))
         for mine, right in (
@@ -79,7 +79,7 @@ def test_what_is_told_is_what_python_would_tell(count: int) -> None:
             (native.without(places), twin.without(places)),
             (native.first(count // 2), twin.first(count // 2)),
             (native.still_firing(), twin.still_firing()),
-            (native.ended(), twin.ended()),
+            (native.only_resolved(), twin.only_resolved()),
             (native.still_firing().first(5).without([0]), twin.still_firing().first(5).without([0])),
         ):
             assert len(mine) == len(right), SEED
@@ -110,9 +110,9 @@ def test_what_an_earlier_process_was_told_counts_from_a_time_on_and_what_this_on
         before.post(alert(i=str(number), ends=9000), now_ns=START_NS + number)
     group = before.begin_anew(START_NS + 100)
     group.post(alert(i="1", ends=9000), now_ns=START_NS - 10**18)
-    alerts = group.snapshot().told()
+    alerts = group.snapshot().alerts()
     also = {one_hash for one, one_hash in zip(alerts, alerts.hashes, strict=True) if one.labels["i"] == "2"}
-    assert {one.labels["i"] for one in alerts.heard(START_NS + 4, also)} == {"1", "2", "4", "5"}
+    assert {one.labels["i"] for one in alerts.received_since(START_NS + 4, also)} == {"1", "2", "4", "5"}
 
 
 def test_what_alerts_have_in_common_an_absent_annotation_is_as_good_as_an_empty_one() -> None:
@@ -130,7 +130,7 @@ def test_what_was_seen_stays_as_it_was_when_it_is_said_anew_or_forgotten() -> No
     before = alert(i="1", ends=100, annotations={"summary": "before"})
     group = OneGroup()
     group.post(before)
-    seen = group.snapshot().told()
+    seen = group.snapshot().alerts()
     group.post(alert(i="1", ends=0, annotations={"summary": "after"}))
     group.members.close()
     group.table.collect(START_NS + 1000 * NS, 0, 1 << 20)
@@ -148,7 +148,7 @@ def test_what_was_seen_stays_as_it_was_when_it_is_said_anew_or_forgotten() -> No
 def test_texts_are_given_back_when_nobody_tells_them_any_more() -> None:
     group = OneGroup()
     group.post(alert(i="1", ends=100, annotations={"summary": "before"}))
-    seen = group.snapshot().told()
+    seen = group.snapshot().alerts()
     group.members.close()
     group.table.collect(START_NS + 1000 * NS, 0, 1 << 20)
     group.table.sweep(0, 1 << 20)
@@ -161,12 +161,10 @@ def test_only_alerts_with_a_mark_are_asked_about() -> None:
     group = OneGroup()
     group.post(*(alert(i=str(n), team="a" if n % 2 else "b") for n in range(6)))
     group.table.watch(SILENCE_ANCHOR, {("team", "a")}, set())
-    seen = group.snapshot(closely=False).told()
+    seen = group.snapshot(with_texts=False).alerts()
     assert [place for place, _ in seen.marked(0, 6, SILENCE_ANCHOR)] == [1, 3, 5]
     assert [place for place, _ in seen.marked(2, 3, SILENCE_ANCHOR)] == [3]
     assert seen.marked(0, 6, TARGET_ANCHOR) == []
-    assert seen.has_marked(SILENCE_ANCHOR)
-    assert not seen.has_marked(TARGET_ANCHOR)
     every = seen.marked(0, 6, ALL_MARKS)
     assert [seen.labels_at(place) for place, _ in every] == [
         {"i": str(n), "team": "a" if n % 2 else "b"} for n in range(6)
@@ -187,13 +185,13 @@ def test_nothing_is_told_before_all_is_looked_at_and_no_more_than_was_looked_for
     while not group.members.sort(10):
         pass
     snapshot = Snapshot(group.members, START_NS, make_alert)
-    assert not snapshot.look(1, closely=False)
-    with pytest.raises(ValueError, match="not everything"):
-        snapshot.told()
-    assert snapshot.look(1, closely=False)
-    for ask in (list, lambda it: it.firing, lambda it: it.json(), lambda it: it.heard(0, ())):
-        with pytest.raises(ValueError, match="closely"):
-            ask(snapshot.told())
+    assert not snapshot.read(1, with_texts=False)
+    with pytest.raises(ValueError, match="not all alerts"):
+        snapshot.alerts()
+    assert snapshot.read(1, with_texts=False)
+    for ask in (list, lambda it: it.firing, lambda it: it.json(), lambda it: it.received_since(0, ())):
+        with pytest.raises(ValueError, match="with_texts"):
+            ask(snapshot.alerts())
 
 
 def test_a_group_forgets_what_had_ended_unless_it_was_said_anew_since() -> None:
@@ -204,8 +202,8 @@ def test_a_group_forgets_what_had_ended_unless_it_was_said_anew_since() -> None:
     group.post(alert(i="2", starts=9, ends=50))
     group.post(alert(i="3", starts=6, ends=7))
     group.post(alert(i="00", ends=5))
-    assert snapshot.forget_ended() == 1
-    assert [one.labels["i"] for one in group.snapshot(at(10).ns).told()] == ["0", "00", "2", "3"]
+    assert snapshot.forget_resolved() == 1
+    assert [one.labels["i"] for one in group.snapshot(at(10).ns).alerts()] == ["0", "00", "2", "3"]
 
 
 @pytest.mark.parametrize("text", TEXTS)

@@ -189,13 +189,13 @@ class Side:
             pass
         at_ns = self.now.ns
         snapshot = Snapshot(members, at_ns, make_alert)
-        while not snapshot.look(self.rng.choice((1, 1000)), closely=self.rng.random() < 0.5):
+        while not snapshot.read(self.rng.choice((1, 1000)), with_texts=self.rng.random() < 0.5):
             pass
         seen = {member: self.latest[member] for member in self.plain_groups[key]}
         if self.rng.random() < 0.5:
             self.post(body)
         members.sort(self.rng.choice((0, 1, 1000)))
-        snapshot.forget_ended()
+        snapshot.forget_resolved()
         gone = {it for it, alert in seen.items() if alert.resolved_at(at_ns) and self.latest[it] is alert}
         self.plain_groups[key] -= gone
         if not self.plain_groups[key]:
@@ -229,8 +229,8 @@ class Side:
             while not members.sort(self.rng.choice((1, 50))):
                 pass
             snapshot = Snapshot(members, self.now.ns, lambda *fields: make_alert(*fields[:-1]))
-            assert snapshot.look(10_000, closely=True)
-            seen = list(snapshot.told())
+            assert snapshot.read(10_000, with_texts=True)
+            seen = list(snapshot.alerts())
             held = sorted(
                 (self.latest[it] for it in self.plain_groups[key]), key=lambda it: group_order(it.labels)
             )

@@ -55,7 +55,7 @@ class Native:
 def looked_at(group: Members, now_ns: int) -> Snapshot:
     """What is in order of a group."""
     snapshot = Snapshot(group, now_ns, make_alert)
-    assert snapshot.look(1 << 20, closely=True)
+    assert snapshot.read(1 << 20, with_texts=True)
     return snapshot
 
 
@@ -94,10 +94,10 @@ def test_a_group_comes_into_order_however_often_the_sort_is_interrupted(size: in
             native.group.sort(rng.choice((0, 1, 10, 1000)))
         if rng.random() < 0.3:
             snapshot = looked_at(native.group, START_NS)
-            shown = [one.labels for one in snapshot.told()]
+            shown = [one.labels for one in snapshot.alerts()]
             assert shown == sorted(shown, key=group_order), SEED
             native.group.sort(rng.choice((0, 1, 10, 1000)))
-            forgotten = snapshot.forget_ended()
+            forgotten = snapshot.forget_resolved()
             assert forgotten == sum(one in gone for one in shown), SEED
             gone = [one for one in gone if one not in shown]
     while not native.group.sort(rng.choice((1, 10, 1000))):
@@ -126,7 +126,7 @@ def test_an_alert_whose_other_group_ended_is_not_put_again_into_the_one_that_hol
     places.put(places.take_unplaced()[0], (one, other), b"[]", ("r", "r"))
     later_ns = START_NS + 2 * TIMEOUT_NS
     one.sort(100)
-    assert looked_at(one, later_ns).forget_ended() == 1
+    assert looked_at(one, later_ns).forget_resolved() == 1
     one.close()
     intake.post(b'[{"labels":{"b":"1"}}]', later_ns, 0, TIMEOUT_NS)
     new = Members(places, "r", lambda _members: b"")

@@ -33,13 +33,14 @@ from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.stages import Inhibit, one_by_one
+from amfast.notify.stages import Inhibit
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.template import gotime
 from amfast.template.loading import load_templates
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import make_store, post
 from tests.support.alerts import alert, at
+from tests.support.flushes import muters
 from tests.support.nulls import with_nulls
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
@@ -131,14 +132,7 @@ class Node:
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),
                 store=self.store,
                 queries=self.queries,
-                stages=lambda _config, inhibitor: [
-                    Inhibit(
-                        one_by_one(inhibitor.inhibiting),
-                        partial(self.queries.mutes.inhibition_marks, inhibitor),
-                        self.counts,
-                        clock,
-                    )
-                ],
+                stages=lambda _config, inhibitor: [Inhibit(muters(inhibitor, None, clock))],
                 context=context,
                 http=self.http,
                 mail=SmtpPool(),
@@ -372,7 +366,7 @@ class Failing:
 STEPS = [
     *(f"parts.{name}" for name in ("load_config", "load_templates", "stages", "trace", "record")),
     *(f"store.{name}" for name in ("sources", "place_all")),
-    *(f"dispatcher.{name}" for name in ("halt", "begin", "place", "succeed", "let_go", "tell_all", "run")),
+    *(f"dispatcher.{name}" for name in ("halt", "begin", "place", "succeed", "let_go", "record_all", "run")),
 ]
 """All that a reload asks of others, in this order."""
 
@@ -516,7 +510,7 @@ def test_what_comes_in_the_midst_of_a_reload_inhibits_by_the_old_rules_and_the_n
         await node.reload(OVER_WARNINGS)
         post(node.store, WARNING, INFO)
         reload = asyncio.ensure_future(node.reload(OVER_INFO))
-        while node.store.on_news.__name__ != "tell_both":
+        while node.store.on_news.__name__ != "observe_both":
             await clock.sleep(0)
         post(node.store, CRITICAL)
         assert node.queries.mutes.inhibiting(WARNING.labels, 0) == BY_CRITICAL

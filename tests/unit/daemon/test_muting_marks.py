@@ -10,11 +10,11 @@ import pytest
 from amfast._ext.alerts.table import ALL_MARKS, SILENCE_ANCHOR
 from amfast._ext.matching.pair_cache import CandidatePairs, Prefilter
 from amfast.config.load import loads
+from amfast.dispatch.flush import Flush
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.pattern_set import PatternSet
 from amfast.matching.regex import Pattern
-from amfast.model.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS

@@ -96,8 +96,8 @@ def test_a_label_is_that_of_the_alerts_which_were_there_when_it_was_asked_for(
         next(steps)
         await clock.sleep(2000)
         snapshot = Snapshot(members, clock.now_ns(), make_alert)
-        assert snapshot.look(5000, closely=True)
-        assert snapshot.forget_ended() == 5000
+        assert snapshot.read(5000, with_texts=True)
+        assert snapshot.forget_resolved() == 5000
         del snapshot
         await side.store.collect_garbage()
         post(side.store, *(alert(starts=2000, ends=9000, other=f"{n}") for n in range(5000)))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 
@@ -11,12 +11,13 @@ import pytest
 
 from amfast.config.types import Route as RouteConfig
 from amfast.dispatch.dispatcher import Dispatcher
-from amfast.dispatch.group import ALERTS_A_SLICE, Group
+from amfast.dispatch.flush import Flush
+from amfast.dispatch.group import Group
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import MatcherMode, parse_matchers
-from amfast.model.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import NotifyError
+from amfast.runtime.slices import STEP_ITEMS
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
@@ -55,8 +56,7 @@ class Recorder:
         self.whole.append(flush)
         await self.clock.sleep(self.takes_s)
         if self.looks_again:
-            assert flush.renew is not None
-            self.renewed.append(self._seen(*await flush.renew(flush)))
+            self.renewed.append(self._seen(*await flush.group.renew(flush, alerts)))
         self.ended.append(round((self.clock.now_ns() - START_NS) / 1e9, 3))
         if self.error is not None:
             raise self.error
@@ -136,16 +136,29 @@ def test_children_inherit_what_they_do_not_say() -> None:
     assert page.options.repeat_interval_ns == 4 * 3600 * SECOND_NS
 
 
-def test_a_flush_that_waits_for_others_sees_what_it_would_have_seen_on_time() -> None:
+def test_a_group_that_is_due_just_after_another_is_flushed_on_time() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         put(alert(team="t", i="1"))
-        await clock.sleep(0.05)
+        await clock.sleep(0.005)
         put(alert(team="u", i="2"))
         await clock.sleep(6)
-        assert recorder.ended == [5, 5.1]
-        assert recorder.times == [5, 5.05]
+        assert recorder.ended == recorder.times == [5, 5.005]
         await dispatcher.stop()
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("late_s", "seen_s"), [(0.05, 5), (0.5, 5.5)])
+def test_a_flush_that_begins_a_little_late_decides_for_the_time_at_which_it_was_due(
+    late_s: float, seen_s: float, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        _, recorder, put = await build(clock)
+        put(alert(team="t", i="1"))
+        monkeypatch.setattr(clock, "pause", partial(clock.sleep, late_s))
+        await clock.sleep(6)
+        assert (recorder.times, recorder.ended) == ([seen_s], [5 + late_s])
 
     run_virtual(main)
 
@@ -240,12 +253,12 @@ def test_a_large_group_is_looked_at_while_other_things_go_on(monkeypatch: pytest
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         for number in range(5):
-            put(*(alert(team="t", i=f"{number}/{n}") for n in range(ALERTS_A_SLICE)))
+            put(*(alert(team="t", i=f"{number}/{n}") for n in range(STEP_ITEMS)))
         pauses: list[float] = []
         sleep = clock.sleep
         monkeypatch.setattr(clock, "sleep", lambda seconds: pauses.append(seconds) or sleep(seconds))
         await sleep(6)
-        assert len(recorder.flushes[0][1]) == 5 * ALERTS_A_SLICE
+        assert len(recorder.flushes[0][1]) == 5 * STEP_ITEMS
         assert pauses.count(0) >= 5
         await dispatcher.stop()
 
@@ -254,7 +267,6 @@ def test_a_large_group_is_looked_at_while_other_things_go_on(monkeypatch: pytest
 
 def test_a_few_large_groups_are_let_go_while_other_things_go_on(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
-        monkeypatch.setattr("amfast.dispatch.dispatcher.LET_GO_A_SLICE", 500)
         dispatcher, _, put = await build(clock)
         put(*(alert(team=f"{number % 10}", i=f"{number}") for number in range(2000)))
         pauses: list[float] = []
@@ -380,32 +392,6 @@ def test_a_flush_has_its_interval_but_ten_seconds_at_least_from_its_turn_on(
     run_virtual(main)
 
 
-def test_a_flush_that_has_nothing_to_say_has_ended_before_the_timer_goes_on() -> None:
-    class Quiet:
-        has_receivers = True
-
-        def __call__(self, _flush: Flush, _alerts: Alerts) -> frozenset[int]:
-            return frozenset()
-
-    async def main(clock: VirtualClock) -> None:
-        root = build_routes(route("r", group_by=("team",), group_wait_ns=5 * SECOND_NS))
-        store = make_store(clock)
-        dispatcher = route_to(store, root, {"r": Quiet()}, clock)
-        await dispatcher.run()
-        post(store, alert(team="t", i="1"), alert(team="u", i="2", ends=3))
-        ongoing, over = dispatcher.groups()
-        tasks = asyncio.all_tasks()
-        await clock.sleep(4)
-        ongoing.tick()
-        over.tick()
-        assert asyncio.all_tasks() == tasks
-        assert list(dispatcher.groups()) == [ongoing], "the other one is forgotten with its alert"
-        assert ongoing.flushed_us == clock.monotonic_us()
-        await dispatcher.stop()
-
-    run_virtual(main)
-
-
 def test_a_defect_in_one_flush_does_not_end_the_group(caplog: pytest.LogCaptureFixture) -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
@@ -426,21 +412,14 @@ def test_a_defect_after_a_flush_does_not_end_the_group(
     def forget(*_: object, **_more: object) -> None:
         raise ZeroDivisionError("oops")
 
-    class Pipeline:
-        has_receivers = True
-
-        def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int] | Awaitable[frozenset[int]]:
-            return recorder(flush, alerts) if takes_s else frozenset()
-
-    monkeypatch.setattr(Group, "_forget_ended", forget)
+    monkeypatch.setattr(Group, "_forget_resolved", forget)
 
     async def main(clock: VirtualClock) -> None:
-        nonlocal recorder
         recorder = Recorder(clock)
         recorder.takes_s = takes_s
         root = build_routes(route("r", group_wait_ns=5 * SECOND_NS, group_interval_ns=20 * SECOND_NS))
         store = make_store(clock)
-        dispatcher = route_to(store, root, {"r": Pipeline()}, clock)
+        dispatcher = route_to(store, root, {"r": recorder}, clock)
         await dispatcher.run()
         post(store, alert(team="t", i="1"))
         await clock.sleep(30)
@@ -448,7 +427,6 @@ def test_a_defect_after_a_flush_does_not_end_the_group(
         assert (group.flushed_us, group.is_flushing) == (clock.us_at(25), False)
         await dispatcher.stop()
 
-    recorder: Recorder
     run_virtual(main)
     assert _attrs(caplog).count("ZeroDivisionError: oops") == 2
 
@@ -538,8 +516,10 @@ def test_who_told_at_the_same_moment_as_another_node_takes_up_the_beat_of_that_t
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         met: set[str] = {'{}:{team="t"}'}
-        has_met = partial(_taken_from, met)
-        dispatcher._context = replace(dispatcher._context, cluster_wait_s=lambda: 3.0, has_met=has_met)
+        take_collision = partial(_taken_from, met)
+        dispatcher._context = replace(
+            dispatcher._context, cluster_wait_s=lambda: 3.0, take_collision=take_collision
+        )
         put(alert(team="t", i="1"))
         await clock.sleep(6)
         assert met == set(), "what a group of the same name did before is forgotten"
@@ -554,15 +534,15 @@ def test_who_told_at_the_same_moment_as_another_node_takes_up_the_beat_of_that_t
 def test_groups_that_keep_the_beat_of_one_that_met_another_node_take_up_another_with_it() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
-        met_us = [0]
+        collided_us = [0]
         dispatcher._context = replace(
-            dispatcher._context, cluster_wait_s=lambda: 3.0, met_us=lambda: met_us[0]
+            dispatcher._context, cluster_wait_s=lambda: 3.0, collided_us=lambda: collided_us[0]
         )
         put(alert(team="a", i="1"), alert(team="b", i="1"))
         await clock.sleep(8)
         put(alert(team="c", i="1"))
         await clock.sleep(1)
-        met_us[0] = clock.us_at(8.2)  # as its turn comes three seconds after a flush
+        collided_us[0] = clock.us_at(8.2)  # as its turn comes three seconds after a flush
         await clock.sleep(80)
         times: dict[str, list[float]] = {"a": [], "b": [], "c": []}
         for flush in recorder.whole:
@@ -605,7 +585,7 @@ def test_a_flush_carries_the_intervals_of_its_route_which_children_do_not_inheri
 
         async def __call__(self, flush: Flush, _alerts: Alerts) -> frozenset[int]:
             flushes[flush.receiver] = flush
-            flush.mark_muted(flush.mute_time_intervals)
+            flush.group.mark_muted(flush.mute_time_intervals)
             return frozenset()
 
     async def scenario(clock: VirtualClock) -> None:

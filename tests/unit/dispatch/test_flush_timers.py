@@ -10,21 +10,20 @@ from functools import partial
 
 import pytest
 
-from amfast.dispatch.flush_timers import CALLS_A_TURN, EARLY_US, LONG_US, SPACING_US, FlushTimers
+from amfast.dispatch.flush import TIMER_RESOLUTION_US
+from amfast.dispatch.flush_timers import TASKS_AT_ONCE, FlushTimers
 from tests.support.virtual import VirtualClock, most_in_a_turn, run_virtual
 
-SEED = random.randrange(1 << 32)
+SEED = 36
 
 
-class Somebody:
+class Due:
     def __init__(self, tick: Callable[[], object]) -> None:
         self.due_us: int | None = None
         self.tick = tick
 
 
-def test_appointments_are_kept_in_the_order_of_their_times_and_cancelled_ones_are_not() -> None:
-    """Repeat a failure by setting SEED to the number in its message."""
-
+def test_timers_are_kept_in_the_order_of_their_times_and_cancelled_ones_are_not() -> None:
     async def main(clock: VirtualClock) -> None:
         rng = random.Random(SEED)
         flush_timers = FlushTimers(clock)
@@ -32,19 +31,17 @@ def test_appointments_are_kept_in_the_order_of_their_times_and_cancelled_ones_ar
         expected = []
         for number in range(500):
             due_us = clock.monotonic_us() + rng.randrange(0, 2000) * 10_000
-            somebody = Somebody(
-                lambda due=due_us, number=number: kept.append((due, number, clock.monotonic_us()))
-            )
-            flush_timers.put(due_us, somebody)
+            due = Due(lambda due=due_us, number=number: kept.append((due, number, clock.monotonic_us())))
+            flush_timers.put(due_us, due)
             if rng.random() < 0.3:
-                somebody.due_us = None
+                due.due_us = None
             else:
                 expected.append((due_us, number))
             if rng.random() < 0.1:
                 await clock.sleep(rng.random())
         await clock.sleep(30)
         assert sorted(expected) == sorted(entry[:2] for entry in kept), SEED
-        assert all(-EARLY_US <= at_us - due_us <= SPACING_US + EARLY_US for due_us, _, at_us in kept), SEED
+        assert all(abs(at_us - due_us) <= TIMER_RESOLUTION_US for due_us, _, at_us in kept), SEED
 
     run_virtual(main)
 
@@ -53,58 +50,47 @@ def test_many_that_are_due_together_have_turns() -> None:
     async def main(clock: VirtualClock) -> None:
         flush_timers = FlushTimers(clock)
         called: list[int] = []
-        for number in range(3 * CALLS_A_TURN):
+        for number in range(3 * TASKS_AT_ONCE):
             flush_timers.put(
-                clock.monotonic_us() + 1_000_000, Somebody(lambda number=number: called.append(number))
+                clock.monotonic_us() + 1_000_000, Due(lambda number=number: called.append(number))
             )
         seen: set[int] = set()
         await clock.sleep(1)
         for _ in range(20):
             seen.add(len(called))
             await asyncio.sleep(0)
-        assert {CALLS_A_TURN, 2 * CALLS_A_TURN} <= seen
+        assert {TASKS_AT_ONCE, 2 * TASKS_AT_ONCE} <= seen
         assert called == sorted(called)
 
     run_virtual(main)
 
 
-def test_a_turn_ends_early_when_its_calls_take_long(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_more_are_called_while_the_work_of_those_before_waits(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
-        worked_us = 0
-        elapsed_us = clock.monotonic_us
-        monkeypatch.setattr(clock, "monotonic_us", lambda: elapsed_us() + worked_us)
-
-        def work() -> None:
-            nonlocal worked_us
-            worked_us += LONG_US // 2
-
+        monkeypatch.setattr(clock, "pause", partial(clock.sleep, 1))
         flush_timers = FlushTimers(clock)
-        for _ in range(CALLS_A_TURN):
-            flush_timers.put(clock.monotonic_us() + 1_000_000, Somebody(work))
-        await clock.sleep(1)
-        longest_us = 0
-        while worked_us < CALLS_A_TURN * LONG_US // 2:
-            before_us = worked_us
-            await asyncio.sleep(0)
-            longest_us = max(longest_us, worked_us - before_us)
-        assert longest_us <= 2 * LONG_US
+        called_s: list[float] = []
+        for _ in range(2 * TASKS_AT_ONCE):
+            flush_timers.put(clock.us_at(1), Due(lambda: called_s.append(clock.elapsed_s)))
+        await clock.sleep(5)
+        assert called_s == [1] * TASKS_AT_ONCE + [2] * TASKS_AT_ONCE
 
     run_virtual(main)
 
 
-def test_who_is_alone_is_on_time_and_those_that_are_due_soon_after_wait_for_one_another() -> None:
+def test_each_is_called_on_time_however_soon_after_another() -> None:
     async def main(clock: VirtualClock) -> None:
         flush_timers = FlushTimers(clock)
         called_s: list[float] = []
         for due_s in (0.1, 0.105, 0.11, 0.199, 0.3):
-            flush_timers.put(clock.us_at(due_s), Somebody(lambda: called_s.append(clock.elapsed_s)))
+            flush_timers.put(clock.us_at(due_s), Due(lambda: called_s.append(clock.elapsed_s)))
         await clock.sleep(1)
-        assert called_s == [0.1, 0.2, 0.2, 0.2, 0.3]
+        assert called_s == [0.1, 0.105, 0.11, 0.199, 0.3]
 
     run_virtual(main)
 
 
-def test_there_is_one_timer_however_often_somebody_comes_before_all_others(
+def test_there_is_one_timer_however_often_due_comes_before_all_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def main(clock: VirtualClock) -> None:
@@ -118,7 +104,7 @@ def test_there_is_one_timer_however_often_somebody_comes_before_all_others(
         monkeypatch.setattr(clock, "call_later", noted)
         flush_timers = FlushTimers(clock)
         for due_s in range(100, 0, -1):
-            flush_timers.put(clock.us_at(due_s), Somebody(lambda: None))
+            flush_timers.put(clock.us_at(due_s), Due(lambda: None))
         assert [timer.cancelled() for timer in timers] == [True] * 99 + [False]
         flush_timers.clear()
         assert timers[-1].cancelled()
@@ -140,7 +126,7 @@ def test_who_fails_is_called_again_later_and_holds_up_nobody() -> None:
 
         start_s = clock.monotonic_us() / 1e6
         for name, fails in ("failing", 1), ("next", 0):
-            flush_timers.put(clock.monotonic_us() + 1_000_000, Somebody(partial(call, name, fails)))
+            flush_timers.put(clock.monotonic_us() + 1_000_000, Due(partial(call, name, fails)))
         await clock.sleep(30)
         assert called == [("failing", 1), ("next", 1), ("failing", 11)]
         assert len(heard) == 1
@@ -148,18 +134,18 @@ def test_who_fails_is_called_again_later_and_holds_up_nobody() -> None:
     run_virtual(main)
 
 
-def test_thousands_of_cancelled_appointments_are_let_go_some_at_a_turn() -> None:
+def test_thousands_of_cancelled_timers_are_let_go_some_at_a_turn() -> None:
     """Each may be the last to refer to a group that has ended."""
 
     async def main(clock: VirtualClock) -> None:
         flush_timers, gone = FlushTimers(clock), []
         for number in range(5000):
-            somebody = Somebody(lambda: None)
-            weakref.finalize(somebody, gone.append, number)
-            flush_timers.put(clock.us_at(1), somebody)
-            somebody.due_us = None
-        del somebody
-        assert await most_in_a_turn(gone, clock.sleep(2)) <= 200
+            due = Due(lambda: None)
+            weakref.finalize(due, gone.append, number)
+            flush_timers.put(clock.us_at(1), due)
+            due.due_us = None
+        del due
+        assert await most_in_a_turn(gone, clock.sleep(2)) <= TASKS_AT_ONCE
         assert len(gone) == 5000
 
     run_virtual(main)

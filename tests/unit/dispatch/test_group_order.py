@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import random
 from dataclasses import dataclass, field
+from functools import partial
 
 import pytest
 
 from amfast.dispatch import group_order
 from amfast.dispatch.group_order import GroupOrder
+from amfast.runtime.slices import batches, portions
 
 
 @dataclass(eq=False)
@@ -28,9 +30,11 @@ def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_m
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     rng = random.Random(seed)
-    monkeypatch.setattr(group_order, "A_SLICE", rng.choice((1, 3, 200)))
+    step = rng.choice((1, 3, 200))
+    monkeypatch.setattr(group_order, "STEP_ITEMS", step)
+    monkeypatch.setattr(group_order, "batches", partial(batches, size=step))
+    monkeypatch.setattr(group_order, "portions", partial(portions, size=step))
     monkeypatch.setattr(group_order, "MERGED_SHARE", rng.choice((1, 5)))
-    monkeypatch.setattr(group_order, "COPIED_A_SLICE", rng.choice((20, 1000)))
     order, groups, lists = GroupOrder(), [], []
     made = 0
     for number in range(400):
@@ -80,4 +84,4 @@ def test_groups_that_are_in_order_already_are_handed_over_in_slices() -> None:
         order.add(Group((number, ""), Members(number)))  # type: ignore[arg-type]
     for _ in order.members():
         pass
-    assert len(list(order.members())) == 2
+    assert len(list(order.members())) == 30_000 // group_order.STEP_ITEMS - 1

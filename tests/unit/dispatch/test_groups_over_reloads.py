@@ -8,9 +8,10 @@ from dataclasses import replace
 from typing import Any
 
 from amfast.config.types import Route as RouteConfig
-from amfast.dispatch.dispatcher import GROUPS_A_SLICE, Dispatcher
+from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import build_routes
 from amfast.model.notification import NotifyError
+from amfast.runtime.slices import STEP_ITEMS
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
@@ -93,7 +94,7 @@ def test_thousands_of_groups_start_change_hands_and_go_while_other_things_go_on(
         root = build_routes(route("r", group_by=("team",)))
         old = route_to(store, root, {"r": recorder}, clock)
         slices = 4
-        post(store, *(alert(team=str(n), i="1") for n in range(slices * GROUPS_A_SLICE)))
+        post(store, *(alert(team=str(n), i="1") for n in range(slices * STEP_ITEMS)))
         assert await rounds(old.run()) >= slices
         await old.halt()
         new = route_to(store, root, {"r": recorder}, clock)
@@ -102,7 +103,7 @@ def test_thousands_of_groups_start_change_hands_and_go_while_other_things_go_on(
         assert await rounds(old.let_go()) >= slices
         await new.run()
         await clock.sleep(31)
-        assert len(recorder.flushes) == slices * GROUPS_A_SLICE
+        assert len(recorder.flushes) == slices * STEP_ITEMS
         await new.stop()
 
     run_virtual(main)
@@ -167,7 +168,7 @@ def test_a_group_that_a_time_interval_mutes_is_shown_so_after_a_reload_that_keep
         await node.load(mute_time_intervals=("night",))
         post(node.store, alert(team="t", i="1"))
         await clock.sleep(6)
-        node.recorder.whole[0].mark_muted(("night",))
+        node.recorder.whole[0].group.mark_muted(("night",))
         await node.load(mute_time_intervals=("night",))
         assert node.dispatcher is not None
         assert [members.muted_by for members in node.dispatcher.sorted_members()] == [("night",)]

@@ -8,7 +8,7 @@ import weakref
 import pytest
 
 from amfast._ext.messages.changes import Changes
-from amfast.model.flush import Flush
+from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert

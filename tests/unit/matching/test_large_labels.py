@@ -10,17 +10,13 @@ from threading import Event, get_ident
 
 import pytest
 
-from amfast.events import AlertGrouped, Recording
+from amfast.events import AlertGrouped
 from amfast.matching.matcher import Matcher, MatcherMode, MatchType
 from amfast.matching.regex import Pattern
 from amfast.matching.regex_threads import WAIT_MAX_S, LongSearchError, searches
 from amfast.matching.work_queue import WorkQueue
-from amfast.model.flush import Flush
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.mute.recorded import RecordingSilences
-from amfast.notify import stages
-from amfast.notify.metrics import Counts
 from amfast.runtime.clock import Clock
 from amfast.web.message import Request, Response, parse_target
 from amfast.web.patience import patient
@@ -28,6 +24,7 @@ from amfast.web.ports import AlertFilter
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
+from tests.support.flushes import silencer
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.support.waiting import PATIENCE_S, wait_until
 
@@ -198,16 +195,9 @@ def test_a_flush_waits_only_for_searches_that_concern_its_silences(
         side.silences.set(Silence("", (specs,), now_ns, now_ns + 3600 * NS, 0, "me", "", {}))
         post(side.store, alert(a="is being routed", message=f"{LONG}disk7 is full"))
         await until(clock, lambda: searches.are_under_way)
-        muting = RecordingSilences(side.silences, Recording())
-        stage = stages.Silence(muting.muting, lambda: side.silences.version, lambda: 0, Counts(), clock)
         began_s, alerts = clock.elapsed_s, PlainAlerts((alert(message=f"{message} was closed7"),), now_ns)
-        flush = Flush(
-            receiver="others", group_key="{}:{}", group_labels={}, repeat_interval_ns=NS, now_ns=now_ns,
-            deadline_us=clock.us_at(60), next_us=clock.us_at(60),
-        )  # fmt: skip
-        assert len(await stage(flush, alerts)) == (message is LONG), (
-            "in the end it goes on without the answer"
-        )
+        muted = await silencer(side.silences, clock).muted(alerts, now_ns, is_recorded=False)
+        assert len(muted) == (message is not LONG), "in the end it goes on without the answer"
         assert clock.elapsed_s - began_s == pytest.approx(waited_s, abs=0.1)
         may_end.set()
 

@@ -8,19 +8,19 @@ import os
 import random
 import time
 from collections.abc import Iterator
+from types import SimpleNamespace
 
 import pytest
 
 from amfast.config.load import loads
-from amfast.model.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.interval import Range, TimeInterval, find_location
 from amfast.mute.intervals import NamedIntervals
-from amfast.notify.metrics import Counts
-from amfast.notify.stages import ActiveIntervals, MuteIntervals, Stage
+from amfast.notify.stages import ActiveIntervals, MuteIntervals, Muters
 from tests.models import minutes
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
+from tests.support.flushes import flush_at
 
 ZONES = ("Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kathmandu", "America/Sao_Paulo")
 """Among them one that shifts by half an hour, one a quarter of an hour off, and one without summer time."""
@@ -160,22 +160,15 @@ class Passing:
     """One flush through the two stages."""
 
     def __init__(self, now_ns: int = MONDAY_NS, **names: tuple[str, ...]) -> None:
-        self.counts = Counts()
+        self.suppressed: dict[str, int] = {}
         self.marks: list[tuple[str, ...]] = []
-        flush = Flush("r", "{}:{}", {}, 1, now_ns, 0, mark_muted=self.marks.append, **names)
+        flush = flush_at(now_ns, group=SimpleNamespace(mark_muted=self.marks.append), **names)
         self.alerts: Alerts = PlainAlerts((alert(i="a"), alert(i="b")), now_ns)
-        stages: list[Stage] = [
-            ActiveIntervals(NAMED.holding, self.counts),
-            MuteIntervals(NAMED.holding, self.counts),
-        ]
-        for stage in stages:
-            if self.alerts:
-                self.alerts = asyncio.run(stage(flush, self.alerts))  # type: ignore[arg-type]
-
-    @property
-    def suppressed(self) -> dict[str, float]:
-        (family,) = (it for it in self.counts.metrics() if it.name.endswith("suppressed_total"))
-        return {labels[0]: count for labels, count in family.samples}  # type: ignore[misc]
+        for stage in (ActiveIntervals, MuteIntervals):
+            if count := len(self.alerts):
+                self.alerts = asyncio.run(stage(Muters(None, None, NAMED))(flush, self.alerts))
+                if not self.alerts:
+                    self.suppressed[stage.reason] = count
 
 
 def test_without_intervals_everything_passes() -> None:

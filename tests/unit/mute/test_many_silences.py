@@ -7,7 +7,6 @@ import itertools
 import logging
 from dataclasses import replace
 from random import Random
-from types import SimpleNamespace
 from typing import Final
 
 import pytest
@@ -24,9 +23,11 @@ from amfast.events import Recording, Silenced
 from amfast.model.labels import Labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute import silences as module
-from amfast.mute.recorded import RecordingSilences
 from amfast.mute.silences import A_SLICE, Silences
 from amfast.runtime.slices import Slices, exhaust
+from tests.models.flush_alerts import PlainAlerts
+from tests.support.alerts import alert
+from tests.support.flushes import silencer
 from tests.support.nodes import Nodes
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -125,9 +126,12 @@ def test_the_history_hears_of_an_alert_once_however_many_silences_mute_it() -> N
         for number in range(ALIKE):
             silences.set(alike(number, clock.now_ns()))
         labels: list[Labels] = [{"pod": "a", "number": str(number)} for number in range(3)]
-        asked = [(number, number) for number in range(3)]
-        alerts = SimpleNamespace(labels_at=labels.__getitem__)
-        assert RecordingSilences(silences, recording).muting(alerts, asked) == [0, 1, 2]  # type: ignore[arg-type]
+        alerts = PlainAlerts(tuple(alert(**some) for some in labels), clock.now_ns())
+        assert await silencer(silences, clock, recording).muted(alerts, clock.now_ns(), is_recorded=True) == [
+            0,
+            1,
+            2,
+        ]
         assert [event.labels for event in heard] == labels
         assert len(list(heard[0].silences)) == ALIKE
         assert heard[0].silences is heard[1].silences is heard[2].silences, "or each would take kilobytes"

@@ -7,7 +7,6 @@ import random
 from collections.abc import Awaitable, Callable
 from functools import partial
 from threading import get_ident
-from types import SimpleNamespace
 
 import pytest
 
@@ -17,11 +16,12 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.regex_threads import LongSearchError, searches
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute import inhibition
-from amfast.mute.recorded import RecordingSilences
 from amfast.web.ports import AlertFilter, LabelsAsked, Page
+from tests.models.flush_alerts import PlainAlerts
 from tests.models.matching import fulfils
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
+from tests.support.flushes import silencer
 from tests.support.random_matchers import any_labels, any_matchers
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -132,10 +132,11 @@ def test_a_flush_hears_of_each_alert_once_what_mutes_it(seed: int, begin: Callab
         recording.record = told.append
         side, _ = await two_sides(clock, rng)
         alerts = [any_labels(rng) for _ in range(10)]
-        muting = RecordingSilences(side.silences, recording).muting
-        asking = partial(muting, SimpleNamespace(labels_at=alerts.__getitem__), [(i, i) for i in range(10)])
+        flushed = PlainAlerts(tuple(alert(**labels) for labels in alerts), clock.now_ns())
         begin()
-        muted = await searches.patiently(asking, clock)
+        muted = await silencer(side.silences, clock, recording).muted(
+            flushed, clock.now_ns(), is_recorded=True
+        )
         muting_each = [
             (place, silence)
             for place, labels in enumerate(alerts)

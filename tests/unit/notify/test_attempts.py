@@ -12,7 +12,7 @@ from amfast.client.answers import Answer
 from amfast.daemon.status import StatusQueries
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import Time
-from amfast.notify.attempts import FAILING_MAX, Attempts, Sending
+from amfast.notify.attempts import FAILING_MAX, Attempt, Attempts
 from amfast.notify.circuit_breaker import FREE, UNDER_WAY_MAX
 from amfast.web.ports import IntegrationStatus
 from tests.support.alert_side import post
@@ -238,9 +238,9 @@ def test_a_reload_forgets_only_what_was_known_of_integrations_that_it_changes() 
 def test_however_many_groups_fail_few_are_remembered() -> None:
     attempts = Attempts()
     for number in range(1000):
-        sending = Sending()
-        attempts.begin(str(number), sending, number)
-        attempts.fail(str(number), sending, f"no {number}", None)
+        attempt = Attempt()
+        attempts.begin(str(number), attempt, number)
+        attempts.fail(str(number), attempt, f"no {number}", None)
     assert len(attempts._failing) == FAILING_MAX
     shown = attempts.shown(1000)
     assert shown is not None

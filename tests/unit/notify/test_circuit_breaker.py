@@ -37,7 +37,7 @@ class Receiver:
         self.done_s.append(self._now_s())
 
     async def _try(self) -> bool:
-        if (turn := self.breaker.turn()) is not None:
+        if (turn := self.breaker.admission()) is not None:
             await turn
         self.began_s.append(self._now_s())
         self.breaker.begin()
@@ -46,7 +46,7 @@ class Receiver:
             await self.clock.sleep(self.takes_s)
             worked = self.works
         finally:
-            self.breaker.end(worked=worked)
+            self.breaker.end(is_delivered=worked)
         return worked
 
     def _now_s(self) -> float:
@@ -119,9 +119,9 @@ def test_the_first_attempt_that_works_lets_in_all_that_wait_some_at_a_time(
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, CircuitBreakers(clock))
         at_once: list[int] = []
-        let_in = receiver.breaker.let_in
+        admit = receiver.breaker.admit
         monkeypatch.setattr(
-            receiver.breaker, "let_in", lambda count: at_once.append(let_in(count)) or at_once[-1]
+            receiver.breaker, "admit", lambda count: at_once.append(admit(count)) or at_once[-1]
         )
         tasks = told(receiver, 2000)
         await clock.sleep(3)
@@ -204,8 +204,8 @@ def test_a_receiver_that_hangs_holds_so_many_connections_and_no_other_counts_the
 def test_nobody_looks_at_the_doors_while_nothing_can_begin(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
         turns: list[None] = []
-        turn = CircuitBreakers._turn
-        monkeypatch.setattr(CircuitBreakers, "_turn", lambda breakers: turns.append(turn(breakers)))
+        turn = CircuitBreakers._admit
+        monkeypatch.setattr(CircuitBreakers, "_admit", lambda breakers: turns.append(turn(breakers)))
         hanging = Receiver(clock, CircuitBreakers(clock), takes_s=1e6)
         tasks = told(hanging, UNDER_WAY_MAX * 2)
         await clock.sleep(60)
@@ -231,7 +231,7 @@ def test_one_that_hangs_with_all_there_is_to_have_does_not_keep_another_from_bei
         assert breakers.under_way == UNDER_WAY_MAX
         for _ in range(FREE):  # it was down for a moment
             back.breaker.begin()
-            back.breaker.end(worked=False)
+            back.breaker.end(is_delivered=False)
         back.works = True
         asked_s = clock.elapsed_s
         await asyncio.wait_for(back.tell(), 60)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from amfast._ext.codec.pb import EntryFields
-from amfast._ext.dedup import reason_to_notify
+from amfast.notify.dedup import reason_to_notify
 
 NOW = 1_000_000
 REPEAT = 100

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from amfast._ext.codec.pb import EntryFields, encode_entry
-from amfast._ext.notification_log import without_known
 from amfast.notify import nflog
-from amfast.notify.nflog import LogKey, NotificationLog
-from amfast.runtime.slices import exhaust
+from amfast.notify.nflog import LogKey, NotificationLog, without_known
+from amfast.runtime.slices import batches, exhaust
 from tests.support.virtual import VirtualClock, run_virtual
 
 HOUR_NS = 3600 * 10**9
@@ -113,16 +114,16 @@ def test_two_nodes_that_told_at_one_moment_notice_once_and_nobody_else_does() ->
         changes: list[bytes] = []
         first, second, third = build(clock, changes), build(clock, changes), build(clock)
         told_us = clock.monotonic_us()
-        first.record(KEY, {1}, set(), HOUR_NS, at_turn=True)
+        first.record(KEY, {1}, set(), HOUR_NS, is_on_time=True)
         await clock.sleep(0.1)
-        second.record(KEY, {1}, set(), HOUR_NS, at_turn=True)
+        second.record(KEY, {1}, set(), HOUR_NS, is_on_time=True)
         await clock.sleep(0.2)
         for log in (first, second, third):
             for record in changes:
                 log.merge(record)
-        assert [log.met_us() for log in (first, second, third)] == [told_us, told_us + 100_000, 0]
-        assert [log.has_met("{}:{}") for log in (first, second, third)] == [True, True, False]
-        assert not first.has_met("{}:{}")
+        assert [log.collided_us() for log in (first, second, third)] == [told_us, told_us + 100_000, 0]
+        assert [log.take_collision("{}:{}") for log in (first, second, third)] == [True, True, False]
+        assert not first.take_collision("{}:{}")
 
     run_virtual(main)
 
@@ -132,12 +133,12 @@ def test_that_two_nodes_met_is_forgotten_with_what_they_told() -> None:
         here, there = build(clock), build(clock)
         there.on_change = here.merge
         for log in (here, there):
-            log.record(KEY, {1}, set(), HOUR_NS, at_turn=True)
+            log.record(KEY, {1}, set(), HOUR_NS, is_on_time=True)
             await clock.sleep(0.1)
         for _ in range(2):
             await clock.sleep(7200)
             here.collect_garbage()
-        assert not here.has_met("{}:{}")
+        assert not here.take_collision("{}:{}")
 
     run_virtual(main)
 
@@ -147,11 +148,11 @@ def test_who_tells_after_another_or_only_in_the_end_has_met_nobody(*, at_turn: b
     async def main(clock: VirtualClock) -> None:
         changes: list[bytes] = []
         here, there = build(clock), build(clock, changes)
-        here.record(KEY, {1}, set(), HOUR_NS, at_turn=at_turn)
+        here.record(KEY, {1}, set(), HOUR_NS, is_on_time=at_turn)
         await clock.sleep(later_s)
-        there.record(KEY, {1}, set(), HOUR_NS, at_turn=True)
+        there.record(KEY, {1}, set(), HOUR_NS, is_on_time=True)
         assert here.merge(changes[0]) == 1
-        assert not here.has_met("{}:{}")
+        assert not here.take_collision("{}:{}")
 
     run_virtual(main)
 
@@ -162,12 +163,12 @@ def test_what_an_entry_leaves_out_of_what_fired_is_known_until_it_is_named_again
         there.on_change = here.merge
         there.record(KEY, {1, 2, 3}, set(), HOUR_NS)
         there.record(KEY, {3}, {1}, HOUR_NS)
-        assert here.left_out(KEY) == there.left_out(KEY) == {2}
+        assert here.omitted(KEY) == there.omitted(KEY) == {2}
         there.record(KEY, {3}, {1, 2}, HOUR_NS)
-        assert here.left_out(KEY) == there.left_out(KEY) == set()
+        assert here.omitted(KEY) == there.omitted(KEY) == set()
         there.record(KEY, set(), set(), HOUR_NS)
-        here.looked(KEY)
-        assert (here.left_out(KEY), there.left_out(KEY)) == (set(), {3})
+        here.forget_omitted(KEY)
+        assert (here.omitted(KEY), there.omitted(KEY)) == (set(), {3})
 
     run_virtual(main)
 
@@ -178,12 +179,12 @@ def test_what_entries_of_peers_leave_out_takes_no_more_room_than_one_entry_and_g
         there.on_change = here.merge
         for at in range(0, 1000, 10):
             there.record(KEY, range(at, at + 10), set(), HOUR_NS)
-        assert here.left_out(KEY) == set(range(980, 990))
+        assert here.omitted(KEY) == set(range(980, 990))
         await clock.sleep(2 * 3600 + 1)
         assert here.collect_garbage() == 0
         await clock.sleep(3600)
         assert here.collect_garbage() == 1
-        assert here.left_out(KEY) == set()
+        assert here.omitted(KEY) == set()
 
     run_virtual(main)
 
@@ -317,8 +318,8 @@ def test_much_is_merged_in_slices_as_it_is_at_once_or_not_at_all(
         before = sliced.marshal()
         data = b"".join([encode_entry(entry, entry.expires_at_ns) for entry in sent])
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(nflog, "PORTION_BYTES", size)
-            patch.setattr(nflog, "ENTRIES_A_SLICE", 1 + size % 5)
+            patch.setattr(nflog, "STEP_BYTES", size)
+            patch.setattr(nflog, "batches", partial(batches, size=1 + size % 5))
             with pytest.raises(ValueError, match="no entry"):
                 exhaust(sliced.merging(data + b"\x00"))
             assert sliced.marshal() == before

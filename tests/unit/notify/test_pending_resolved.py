@@ -123,7 +123,7 @@ def test_an_end_that_was_told_while_the_node_was_away_is_owed_no_more() -> None:
     async def main(clock: VirtualClock) -> None:
         log, key = NotificationLog(clock=clock, retention_ns=10**15), LogKey(b"{}:{}", "team", "webhook", 0)
         log.record(key, {1}, {2}, 10**15)
-        log.take_owed([["{}:{}", "team", "webhook", 0, [1, 2, 3]]])
+        log.restore_pending([["{}:{}", "team", "webhook", 0, [1, 2, 3]]])
         assert log.pending_resolved.of(key) == {3}
 
     run_virtual(main)
@@ -266,7 +266,7 @@ def test_what_is_owed_is_read_again_as_it_was_written_and_one_bad_row_costs_that
         keys = [LogKey('{}:{team="ü"}'.encode(), "d", "webhook", index) for index in range(2)]
         for key in keys:
             before.keep(key, frozenset({1, 2**64 - 1}), None)
-        with pytest.raises(ValueError, match="no list of ends"):
+        with pytest.raises(ValueError, match="no list of pending resolutions"):
             after.restore([["x"], *before.rows()])
         assert [after.of(key) for key in keys] == [{1, 2**64 - 1}] * 2
 

@@ -5,40 +5,55 @@ from __future__ import annotations
 import asyncio
 import logging
 import random
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from types import SimpleNamespace
 
 import pytest
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
-from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import ALL_MARKS
-from amfast.model.alert import Alert, make_alert
-from amfast.model.flush import Flush, outcome_of
-from amfast.model.flush_alerts import Alerts, Asked
+from amfast.dispatch.flush import DetachedGroup, Flush
+from amfast.model.alert import Alert
+from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
-from amfast.model.silence import MatcherSpec
-from amfast.model.silence import Silence as SilenceRecord
+from amfast.mute.intervals import NamedIntervals
 from amfast.notify.circuit_breaker import FREE, SPACING_US, UNDER_WAY_MAX, CircuitBreakers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pipeline import Pipeline, build_pipeline
-from amfast.notify.stages import Inhibit, Settle, Silence, _without, one_by_one
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.stages import Muters, build_stages
 from amfast.tracing.tracer import OtelTracer
 from tests.models.flush_alerts import PlainAlerts
-from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
 
 HOUR_NS = 3600 * 10**9
 
 
-def all_marks() -> int:
-    """Any alert may be muted."""
-    return ALL_MARKS
+class MutedIf:
+    """Mutes the alerts for whose labels and fingerprint a function says so."""
+
+    def __init__(self, is_muted: Callable[[Labels, int], object]) -> None:
+        self._is_muted = is_muted
+
+    async def muted(self, alerts: Alerts, _now_ns: int, **_: bool) -> list[int]:
+        asked = alerts.marked(0, len(alerts), ALL_MARKS)
+        return [position for position, key in asked if self._is_muted(alerts.labels_at(position), key)]
+
+
+class Renewing(DetachedGroup):
+    """A group that has other alerts when it is asked again."""
+
+    def __init__(self, clock: VirtualClock, later: tuple[Alert, ...] | None) -> None:
+        super().__init__()
+        self._clock, self._later = clock, later
+
+    async def renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
+        assert self._later is not None, "nobody has a reason to take the alerts anew"
+        now_ns = self._clock.now_ns()
+        return flush._replace(now_ns=now_ns, muted=(), muted_resolved=()), PlainAlerts(self._later, now_ns)
 
 
 class FakeIntegration:
@@ -68,6 +83,8 @@ class Node:
     def __init__(self, clock: VirtualClock, *integrations: FakeIntegration, wait_s: float = 0.0) -> None:
         self.clock = clock
         self.counts = Counts()
+        self.settled = asyncio.Event()
+        self.settled.set()
         self.nflog = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
         self.context = context = DeliveryContext(
             clock=clock,
@@ -78,15 +95,12 @@ class Node:
             cluster_wait_s=lambda: wait_s,
             external_url="http://am:9093",
             breakers=CircuitBreakers(clock),
+            cluster_settled=lambda: None if self.settled.is_set() else self.settled.wait,
         )
         self.muted: set[str] = set()
         self.inhibited: dict[int, str] = {}
-        stages = [
-            Settle(lambda: None),
-            Inhibit(one_by_one(self._inhibiting), all_marks, self.counts, clock),
-            Silence(one_by_one(self._silencing), lambda: 0, all_marks, self.counts, clock),
-        ]
-        self.pipeline: Pipeline = build_pipeline(stages, integrations, context)
+        stages = build_stages(Muters(MutedIf(self._inhibiting), MutedIf(self._silencing), NamedIntervals(())))
+        self.pipeline: Pipeline = Pipeline(stages, integrations, context)
 
     def _inhibiting(self, labels: Labels, fingerprint: int) -> tuple[str, ...]:
         return ("source",) if self.inhibited.get(fingerprint) == labels["i"] else ()
@@ -102,13 +116,8 @@ class Node:
         later: tuple[Alert, ...] | None = None,
     ) -> None:
         """Flush these alerts; ``later`` are those of the group if it is asked again."""
-
-        async def renew(flush: Flush) -> tuple[Flush, Alerts]:
-            assert later is not None, "nobody has a reason to look again"
-            now_ns = self.clock.now_ns()
-            return flush.replace(now_ns=now_ns), PlainAlerts(later, now_ns)
-
         flush = Flush(
+            Renewing(self.clock, later),
             receiver="team",
             group_key="{}:{}",
             group_labels={},
@@ -116,10 +125,9 @@ class Node:
             now_ns=self.clock.now_ns(),
             deadline_us=self.clock.monotonic_us() + int(timeout_s * 1e6),
             next_us=self.clock.monotonic_us() + int(timeout_s * 1e6),
-            renew=renew,
         )
         async with asyncio.timeout(timeout_s):
-            await outcome_of(self.pipeline(flush, PlainAlerts(alerts, flush.now_ns)))
+            await self.pipeline(flush, PlainAlerts(alerts, flush.now_ns))
 
     def count(self, metric: str, *labels: str) -> float:
         for family in self.counts.metrics():
@@ -223,7 +231,7 @@ def test_only_turns_meet_not_what_works_in_the_end(failures: int) -> None:
         clock.skew_ns = 10**8
         await there.flush(alert(i="1"))
         here.nflog.merge(there.nflog.marshal())
-        assert here.nflog.has_met("{}:{}") is not bool(failures)
+        assert here.nflog.take_collision("{}:{}") is not bool(failures)
 
     run_virtual(main)
 
@@ -473,7 +481,7 @@ def test_what_waits_for_a_dead_receiver_is_not_told_once_somebody_else_has_told_
         await clock.sleep(1)
         await peer.flush(alert(i="1"))
         node.nflog.merge(peer.nflog.marshal())
-        breaker.end(worked=True)
+        breaker.end(is_delivered=True)
         await waiting
         assert (len(other.sent), webhook.attempts) == (1, [])
 
@@ -603,144 +611,14 @@ def test_what_is_inhibited_is_not_told_and_not_counted_as_silenced_too() -> None
     run_virtual(main)
 
 
-def test_nothing_is_told_before_the_cluster_has_settled() -> None:
+def test_nothing_is_notified_before_the_cluster_has_settled_and_then_the_alerts_of_that_time() -> None:
     async def main(clock: VirtualClock) -> None:
-        settled = asyncio.Event()
-        stage = Settle(lambda: None if settled.is_set() else settled.wait)  # type: ignore[arg-type, return-value]
-        flush = Flush("team", "{}:{}", {}, HOUR_NS, 0, 0)
-        alerts = PlainAlerts((alert(i="1"),), 0)
-        waiting = asyncio.ensure_future(stage(flush, alerts))
-        await clock.sleep(10)
-        assert not waiting.done()
-        settled.set()
-        assert await waiting == await stage(flush, alerts) == alerts
-
-    run_virtual(main)
-
-
-def test_what_mutes_many_alerts_is_asked_once_of_each_in_slices() -> None:
-    async def main(clock: VirtualClock) -> None:
-        questions: list[int] = []
-
-        def silencing(_labels: Labels, fingerprint: int) -> tuple[str, ...]:
-            questions.append(fingerprint)
-            return ()
-
-        stage = Silence(one_by_one(silencing), lambda: 0, all_marks, Counts(), clock)
-        flush = Flush("team", "{}:{}", {}, HOUR_NS, 0, 0)
-        alerts = PlainAlerts(tuple(alert(i=str(i)) for i in range(2000)), 0)
-        asked = asyncio.ensure_future(stage(flush, alerts))
-        turns = 0
-        while not asked.done():
-            await asyncio.sleep(0)
-            turns += 1
-        assert turns > 3
-        assert asked.result() == alerts
-        assert len(questions) == 2000
-
-    run_virtual(main)
-
-
-def test_fewer_alerts_are_asked_about_in_one_turn_where_many_silences_mute_each(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    async def main(clock: VirtualClock) -> None:
-        took_us, in_turns = 0, [0]
-        monkeypatch.setattr(clock, "monotonic_us", lambda: took_us)
-
-        def silencing(_labels: Labels, fingerprint: int) -> tuple[str, ...]:
-            nonlocal took_us
-            took_us += 1000 if fingerprint % 2 else 1500
-            in_turns[-1] += 1
-            return ("a",)
-
-        stage = Silence(one_by_one(silencing), lambda: 0, all_marks, Counts(), clock)
-        alerts = PlainAlerts(tuple(alert(i=str(i)) for i in range(60)), 0)
-        asked = asyncio.ensure_future(stage(Flush("team", "{}:{}", {}, HOUR_NS, 0, 0), alerts))
-        while not asked.done():
-            await asyncio.sleep(0)
-            in_turns.append(0)
-        assert len(asked.result()) == 0
-        assert sum(in_turns) == 60
-        assert max(in_turns) <= 2
-
-    run_virtual(main)
-
-
-def test_what_an_answer_depends_on_is_noted_before_anything_can_change() -> None:
-    """Or the next flush would go by an answer that was true before an alert came which inhibits this one."""
-
-    async def main(clock: VirtualClock) -> None:
-        events: list[str] = []
-
-        def muting(_alerts: Alerts, asked: Asked) -> list[int]:
-            events.append(f"asked about {len(asked)}")
-            return []
-
-        def verdicts(asked: Asked) -> None:
-            events.append(f"noted {len(asked)}")
-
-        stage = Inhibit(muting, all_marks, Counts(), clock, verdicts)
-        alerts = PlainAlerts(tuple(alert(i=str(i)) for i in range(20)), 0)
-        cache = SimpleNamespace(depend_on=lambda _verdicts: None)
-        asked = asyncio.ensure_future(_without(alerts, stage, cache))  # type: ignore[arg-type]
-        while not asked.done():
-            await asyncio.sleep(0)
-            events.append("a turn")
-        told = [one for one in events if one != "a turn"]
-        assert told == [f"{what} {size}" for size in (2, 4, 8, 6) for what in ("asked about", "noted")]
-        for place, one in enumerate(events):
-            assert not one.startswith("asked") or events[place + 1].startswith("noted")
-
-    run_virtual(main)
-
-
-@pytest.mark.parametrize("silenced", [0, 1999], ids=["asked_before", "asked_later"])
-def test_a_silence_that_is_made_while_a_flush_looks_for_others_holds_for_it(silenced: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        side = AlertSide(clock)
-        stage = Silence(
-            one_by_one(side.silences.silencing),
-            lambda: side.silences.version,
-            side.mutes.silence_marks,
-            Counts(),
-            clock,
-        )
-        post(side.store, *(alert(i=str(i), ends=900) for i in range(2000)))
-        (members,) = side.dispatcher.sorted_members()
-        members.sort(1 << 31)
-        snapshot = Snapshot(members, clock.now_ns(), make_alert)
-        snapshot.look(2000, closely=True)
-        names = [one.labels["i"] for one in snapshot.told()]
-        asked = asyncio.ensure_future(stage(Flush("d", "{}:{}", {}, HOUR_NS, 0, 0), snapshot.told()))
-        await asyncio.sleep(0)
-        assert not asked.done()
-        now_ns = clock.now_ns()
-        matcher = MatcherSpec(0, "i", names[silenced])
-        side.silences.set(SilenceRecord("", ((matcher,),), now_ns, now_ns + HOUR_NS, 0, "me", "why", {}))
-        assert names[silenced] not in [one.labels["i"] for one in await asked]
-        assert len(await asked) == 1999
-
-    run_virtual(main)
-
-
-def test_a_silence_that_ends_while_a_flush_looks_for_others_holds_for_none_of_them() -> None:
-    """Or the notification would name some of the alerts, and the next one all."""
-
-    async def main(clock: VirtualClock) -> None:
-        side = AlertSide(clock)
-        ask = one_by_one(side.silences.silencing)
-        stage = Silence(ask, lambda: side.silences.version, all_marks, Counts(), clock)
-        now_ns = clock.now_ns()
-        matcher = MatcherSpec(1, "i", ".+")
-        silence = SilenceRecord("", ((matcher,),), now_ns, now_ns + HOUR_NS, 0, "me", "why", {})
-        silence_id = side.silences.set(silence)
-        alerts = PlainAlerts(tuple(alert(i=str(i)) for i in range(5)), 0)
-        asked = asyncio.ensure_future(stage(Flush("d", "{}:{}", {}, HOUR_NS, 0, 0), alerts))
-        await asyncio.sleep(0)
-        assert not asked.done()
-        side.silences.expire(silence_id)
-        assert len(await asked) == 5
+        webhook = FakeIntegration(clock)
+        node = Node(clock, webhook)
+        node.settled.clear()
+        clock.call_later(10, node.settled.set)
+        await node.flush(alert(i="1"), later=(alert(i="1"), alert(i="2")))
+        assert webhook.sent == [(10, "first notification", ["1", "2"])]
 
     run_virtual(main)
 

@@ -143,7 +143,7 @@ EVENTS: list[Event] = [
     Stopped(),
     AlertCreated(ALERT),
     AlertGrouped(replace(ALERT, ends_at=Time(NOW_NS)), GROUP),
-    AlertResolved(replace(ALERT, labels={}, annotations={}), replace(GROUP, matchers=(EQUAL, REGEXP), uuid="u")),
+    AlertResolved(replace(ALERT, labels={}, annotations={}), GROUP._replace(matchers=(EQUAL, REGEXP), uuid="u")),
     Notified((ALERT,), (1, 2**64 - 1), (), (3,), GROUP, 3_600_500_000_000, "some alerts resolved", 7, "webhook", 1),
     Notified((), (), (), (), GROUP, 0, "unheard of", 0, "email", 0),
     SilenceCreated(SILENCE),

@@ -9,8 +9,8 @@ from collections.abc import Sequence
 import pytest
 
 from amfast._ext.alerts.fingerprint import alert_hash
-from amfast._ext.alerts.table import ALL_MARKS
 from amfast.config.load import loads
+from amfast.dispatch.flush import FlushPipeline
 from amfast.dispatch.route import build_routes
 from amfast.events import (
     AlertCreated,
@@ -25,21 +25,19 @@ from amfast.events import (
     SilenceUpdated,
 )
 from amfast.model.alert import Alert
-from amfast.model.flush import FlushPipeline
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.inhibition import Inhibitor
-from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
 from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pipeline import build_pipeline
-from amfast.notify.stages import Inhibit
-from amfast.notify.stages import Silence as SilenceStage
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.stages import build_stages
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert, at
+from tests.support.flushes import muters
 from tests.support.virtual import VirtualClock, run_virtual
 
 LOG = logging.getLogger("test")
@@ -99,7 +97,7 @@ class Node:
             recording=self.recording,
         )
         if is_recording:
-            self.store.record(self.dispatcher.tell)
+            self.store.record(self.dispatcher.record)
 
     def _pipeline(self, receivers: Sequence[Receiver]) -> FlushPipeline:
         context = DeliveryContext(
@@ -113,22 +111,8 @@ class Node:
             breakers=CircuitBreakers(self.clock),
             recording=self.recording,
         )
-        stages = [
-            Inhibit(
-                RecordingInhibitor(self.inhibitor, self.recording).muting,
-                lambda: ALL_MARKS,
-                context.counts,
-                self.clock,
-            ),
-            SilenceStage(
-                RecordingSilences(self.silences, self.recording).muting,
-                lambda: self.silences.version,
-                lambda: ALL_MARKS,
-                context.counts,
-                self.clock,
-            ),
-        ]
-        return build_pipeline(stages, receivers, context)
+        stages = build_stages(muters(self.inhibitor, self.silences, self.clock, self.recording))
+        return Pipeline(stages, receivers, context)
 
     def post(self, *alerts: Alert) -> None:
         post(self.store, *alerts)
@@ -311,7 +295,7 @@ def test_after_a_reload_all_that_is_stored_is_grouped_again() -> None:
         node = Node(clock)
         node.post(alert(t="1", ends=1000), alert(also="yes", ends=1000))
         node.told()
-        await node.dispatcher.tell_all()
+        await node.dispatcher.record_all()
         told = node.told(AlertGrouped)
         assert [event.group.receiver for event in told if isinstance(event, AlertGrouped)] == [
             "r", "nobody", "nobody",

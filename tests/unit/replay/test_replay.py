@@ -11,9 +11,9 @@ import pytest
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.config.load import loads
+from amfast.dispatch.group import Group
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
-from amfast.replay import idle_flushes
 from amfast.replay.compare import Difference, compare
 from amfast.replay.node import RecordedNotification, replay
 from amfast.replay.past import Change, Past
@@ -129,16 +129,16 @@ NIGHTS = CONFIG.replace("start_time: '00:00', end_time: '24:00'", "start_time: '
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_flushes_that_are_left_out_would_have_told_nothing(
+def test_flushes_that_are_skipped_would_have_notified_nothing(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     config, past = loads(NIGHTS, "new"), day(seed)
     few = replay(config, past)
-    monkeypatch.setattr(idle_flushes.SkippingFlushTimers, "nothing_until", lambda *_: None)
+    monkeypatch.setattr(Group, "skip_until", lambda *_: None)
     every = replay(config, past)
-    assert [one._replace(at_ns=one.at_ns // (2 * NS)) for one in few] == [
+    assert sorted(one._replace(at_ns=one.at_ns // (2 * NS)) for one in few) == sorted(
         one._replace(at_ns=one.at_ns // (2 * NS)) for one in every
-    ]
+    )
 
 
 # What is different

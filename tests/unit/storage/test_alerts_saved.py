@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.table import Table
 from amfast.model.alert import Alert
-from amfast.model.flush import GroupName
+from amfast.model.group_name import GroupName
 from amfast.model.timestamp import NS, ZERO_NS
 from amfast.storage.alerts import HEADER, AlertsFile, Contents
 from amfast.storage.frames import CONTENT_BYTES_MAX, frame, frames_of

@@ -6,9 +6,9 @@ from random import Random
 
 import pytest
 
-from amfast.explain.intervals import first_change
 from amfast.model.interval import Range, TimeInterval, find_location
 from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.mute.intervals import first_change
 
 MINUTE_NS = 60 * NS
 DAYS = 3

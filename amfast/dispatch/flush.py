@@ -1,0 +1,104 @@
+"""What one flush of one group carries from the dispatcher through the notification pipeline."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Generator, Sequence
+from types import MappingProxyType
+from typing import Final, NamedTuple, Protocol
+
+from amfast.events import GroupInfo
+from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
+
+STAGGER: Final = 0.1
+"""The part of its peer wait by which a node waits longer when a notification is due.
+
+The groups of two nodes may be out of step by just the difference of their waits, because Prometheus' intervals and the
+peer timeout are multiples of the same round numbers. Without the stagger both would notify at the same moment.
+"""
+TIMER_RESOLUTION_US: Final = 1000
+"""A timer of the event loop may fire this much before its time."""
+
+
+class FlushedGroup(Protocol):
+    """What the pipeline may ask of the group that is being flushed."""
+
+    def mark_muted(self, intervals: tuple[str, ...], /) -> None:
+        """Note the time intervals that mute the group now, which the API shows."""
+        ...
+
+    def flush_by(self, time_us: int, /) -> None:
+        """Flush again at a monotonic time, unless the next flush comes sooner."""
+        ...
+
+    def renew(self, flush: Flush, alerts: Alerts, /) -> Awaitable[tuple[Flush, Alerts]]:
+        """Give the flush and its alerts as they would be if the flush began now."""
+        ...
+
+
+class DetachedGroup:
+    """Stands for the group where a flush must not change one, and whose alerts stay as they are."""
+
+    def __init__(self) -> None:
+        self.muted_by: tuple[str, ...] = ()
+        self.flush_by_us: int | None = None
+
+    def mark_muted(self, intervals: tuple[str, ...]) -> None:
+        self.muted_by = intervals
+
+    def flush_by(self, time_us: int) -> None:
+        self.flush_by_us = time_us
+
+    async def renew(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
+        return flush, alerts
+
+
+class Flush(NamedTuple):
+    """One run of a group through its receiver's pipeline."""
+
+    group: FlushedGroup
+    receiver: str
+    group_key: str
+    group_labels: Labels
+    repeat_interval_ns: int
+    now_ns: int
+    """The wall time of the flush. It is read once, and all stages decide for this moment."""
+    deadline_us: int
+    """The monotonic time at which the flush is given up."""
+    began_us: int = 0
+    """The monotonic time from which the peer wait counts; 0 for the moment at which the wait begins."""
+    next_us: int | None = None
+    """The monotonic time of the group's next flush, if that is known."""
+    route_labels: Labels = MappingProxyType({})
+    active_time_intervals: tuple[str, ...] = ()
+    mute_time_intervals: tuple[str, ...] = ()
+    number: int = 0
+    """The flushes of a group are numbered from 1."""
+    group_info: GroupInfo | None = None
+    """How events name the group; None if nothing is recorded of this flush."""
+    muted: tuple[int, ...] = ()
+    """The hashes of the alerts that the stages have dropped."""
+    muted_resolved: tuple[int, ...] = ()
+    """The hashes of the dropped alerts that are resolved."""
+    maybe_inhibited: frozenset[int] = frozenset()
+    """The hashes of alerts whose inhibiting alert may not have been received since the start."""
+
+
+RenderLabels = Callable[[Flush, Alerts], Generator[None, None, tuple[Labels, Sequence[str]]]]
+"""Renders the route labels of a flush in steps. It gives the labels, and an error for each that is left out."""
+
+
+class FlushPipeline(Protocol):
+    """Takes a flush and its alerts, in group order, to the receiver."""
+
+    @property
+    def has_receivers(self) -> bool:
+        """Whether there is an integration to notify. If not, the flush needs no annotations or hashes of its alerts."""
+        ...
+
+    def __call__(self, flush: Flush, alerts: Alerts, /) -> Awaitable[frozenset[int]]:
+        """Send the notifications that are due, and give the hashes of the alerts whose resolution is pending.
+
+        Raises NotifyError if an integration has failed.
+        """
+        ...

@@ -1,0 +1,40 @@
+"""Takes the snapshot of a group's alerts that a flush works on."""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from typing import Final
+
+from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.snapshot import Snapshot
+from amfast._ext.alerts.table import StoredAlert
+from amfast.model.alert import make_alert
+from amfast.runtime.slices import STEP_ITEMS
+
+_COMPARISONS: Final = 20
+"""Sorting takes at most this many comparisons for each alert, in a group of up to a million."""
+
+
+def take_snapshot(
+    members: Members, now_ns: int, *, with_texts: bool = True
+) -> Generator[None, None, Snapshot]:
+    """Sort the alerts and copy their state, in steps. Without texts, only their labels can be asked for."""
+    while not members.sort(STEP_ITEMS * _COMPARISONS):
+        yield
+    snapshot = Snapshot(members, now_ns, make_alert)
+    while not snapshot.read(STEP_ITEMS, with_texts):
+        yield
+    return snapshot
+
+
+def take_held_snapshot(
+    members: Members, now_ns: int
+) -> Generator[None, None, tuple[Snapshot, list[StoredAlert]]]:
+    """Take a snapshot outside a flush. It is valid for as long as the caller keeps the list of stored alerts.
+
+    Otherwise a flush might remove alerts from the group meanwhile, and the table would give their rows to others.
+    """
+    while not members.sort(STEP_ITEMS * _COMPARISONS):
+        yield
+    held = members.stored()
+    return (yield from take_snapshot(members, now_ns)), held

@@ -1,0 +1,40 @@
+"""Decides whether a notification is due, given the notification log (docs/alertmanager/notify.md, Deduplication)."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Final
+
+from amfast._ext.codec.pb import EntryFields
+
+FIRST: Final = "first notification"
+REPEAT: Final = "repeat interval elapsed"
+
+
+def reason_to_notify(
+    entry: EntryFields | None,
+    firing: Collection[int],
+    resolved: Collection[int],
+    omitted: frozenset[int] = frozenset(),
+    *,
+    send_resolved: bool,
+    repeat_interval_ns: int,
+    age_ns: int,
+) -> str | None:
+    """Why to notify, or None. Alerts are given by their hashes, and ``age_ns`` is the age of the entry.
+
+    ``omitted`` are alerts that were notified as firing although the entry does not have them.
+    """
+    logged_firing = frozenset(() if entry is None else entry.firing)
+    if not logged_firing.issuperset(firing):
+        return "new alerts added" if logged_firing else FIRST
+    if entry is None or not firing:
+        # Alertmanager accepts any resolved alert here. A node that has not received the alerts which its peers have
+        # notified would then clear the entry, and their resolution would never be notified.
+        # Without send_resolved this is due as well, so that the entry is cleared.
+        if not logged_firing.isdisjoint(resolved) or (send_resolved and not omitted.isdisjoint(resolved)):
+            return "all alerts resolved"
+        return None
+    if send_resolved and resolved and not frozenset(entry.resolved).issuperset(resolved):
+        return "some alerts resolved"
+    return REPEAT if age_ns > repeat_interval_ns else None

@@ -1,0 +1,74 @@
+"""Skips the flushes that would notify nothing, which are nearly all flushes of a day."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from typing import Final
+
+from amfast.config.types import InhibitRule
+from amfast.dispatch.flush import Flush
+from amfast.dispatch.group import Group
+from amfast.dispatch.route import Route
+from amfast.matching.matcher_index import MatcherIndex
+from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels, label_values
+from amfast.notify.pipeline import Pipeline
+from amfast.runtime.clock import Clock
+
+GroupKey = tuple[Route, tuple[str, ...]]
+"""A group's route and the values of its group labels."""
+NEVER_US: Final = 1 << 60
+
+
+class Skipping:
+    """Puts off a group's next flush until its pipeline may decide otherwise, or until an alert changes.
+
+    That is an alert of the group, or one that may inhibit such an alert.
+    """
+
+    def __init__(
+        self,
+        root: Route,
+        rules: Sequence[InhibitRule],
+        pipelines: Mapping[str, Pipeline],
+        clock: Clock,
+        to_monotonic_us: Callable[[int], int],
+    ) -> None:
+        self._root = root
+        self._rules = rules
+        self._pipelines = pipelines
+        self._clock = clock
+        self._to_monotonic_us = to_monotonic_us
+        self._sources: MatcherIndex[int] = MatcherIndex()
+        self._targets: MatcherIndex[int] = MatcherIndex()
+        for number, rule in enumerate(rules):
+            self._sources.add(number, rule.source)
+            self._targets.add(number, rule.target)
+        self._inhibited: dict[tuple[int, tuple[str, ...]], dict[GroupKey, None]] = defaultdict(dict)
+        """The groups with targets of a rule, by the rule's number and the values of its ``equal`` labels."""
+        self._skipping: dict[GroupKey, Group] = {}
+        self._changed_us = -1
+
+    async def on_flushed(self, group: Group, flush: Flush, alerts: Alerts) -> None:
+        """Skip the group's flushes until the next time at which one may notify."""
+        change_ns = await self._pipelines[flush.receiver].next_change_ns(flush, alerts)
+        if self._changed_us >= flush.began_us:
+            return  # An alert has changed during the flush, which may not have seen it.
+        # The flush before the change is made as well if the two times differ only by rounding.
+        until_us = NEVER_US if change_ns is None else self._to_monotonic_us(change_ns) - 2
+        if group.due_us is not None and until_us > group.due_us:
+            self._skipping[group.route, group.values] = group
+            group.skip_until(until_us)
+
+    def on_change(self, labels: Labels) -> None:
+        """Flush the groups to which a change of this alert may matter, at their next regular time."""
+        self._changed_us = now_us = self._clock.monotonic_us()
+        keys = dict.fromkeys((route, route.group_values(labels)) for route in self._root.match(labels))
+        for number in self._targets.matching(labels):
+            self._inhibited[number, label_values(labels, self._rules[number].equal)] |= keys
+        for number in self._sources.matching(labels):
+            keys |= self._inhibited.get((number, label_values(labels, self._rules[number].equal)), {})
+        for key in keys:
+            if (group := self._skipping.pop(key, None)) is not None and not group.is_flushing:
+                group.skip_until(now_us)

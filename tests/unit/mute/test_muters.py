@@ -1,0 +1,97 @@
+"""A flush asks which of its alerts are muted, while other work goes on and silences change."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from amfast.dispatch.snapshots import take_snapshot
+from amfast.events import Recording
+from amfast.model.silence import MatcherSpec, Silence
+from amfast.mute.recorded import RecordingSilences
+from amfast.runtime.slices import STEP_ITEMS, completed
+from tests.models.flush_alerts import PlainAlerts
+from tests.support.alert_side import AlertSide, post
+from tests.support.alerts import alert
+from tests.support.flushes import HOUR_NS, silencer
+from tests.support.virtual import VirtualClock, run_virtual
+
+
+def silence(side: AlertSide, matcher: MatcherSpec) -> str:
+    now_ns = side.clock.now_ns()
+    return side.silences.set(Silence("", ((matcher,),), now_ns, now_ns + HOUR_NS, 0, "me", "why", {}))
+
+
+def numbered(count: int, clock: VirtualClock) -> PlainAlerts:
+    return PlainAlerts(tuple(alert(i=str(i)) for i in range(count)), clock.now_ns())
+
+
+async def iterations(task: asyncio.Future) -> int:
+    """How often the event loop goes round until the task is done."""
+    count = 0
+    while not task.done():
+        await asyncio.sleep(0)
+        count += 1
+    return count
+
+
+def test_many_alerts_are_checked_once_each_with_pauses_in_between(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, keys = AlertSide(clock), []
+        monkeypatch.setattr(side.silences, "known", lambda key: keys.append(key) or ())
+        alerts = numbered(5 * STEP_ITEMS, clock)
+        task = asyncio.ensure_future(silencer(side.silences, clock).muted(alerts, 0, is_recorded=False))
+        assert await iterations(task) >= 5
+        assert task.result() == []
+        assert len(keys) == len(set(keys)) == len(alerts)
+
+    run_virtual(main)
+
+
+def test_there_is_a_pause_after_each_alert_that_many_silences_mute() -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, alerts = AlertSide(clock), numbered(10, clock)
+        for _ in range(STEP_ITEMS + 1):
+            silence(side, MatcherSpec(1, "i", ".+"))
+        for _ in ("first asked", "cached"):
+            muting = silencer(side.silences, clock).muted(alerts, clock.now_ns(), is_recorded=False)
+            task = asyncio.ensure_future(muting)
+            assert await iterations(task) >= len(alerts) == len(task.result())
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("silenced", [0, 1999], ids=["asked_before", "asked_later"])
+def test_a_silence_that_is_made_while_a_flush_looks_for_others_holds_for_it(silenced: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, now_ns = AlertSide(clock), clock.now_ns()
+        post(side.store, *(alert(i=str(i), ends=900) for i in range(2000)))
+        (members,) = side.dispatcher.sorted_members()
+        alerts = completed(take_snapshot(members, now_ns)).alerts()
+        silences = RecordingSilences(side.silences, side.mutes.silence_marks, clock, Recording())
+        task = asyncio.ensure_future(silences.muted(alerts, now_ns, is_recorded=False))
+        await asyncio.sleep(0)
+        assert not task.done()
+        clock.skew_ns = 1000
+        silence(side, MatcherSpec(0, "i", alerts.labels_at(silenced)["i"]))
+        assert await task == [silenced]
+
+    run_virtual(main)
+
+
+def test_a_silence_that_is_expired_while_a_flush_looks_for_others_holds_for_none_of_them() -> None:
+    """Otherwise the notification would have some of the alerts, and the next one all."""
+
+    async def main(clock: VirtualClock) -> None:
+        side, now_ns = AlertSide(clock), clock.now_ns()
+        silence_id = silence(side, MatcherSpec(1, "i", ".+"))
+        alerts = numbered(2 * STEP_ITEMS, clock)
+        task = asyncio.ensure_future(silencer(side.silences, clock).muted(alerts, now_ns, is_recorded=False))
+        await asyncio.sleep(0)
+        assert not task.done()
+        clock.skew_ns = 1000
+        side.silences.expire(silence_id)
+        assert await task == []
+
+    run_virtual(main)
