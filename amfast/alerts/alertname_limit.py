@@ -1,4 +1,4 @@
-"""Limits the alerts of one ``alertname``, and finds an ended one that can make room for another."""
+"""Limits the alerts of one ``alertname``, and finds a resolved one that can make room for another."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.runtime.clock import Clock
 
 SPARE_ENTRIES = 100
-"""How many outdated entries a heap may have before it is made anew."""
+"""A heap is rebuilt when it has this many outdated entries beyond its share."""
 
 
 class AlertnameLimit:
-    """The end of each stored alert, by the value of ``alertname``.
+    """Keeps a heap of the end times of the stored alerts for each ``alertname``.
 
     A heap may have an end that is too early. It is corrected when it comes to the top. So an alert whose end moves on
     every minute costs nothing here. An alert whose end moves back gets another entry.
@@ -31,7 +31,7 @@ class AlertnameLimit:
         table.on_shortened = self.end_earlier
 
     def make_room(self, new: StoredAlert) -> bool:
-        """Whether another alert can be stored. If needed, one that has ended is removed for it."""
+        """Return whether another alert can be stored. If necessary, a resolved one is removed for it."""
         name = new.labels.get("alertname", "")
         alerts = self._alerts.setdefault(name, {})
         if len(alerts) >= self._max:
@@ -46,7 +46,7 @@ class AlertnameLimit:
         return True
 
     def end_earlier(self, stored: StoredAlert) -> None:
-        """Enter an end that is earlier than the one before."""
+        """Record that the end of an alert has moved back."""
         self._enter(stored.labels.get("alertname", ""), stored.ends_at_ns, stored.row)
 
     def _enter(self, name: str, end_ns: int, row: int) -> None:
@@ -67,7 +67,7 @@ class AlertnameLimit:
             self._ends.pop(name, None)
 
     def _ended(self, name: str) -> StoredAlert | None:
-        """The alert that ended first; None if none has ended yet."""
+        """Return the alert that was resolved first, or None if all are firing."""
         alerts, ends = self._alerts[name], self._ends[name]
         while ends:
             end_ns, row = ends[0]

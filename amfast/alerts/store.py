@@ -21,49 +21,49 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, batches, exhaust
 
 ALERTS_PER_FRAME = 500
-"""A frame of the file of alerts has this many, which share their label pairs and one write in a thread."""
+"""A frame of the alerts file holds this many alerts, which share their label pairs and one write in a thread."""
 PART_EFFORT = 10 * STEP_BYTES
 """A body that takes the parser more effort is read twice: it is checked in parts, and then stored in the same parts.
 
 The 256 alerts that Prometheus sends at a time stay below this, unless they are large and most of them new.
 """
 ALERTS_MAX = 250_000
-"""Of a body; the parser refuses one that has more."""
+"""The parser refuses a body with more alerts than this."""
 GONE_MIN = 10_000
-"""How many alerts must have gone before their memory is given back to the system, which takes some milliseconds."""
+"""Memory goes back to the system once this many alerts are removed, because that takes some milliseconds."""
 MANY_ALERTS = 10_000
 """A store with more alerts than this does not wait for the regular collection to remove the idle ones."""
 IDLE_NS = 180 * NS
 """A resolved alert is idle when it was not posted for so long. Prometheus repeats it every minute or two, for 15."""
 LEASE_NS = 300 * NS
-"""How long an alert that was read from disk fires without being repeated: the usual resolve_timeout."""
+"""An alert that was read from disk fires this long without being repeated. It is the default resolve_timeout."""
 OFFSET_HOLDS_NS = 900 * NS
 """Time zones change at whole quarters of an hour."""
 
 _UNLIMITED: Final = (1 << 63) - 1
 _IS_OVER: Final = object()
 OnPosted = Callable[[Sequence[tuple[bool, Alert]]], None]
-"""Takes the alerts of one request, each with whether it is new."""
+"""The callback gets the alerts of one request, each with whether it is new."""
 
 
 def _ignore(_news: object) -> None:
-    """Stands for a callback that was not set."""
+    """Stand in for a callback that was not set."""
 
 
 def part_of(body: bytes, start: int, following: int) -> bytes:
-    """A part as a body of its own, given where it starts and where the following one does, or 0."""
+    """Return a part as a body of its own. ``following`` is where the next part starts, or 0 for the last."""
     opening = b"[" if start else b""
     return opening + (body[start : following - 1] + b"]" if following else body[start:])
 
 
 class AlertStore:
-    """All alerts by their labels. Nodes do not exchange them, as Prometheus sends them to every node.
+    """Holds all alerts by their labels. Nodes do not exchange them, as Prometheus sends them to every node.
 
     ``places`` finds the groups of alerts that are stored already. Only alerts that are new to routing go to ``place``.
-    ``stopwatch_ns`` is a clock for short times. ``seed`` keeps senders from knowing the places in the hash tables.
+    ``stopwatch_ns`` measures short durations. ``seed`` keeps senders from provoking collisions in the hash tables.
     """
 
-    def __init__(  # noqa: PLR0913 - all of it by name
+    def __init__(  # noqa: PLR0913 - all are keywords
         self,
         *,
         clock: Clock,
@@ -94,11 +94,11 @@ class AlertStore:
         self._limited = 0
         self._news = 0
         self._most_held = 0
-        """The most rows since memory was last given back."""
+        """The table has had at most this many rows since memory was last given back."""
         self.place: Callable[[Sequence[StoredAlert]], None] = _ignore
-        """Called with alerts whose groups are not known yet."""
+        """The store calls this with alerts whose groups are not known yet."""
         self.on_news: Callable[[StoredAlert], None] = _ignore
-        """Called with every alert that could inhibit others, when it begins to fire or ends."""
+        """The store calls this with every alert that could inhibit others, when it begins to fire or is resolved."""
         self._on_posted: OnPosted | None = None
         self._on_freed: Callable[[Sequence[int]], None] = _ignore
         self._behind: deque[Iterator[None]] = deque()
@@ -126,7 +126,7 @@ class AlertStore:
         return len(self.table)
 
     def __iter__(self) -> Iterator[StoredAlert]:
-        """All stored alerts, ended ones included, by fingerprint."""
+        """Iterate over all stored alerts, including resolved ones, by fingerprint."""
         return iter(self.table)
 
     def post(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
@@ -181,7 +181,7 @@ class AlertStore:
         return posted
 
     async def _check_parts(self, body: bytes) -> list[int]:
-        """Where the parts of a body start, and a 0. Raises ValueError if it is to be refused."""
+        """Return where the parts of a body start, followed by a 0. Raises ValueError if the body is invalid."""
         starts, count = [0], 0
         while len(starts) == 1 or starts[-1]:
             more, following = self._parser.check_part(body, starts[-1], PART_EFFORT)
@@ -194,11 +194,11 @@ class AlertStore:
 
     @property
     def is_behind(self) -> bool:
-        """Whether there is something for :meth:`catch_up` to do."""
+        """Whether :meth:`catch_up` has work to do."""
         return bool(self._behind)
 
     async def catch_up(self) -> None:
-        """Do all that follows from what was posted by now, a slice at a time."""
+        """Finish routing and reporting all alerts that have been posted by now, with pauses."""
         last = self._behind[-1] if self._behind else None
         while last in self._behind:
             if next(self._behind[0], _IS_OVER) is _IS_OVER:
@@ -226,14 +226,14 @@ class AlertStore:
             self._log.warning("Alerts dropped, too many of one alertname", extra={"attrs": attrs})
 
     def _place_some(self) -> Iterator[None]:
-        """Find the groups of the alerts that are reported to have none."""
+        """Find the groups of the alerts that have none yet, in steps."""
         for number, some in enumerate(batches(self.places.take_unplaced())):
             if number:
                 yield
             self.place(some)
 
     async def sources(self) -> AsyncIterator[StoredAlert]:
-        """The stored alerts that could inhibit others, a slice at a time."""
+        """Yield the stored alerts that could inhibit others, with pauses."""
         start = -1
         while start:
             start, found = self.table.sources(max(start, 0), STEP_ITEMS)
@@ -243,7 +243,7 @@ class AlertStore:
             await self._clock.pause()
 
     async def place_all(self) -> None:
-        """Find the groups of all stored alerts, as after a reload, a slice at a time."""
+        """Find the groups of all stored alerts, as after a reload, with pauses."""
         start = -1
         while start:
             start = self.places.sweep(max(start, 0), STEP_ITEMS)
@@ -252,18 +252,18 @@ class AlertStore:
             await self._clock.pause()
 
     def dump(self, start: int) -> tuple[int, bytes]:
-        """Write a slice of the alerts as bytes. Gives the place of the next slice first, or 0."""
+        """Serialize the alerts of one frame. Returns the next ``start``, which is 0 at the end, and the bytes."""
         return dump(self.table, self._clock.now_ns(), start, ALERTS_PER_FRAME)
 
     def restore(self, data: bytes, saved_at_ns: int) -> tuple[int, int]:
-        """Read a slice that was written at a time, before alerts get their groups.
+        """Load the alerts of one frame. This happens before alerts are routed.
 
-        Gives the number of alerts, and of those that are invalid. Raises ValueError.
+        Returns the number of alerts and the number of invalid ones. Raises ValueError.
         """
         return restore(self.table, data, saved_at_ns, self._clock.now_ns(), LEASE_NS)
 
     async def clock_set(self, step_ns: int) -> None:
-        """After the clock was set, have alerts that were posted without an end go on for as long as they had left."""
+        """After a step of the wall clock, move the ends of the alerts that were posted without one."""
         start = -1
         while start:
             start = self.table.clock_set(step_ns, max(start, 0), STEP_ITEMS)

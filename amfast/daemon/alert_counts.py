@@ -15,7 +15,7 @@ from amfast.web.ports import LabelsAsked
 def count_labels(
     listing: Listing, asked: LabelsAsked, group: Members | None = None
 ) -> Generator[None, None, bytes]:
-    """Count the label names that contain the text asked for, and the labels whose value does, in slices. Gives JSON."""
+    """Count in steps the label names and values that contain the requested text, and return JSON."""
     tally = LabelCounts(listing, group)
     while not tally.count_labels():
         yield
@@ -31,7 +31,7 @@ def count_labels(
 
 
 def count_by_silence(listing: Listing) -> Generator[None, None, bytes]:
-    """Count the alerts that each silence matches. Gives JSON by the silence's id, without silences that match none."""
+    """Count the alerts that each silence matches. Returns JSON by silence id, without silences that match none."""
     tally = LabelCounts(listing)
     while (found := tally.count_by_silence()) is None:
         yield

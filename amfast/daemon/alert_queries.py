@@ -31,10 +31,10 @@ from amfast.web.ports import AlertFilter, LabelsAsked, Page
 T = TypeVar("T")
 
 CONDITIONS_REMEMBERED: Final = 16
-"""Conditions of filters that are kept, as dashboards repeat them. Each takes a byte for every alert and label pair."""
+"""This many filter conditions are cached for dashboards. Each takes a byte for every alert and label pair."""
 SUMMARIES_KEPT: Final = 32
 SUMMARY_KEPT_US: Final = 10_000_000
-"""How long an answer is given again to the same query.
+"""A summary is reused for the same query for this long.
 
 A thousand open pages ask all the time, also without a change.
 """
@@ -49,11 +49,11 @@ Counted = dict[tuple[str, ...], tuple[int, int]]
 
 @dataclass(slots=True)
 class _Summary:
-    """The answer to one query, for all clients that ask it. One of them has it made, and the others wait for it."""
+    """The answer to one query. One client's request computes it, and the others wait for it."""
 
-    turn: asyncio.Lock = field(default_factory=asyncio.Lock)
+    lock: asyncio.Lock = field(default_factory=asyncio.Lock)
     begun: int = 0
-    """How many answers were begun, including one that is being made."""
+    """This counts the answers that were begun, including one that is being computed."""
     number: int = 0
     """The number of the answer that is kept."""
     state: object = None
@@ -86,15 +86,15 @@ class AlertQueries:
         self._keys_in_metrics = keys_in_metrics
         self._counted: Counted | None = None
         self._summaries: dict[str, _Summary] = {}
-        """The latest answers, by query. The one asked for last is at the end."""
+        """The latest answers are kept by query, with the most recently requested one last."""
         self._summing = asyncio.Lock()
         self._alert_states = AlertStates(store.places, rank_of)
-        """What all summaries have to know of the alerts."""
+        """All summaries share these states of the alerts."""
         self._states_of: tuple[Dispatcher | None, object] | None = None
-        """The dispatcher, and the state of alerts and silences, for which that is true."""
+        """The shared states are valid for this dispatcher and this state of alerts and silences."""
         self._states_at_us = 0
         self._last_state: tuple[int, object] = 0, None
-        """When the state of alerts and silences was looked at last, and what it was."""
+        """This has when the state of alerts and silences was last computed, and what it was."""
         self._announced_us = 0
 
     @property
@@ -136,7 +136,7 @@ class AlertQueries:
         yield from _portions(listing, listing.in_groups)
 
     def _find(self, group_id: str) -> Generator[bytes, None, Group | None]:
-        """The group with an id. It yields nothing whenever the event loop should go on."""
+        """Return the group with an id. The generator yields an empty portion after each step."""
         for number, group in enumerate(self.dispatcher.groups() if self.dispatcher else (), 1):
             if group.id == group_id:
                 return group
@@ -175,17 +175,17 @@ class AlertQueries:
         return firing_checksum(self._store.table, self._clock.now_ns()), self.mutes.inhibitions
 
     def note_announced(self, since_us: int) -> None:
-        """Hear that clients are told of what has changed up to this monotonic time."""
+        """Record that live clients have been sent the changes up to this monotonic time."""
         self._announced_us = since_us
 
     async def summary(
         self, wanted: AlertFilter, page: Page, query: str | None = None, *, is_live: bool = False
     ) -> bytes:
-        """A page of the summary of groups, the worst first.
+        """Return a page of the summary of groups, the worst first.
 
-        When something changes, all clients that look at the same page ask for it at the same time. Those with the same
-        ``query`` get one answer. Who ``is_live`` was told of a change, and will be of the next one: an answer that was
-        begun since the last is new enough.
+        After a change, all clients that show the same page request it at once, and those with the same ``query`` share
+        one answer. A client that ``is_live`` gets an event for every change, so any answer that was begun after the
+        last event is new enough for it.
         """
         if query is None:
             return await self._summarized(wanted, page)
@@ -193,8 +193,8 @@ class AlertQueries:
         if len(self._summaries) > SUMMARIES_KEPT:
             del self._summaries[next(iter(self._summaries))]
         begun = kept.begun
-        async with kept.turn:
-            if kept.number > begun:  # another client had it made after this one asked
+        async with kept.lock:
+            if kept.number > begun:  # Another request has computed it meanwhile.
                 return kept.answer
             now_us = self._clock.monotonic_us()
             if (
@@ -212,9 +212,9 @@ class AlertQueries:
             return kept.answer
 
     def _state(self, *, is_live: bool) -> object:
-        """Changes when a summary may. New annotations and time intervals do not count.
+        """Return a value that changes when a summary may change, except by annotations and time intervals.
 
-        Who ``is_live`` gets what was found for another one after the last change that clients were told of.
+        For a client that ``is_live``, any value that was computed after the last event is reused.
         """
         now_us = self._clock.monotonic_us()
         found_us, state = self._last_state
@@ -237,14 +237,14 @@ class AlertQueries:
     async def _summarized(
         self, wanted: AlertFilter, page: Page, passing: Passing | None = None, state: object = None
     ) -> bytes:
-        """Make one summary after the other: any number may be asked for, and each takes memory for all alerts."""
+        """Compute one summary at a time, because each takes memory in proportion to all alerts."""
         async with self._summing:
             return await self._worked_out(lambda: self._summary_steps(wanted, page, passing, state))
 
     def _summary_steps(
         self, wanted: AlertFilter, page: Page, passing: Passing | None, state: object
     ) -> Generator[object, None, bytes]:
-        """Make a summary. Look at all alerts before, unless another one has done so for the same state."""
+        """Compute a summary. The states of all alerts are refreshed first, unless they are still valid."""
         now_us, states_of = self._clock.monotonic_us(), (self.dispatcher, state)
         if state is None or self._states_of != states_of or now_us - self._states_at_us >= SUMMARY_KEPT_US:
             self._states_of = None
@@ -273,11 +273,11 @@ class AlertQueries:
         return (yield from count_labels(self._listing(wanted), asked, group.members))
 
     async def silenced(self, wanted: AlertFilter) -> bytes:
-        """How many of these alerts each silence matches."""
+        """Return as JSON how many of the wanted alerts each silence matches."""
         return await self._worked_out(lambda: count_by_silence(self._listing(wanted)))
 
     async def _worked_out(self, begin: Callable[[], Generator[object, None, bytes]]) -> bytes:
-        """Run the steps, and let the event loop go on between them. A reload replaces the groups: then begin again."""
+        """Run the steps with pauses, and start again if a reload replaces the groups meanwhile."""
         while True:
             await self.wait_loaded()
             dispatcher = self.dispatcher
@@ -298,7 +298,7 @@ class AlertQueries:
             yield portion
 
     async def count(self) -> None:
-        """Count the alerts for the next :meth:`metrics`, a slice at a time."""
+        """Count the alerts for the next :meth:`metrics`, with pauses."""
         self._counted = await in_steps(self._count(), self._clock.pause)
 
     def _count(self) -> Generator[None, None, Counted]:
@@ -316,7 +316,7 @@ class AlertQueries:
         for number, (key, members) in enumerate(groups, 1):
             while (found := listing.count_in(members)) is None:
                 yield
-            before = counted.get((key,), (0, 0))  # groups on routes with the same matchers share a key
+            before = counted.get((key,), (0, 0))  # Groups on routes with the same matchers share a key.
             counted[key,] = (before[0] + found[0], before[1] + found[1])
             if number % STEP_ITEMS == 0:
                 yield
@@ -327,7 +327,7 @@ class AlertQueries:
         counted, self._counted = self._counted, None
         if counted is None:
             counted = completed(self._count())
-        samples = (  # a generator, as there may be three samples for each of many groups
+        samples = (  # This is a generator, as each of many groups may have three samples.
             ((state, *key), count)
             for key, (active, suppressed) in counted.items()
             for state, count in (("active", active), ("suppressed", suppressed), ("unprocessed", 0))
@@ -341,7 +341,7 @@ class AlertQueries:
         )
 
     def _listing(self, wanted: AlertFilter) -> Listing:
-        # Equalities first: they cost least, and other matchers see only what is left.
+        # Equalities come first because they cost least, and other matchers see only what is left.
         matchers = sorted(wanted.matchers, key=lambda matcher: matcher.type not in _EQUALITIES)
         return Listing(
             self._store.places,
@@ -369,7 +369,7 @@ def _condition(matcher: Matcher) -> Condition:
 
 
 def _without_text(work: Generator[None, None, T]) -> Generator[bytes, None, T]:
-    """What comes of work that is done while an answer is written, and adds nothing to it."""
+    """Run steps within a streamed answer, as empty portions, and return their result."""
     while True:
         try:
             next(work)

@@ -18,7 +18,7 @@ class ClockWatch:
         self._apart_ns = self._look()
 
     def step_ns(self) -> int:
-        """By how much the clock was set since the last call; 0 if it was not."""
+        """Return by how much the clock was set since the last call, or 0 if it was not."""
         before_ns, self._apart_ns = self._apart_ns, self._look()
         step_ns = self._apart_ns - before_ns
         return step_ns if abs(step_ns) >= STEP_NS_MIN else 0

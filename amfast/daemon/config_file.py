@@ -69,7 +69,7 @@ class ConfigFile:
 
 
 def log_lines(log: logging.Logger, what: str, error: AmfastError, **attrs: str) -> None:
-    """Write a line for each error."""
+    """Log a line for each error."""
     for line in str(error).splitlines():
         log.error(what, extra={"attrs": {**attrs, "err": line}})
 

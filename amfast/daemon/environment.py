@@ -23,7 +23,7 @@ from amfast.storage.disk import Disk
 from amfast.storage.disk_threads import DiskThreads
 
 ReadConfig = Callable[[str | Path, MatcherMode, TemplateProblem], Config]
-"""As :func:`amfast.config.load.load`."""
+"""This is the signature of :func:`amfast.config.load.load`."""
 
 
 class Http(HttpClient, Protocol):
@@ -36,24 +36,24 @@ class Http(HttpClient, Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Environment:
-    """What the node reaches outside. None stands for the machine's own: its sockets, its clients, its disk."""
+    """The node's access to the outside. None stands for the machine's own sockets, clients or disk."""
 
     network: Network | None = None
     http: Http | None = None
     mail: MailClient | None = None
     read_config: ReadConfig = load
     take_folder: Callable[[Path], int | None] = take_folder
-    """Locks the folder of ``--storage.path`` for this process.
+    """This function locks the folder of ``--storage.path`` for the process.
 
-    Gives a file descriptor to close at the end, or a negative number if there is none. None while another process has
-    the folder.
+    It returns a file descriptor to close at the end, a negative number if there is none to close, or None while another
+    process has the folder.
     """
     disk: Disk | None = None
     """The disk with the data folder."""
     run: RunInThread = asyncio.to_thread
-    """Runs work that waits for the disk."""
+    """This function runs work that waits for the disk."""
     history: Callable[[], RunInThread] | None = None
-    """Makes the thread for the history's database, which needs real files. None where no history is kept."""
+    """This function starts the thread for the history's database, which needs real files. None disables the history."""
 
 
 MACHINE: Final = Environment(run=DiskThreads(), history=partial(Worker, "history"))

@@ -20,7 +20,7 @@ class FileWatch:
         self._read = self._seen = self._state()
 
     def changed(self) -> bool:
-        """Whether the file differs from what was read, but not from the last look. Then nobody is still writing it."""
+        """Return whether the file differs from what was read but not from the last check, so that it is complete."""
         state = self._state()
         still, self._seen = state == self._seen, state
         return state is not None and still and state != self._read

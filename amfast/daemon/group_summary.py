@@ -24,7 +24,7 @@ _RANKS: Final = {
         (
             "none debug ok",
             "info information informational notice low",
-            "",  # every other severity
+            "",  # Every other severity ranks here.
             "warning warn minor medium moderate",
             "error major high severe",
             "critical crit page fatal emergency disaster",
@@ -34,17 +34,17 @@ _RANKS: Final = {
 }
 _OTHER_RANK: Final = 2
 _HELD: Final = 1000
-"""Groups that are kept beyond the size of a page before only the worst of them are."""
+"""Once this many groups beyond a page have been collected, all but the worst are dropped."""
 MUTES_SHOWN: Final = 10
-"""How many silences are named with a group, and how many alerts that inhibit others: those that mute the most."""
+"""A group names at most this many silences and this many inhibiting alerts: those that mute the most."""
 _NOTHING_SHARED: Final = (b"{}",) * 4
 
 
-_Line = tuple[int, int, int, str, int, Group, tuple[int, ...], str, int]
-"""What is known of a group before it is compared alert by alert.
+_Row = tuple[int, int, int, str, int, Group, tuple[int, ...], str, int]
+"""A row holds what is known of a group before its alerts are compared.
 
-That is its place, as a :class:`GroupPlace` has it, and a number that no other has, so that lines are sorted by these;
-then the group, how many alerts it has in each state, the severity, and the offset of the time when the oldest began.
+Rows sort by the fields of a :class:`GroupPlace` and a unique number. Then follow the group, the number of its alerts in
+each state, the severity, and the zone offset of the oldest start.
 """
 
 
@@ -62,7 +62,7 @@ def summarize(
     page: Page,
     passing: Passing | None = None,
 ) -> Generator[None, None, bytes]:
-    """The answer as JSON, worked out in slices of some milliseconds."""
+    """Compute the summary in steps, and return it as JSON."""
     takes = _receivers_taken(wanted)
     only = None
     if wanted.group_id:
@@ -77,7 +77,7 @@ def summarize(
     while not summary.begin():
         yield
     after = None if page.after is None else tuple(page.after)
-    lines: list[_Line] = []
+    rows: list[_Row] = []
     count = 0
     for looked_at, group in enumerate(groups, 1):
         if looked_at % STEP_ITEMS == 0:
@@ -88,22 +88,22 @@ def summarize(
         count += 1
         counts, number, starts_ns, offset_s = found
         severity = states.severities[number]
-        line = (
+        row = (
             *(0 if counts[0] else 1, -rank_of(severity), -starts_ns, group.id),
             *(count, group, counts, severity, offset_s),
         )
-        if after is None or line[:4] > after:
-            lines.append(line)
-            if len(lines) > page.limit + _HELD:
-                lines.sort()
-                del lines[page.limit + 1 :]
-    lines.sort()
-    shown = yield from _all_shown(summary, lines[: page.limit])
-    for number, line in enumerate(lines[: page.limit] if page.alerts else ()):
+        if after is None or row[:4] > after:
+            rows.append(row)
+            if len(rows) > page.limit + _HELD:
+                rows.sort()
+                del rows[page.limit + 1 :]
+    rows.sort()
+    shown = yield from _all_shown(summary, rows[: page.limit])
+    for number, row in enumerate(rows[: page.limit] if page.alerts else ()):
         yield
-        alerts = yield from _alerts_of(WorstAlerts(listing, states, line[5].members, page.alerts))
+        alerts = yield from _alerts_of(WorstAlerts(listing, states, row[5].members, page.alerts))
         shown[number] = b"%b,%b}" % (shown[number][:-1], alerts)
-    following = _following(lines, page.limit)
+    following = _following(rows, page.limit)
     return b'{"groups":[%b],"next":%b,"total":%b}\n' % (
         b",".join(shown),
         following,
@@ -112,7 +112,7 @@ def summarize(
 
 
 def _alerts_of(worst: WorstAlerts) -> Generator[None, None, bytes]:
-    """The worst alerts of a group, and what mutes how many of all, as further fields of its line."""
+    """Return the JSON members with the worst alerts of a group, and with what mutes how many of its alerts."""
     while not worst.look():
         yield
     portions = []
@@ -131,31 +131,31 @@ def _most(counts: dict[str, int]) -> bytes:
     return encode_for_html(dict(most)).encode("utf-8", "replace")
 
 
-def _following(lines: list[_Line], limit: int) -> bytes:
-    """Where the next page begins; null on the last one."""
-    return json_text(str(GroupPlace(*lines[limit - 1][:4]))) if len(lines) > limit else b"null"
+def _following(rows: list[_Row], limit: int) -> bytes:
+    """Return the cursor of the next page, or null on the last page."""
+    return json_text(str(GroupPlace(*rows[limit - 1][:4]))) if len(rows) > limit else b"null"
 
 
 def _receivers_taken(wanted: AlertFilter) -> Callable[[str], bool]:
-    """Whether a receiver is wanted. The filter is asked once for each receiver."""
+    """Return a predicate for the wanted receivers, which evaluates the filter once for each."""
     takes = wanted.takes_receivers
     return lru_cache(None)(lambda name: takes is None or takes((name,)))
 
 
-def _all_shown(summary: Summary, lines: list[_Line]) -> Generator[None, None, list[bytes]]:
+def _all_shown(summary: Summary, rows: list[_Row]) -> Generator[None, None, list[bytes]]:
     shown = []
     summary.begin()
-    for line in lines:
-        while (shared := summary.compare(line[5].members)) is None:
+    for row in rows:
+        while (shared := summary.compare(row[5].members)) is None:
             yield
             summary.begin()
-        shown.append(_shown(line, shared or _NOTHING_SHARED))
+        shown.append(_shown(row, shared or _NOTHING_SHARED))
     return shown
 
 
-def _shown(line: _Line, shared: tuple[bytes, ...]) -> bytes:
+def _shown(row: _Row, shared: tuple[bytes, ...]) -> bytes:
     labels, notes, other_labels, other_notes = shared
-    _, _, minus_starts_ns, group_id, _, group, counts, severity, offset_s = line
+    _, _, minus_starts_ns, group_id, _, group, counts, severity, offset_s = row
     return (
         b'{"id":"%b","labels":%b,"receiver":{"name":%b},"alerts":%b,"severity":%b,"startsAt":"%b",'
         b'"commonLabels":%b,"commonAnnotations":%b,"oldest":{"labels":%b,"annotations":%b}}'

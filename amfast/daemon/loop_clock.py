@@ -42,5 +42,5 @@ class FlushClock(LoopClock):
 
 
 def local_offset_s(wall_ns: int) -> int:
-    """How many seconds the time zone of this machine is ahead of UTC at a wall time."""
+    """Return how many seconds the time zone of this machine is ahead of UTC at a wall time."""
     return time.localtime(wall_ns // 1_000_000_000).tm_gmtoff

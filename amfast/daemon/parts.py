@@ -51,7 +51,7 @@ from amfast.web.settings import Settings
 from amfast.web.uri import is_request_uri
 
 LOG_SPACING_S: Final = 0.25
-"""Seconds between two writes of the notification log's journal. Flushes wait for them, perhaps thousands a second."""
+"""Writes of the notification log's journal are this far apart, so that thousands of flushes can share one."""
 _RECORDER: Final = "eventrecorder"
 """The name under which metrics count connections for posted events."""
 
@@ -175,7 +175,7 @@ def data_folder(
 
 
 def history_store(options: Options) -> HistoryStore:
-    """The history on disk. Also if it is switched off, the file of an earlier run gives its room to other files."""
+    """Return the history on disk. Even with the history off, the file of an earlier run yields its room to others."""
     return HistoryStore(Path(options.storage_path) / HISTORY_FILE, options.history_size)
 
 
@@ -224,7 +224,7 @@ def _check_event_client(http: NetworkClient, config: HttpConfig) -> None:
 async def _post_event(
     http: NetworkClient, url: str, body: bytes, timeout_s: float, config: HttpConfig
 ) -> str:
-    """Post an event. Gives the reason if that failed, or an empty text."""
+    """Post an event. Returns the reason if that failed, or an empty text."""
     CALLER.set(_RECORDER)
     try:
         answer = await http.request(

@@ -21,8 +21,8 @@ _CODECS: Final = (
     "utf-16-le",
 )
 _MODULES: Final = (
-    "concurrent.futures.thread",  # the event loop resolves names in threads
-    "importlib.resources",  # zoneinfo looks into the package tzdata for a zone that the system lacks
+    "concurrent.futures.thread",  # The event loop resolves names in threads.
+    "importlib.resources",  # zoneinfo searches the package tzdata for a zone that the system lacks.
     "tzdata",
 )
 

@@ -26,19 +26,19 @@ from amfast.runtime.tasks import Tasks
 
 try:
     from uvloop import new_event_loop
-except ImportError:  # not every platform has it
+except ImportError:  # Not every platform has uvloop.
     from asyncio import new_event_loop  # type: ignore[assignment]
 
 FREED_BYTES_KEPT: Final = 4 << 20
 
 SWITCH_INTERVAL_S: Final = 0.001
-"""After which a thread that reads something large lets the event loop go on; Python's own are five milliseconds."""
+"""A busy thread yields to the event loop after this time. Python's default is five milliseconds."""
 
 log = logging.getLogger("amfast")
 
 
 def run(options: Options) -> int:
-    """Run a node until a signal ends it. Gives the exit status. Raises AmfastError if the node cannot start."""
+    """Run a node until a signal ends it, and return the exit status. Raises AmfastError if it cannot start."""
     preload.load()
     _raise_file_limit()
     keep_freed(FREED_BYTES_KEPT)
@@ -57,7 +57,7 @@ def _raise_file_limit() -> None:
     Each connection takes one. With none left, the node would answer nobody.
     """
     _soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    with contextlib.suppress(OSError, ValueError):  # the limit then stays as it is
+    with contextlib.suppress(OSError, ValueError):  # The limit then stays as it is.
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 
 
@@ -72,25 +72,25 @@ async def _run(options: Options) -> int:
         loop.add_signal_handler(number, stopping.set)
     loop.add_signal_handler(signal.SIGHUP, app.reload_soon)
     systemd = Systemd(os.environ)
-    showing_life = loop.create_task(systemd.show_life())
+    watchdog = loop.create_task(systemd.feed_watchdog())
     starting = loop.create_task(app.start())
-    told_to_stop = loop.create_task(stopping.wait())
+    signalled = loop.create_task(stopping.wait())
     try:
         # A start may take long if peers do not answer. A signal ends it at any moment.
-        await asyncio.wait((starting, told_to_stop), return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait((starting, signalled), return_when=asyncio.FIRST_COMPLETED)
         if starting.done():
             starting.result()
             garbage.settle()
             tasks.every(garbage.GUARD_INTERVAL_S, garbage.LeakGuard().look)
-            systemd.tell("READY=1")
-            await told_to_stop
+            systemd.notify("READY=1")
+            await signalled
         log.info("Received shutdown signal, exiting gracefully...")
     finally:
-        systemd.tell("STOPPING=1")
+        systemd.notify("STOPPING=1")
         starting.cancel()
-        told_to_stop.cancel()
-        await asyncio.wait((starting, told_to_stop))
+        signalled.cancel()
+        await asyncio.wait((starting, signalled))
         await tasks.cancel()
         await app.stop()
-        showing_life.cancel()
+        watchdog.cancel()
     return 0

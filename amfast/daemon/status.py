@@ -16,7 +16,7 @@ from amfast.web.ports import ClusterStatus, IntegrationStatus, RouteStatus
 
 
 class StatusQueries:
-    """What the API's status request shows."""
+    """Provides the data of the API's status requests."""
 
     def __init__(self, coordinator: Coordinator, peer: Peer | None, uptime: Time, clock: Clock) -> None:
         self._coordinator = coordinator
@@ -39,7 +39,7 @@ class StatusQueries:
 
     def integrations(self, receiver: str) -> Iterator[IntegrationStatus]:
         now_us = self._clock.monotonic_us()
-        since_ns = self._clock.now_ns() - now_us * 1000  # the wall time at which monotonic time was 0
+        since_ns = self._clock.now_ns() - now_us * 1000  # Monotonic time was 0 at this wall time.
 
         def wall_ns(monotonic_us: int | None) -> int | None:
             return None if monotonic_us is None else since_ns + monotonic_us * 1000

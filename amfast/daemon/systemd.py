@@ -1,4 +1,4 @@
-"""Tells systemd the state of the node, as sd_notify(3) describes, for units with ``Type=notify`` and a watchdog."""
+"""Reports the state of the node to systemd (sd_notify(3)), for units with ``Type=notify`` and a watchdog."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ class Systemd:
         is_ours = environment.get("WATCHDOG_PID", "") in ("", str(os.getpid()))
         patience_us = environment.get("WATCHDOG_USEC", "") if is_ours else ""
         self._interval_s = int(patience_us) / 2e6 if patience_us.isdecimal() else 0.0
-        """Seconds between two signs of life: half of the time after which systemd ends the process."""
+        """The watchdog is fed at half of the time after which systemd would end the process."""
 
-    def tell(self, state: str) -> None:
+    def notify(self, state: str) -> None:
         """Send a message such as ``READY=1``."""
         if not self._address:
             return
@@ -32,8 +32,8 @@ class Systemd:
         except OSError as error:
             log.warning("Cannot tell systemd", extra={"attrs": {"state": state, "err": str(error)}})
 
-    async def show_life(self) -> None:
-        """Send signs of life until cancelled, if the unit has a watchdog. They show that the event loop runs."""
+    async def feed_watchdog(self) -> None:
+        """Feed the unit's watchdog, if it has one, until cancelled. This shows that the event loop runs."""
         while self._interval_s:
-            self.tell("WATCHDOG=1")
+            self.notify("WATCHDOG=1")
             await asyncio.sleep(self._interval_s)

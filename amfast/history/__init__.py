@@ -1,1 +1,1 @@
-"""What fired, what was told to whom, what failed and what was muted: kept in a database of the data folder."""
+"""Records in a database what fired, who was notified, what failed and what was muted."""

@@ -1,4 +1,4 @@
-"""The values that the database gets at one time. They are plain, so that another thread may read them."""
+"""The values of one write to the database. They refer to no live state, so that another thread may read them."""
 
 from __future__ import annotations
 
@@ -9,34 +9,34 @@ from amfast.events import Delivered, GroupInfo
 
 
 class Row(NamedTuple):
-    """Something that happened."""
+    """One event, formatted for the database."""
 
     at_ns: int
     kind: str
     group: GroupInfo | None
-    said: str
-    """JSON members, each with a comma before it."""
+    details: str
+    """This text has JSON members, each preceded by a comma."""
     alerts: Sequence[int] = ()
-    """Hashes; of a notification, only of those that fire."""
+    """These are the hashes of the alerts. A notification lists only its firing ones here."""
     resolved: Sequence[int] = ()
 
 
 class Changes(NamedTuple):
-    """Alerts that came to fire or ended: numbers and lines as ``_ext.changes`` writes them."""
+    """Alerts that began to fire or were resolved, as ``_ext/messages/changes.pyx`` writes them."""
 
     at_ns: int
-    said: bytes
-    """What the alerts say that came to fire, and which groups they are in."""
+    details: bytes
+    """Each alert that began to fire has a line with its JSON and its groups."""
     began: bytes
     since: bytes
     ended: bytes
     ended_at: bytes
     may_be_known: bool = False
-    """Whether the history may know from before a restart that they fire."""
+    """The history may know from before a restart that these alerts fire."""
 
 
 Notifications = list[tuple[int, Delivered]]
-"""Each with its time, the earliest first. There are so many that they have no rows of their own."""
+"""Notifications come with their times, the earliest first. They are too many to have rows of their own."""
 
 Batch = list[Row | Changes | Notifications]
-"""Everything stands in the order in which it happened."""
+"""A batch is in chronological order."""

@@ -16,7 +16,7 @@ from amfast.history.batch import Batch, Changes, Row
 from amfast.history.files import Files, Room
 from amfast.history.packing import hash_bytes, number_bytes, numbers
 from amfast.history.pruning import Pruner
-from amfast.history.rows import FULL_BYTES, Block, SaidAlerts, changes, group_json, lines
+from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, changes, group_json, lines
 from amfast.history.schema import APPLICATION, STORE_ALERTS, STORE_ENTRIES, TABLES, VERSION
 from amfast.history.version1 import move_from_version_1
 
@@ -24,34 +24,34 @@ _DAMAGE: Final = ("SQLITE_CORRUPT", "SQLITE_NOTADB")
 _JOURNAL_SHARE: Final = 4
 """A transaction is committed when its journal takes a quarter of its room, as the next row may take the rest."""
 _ROW_PAGES: Final = 4
-"""Storing a row may take so many pages beyond its own, where SQLite splits the pages above it."""
+"""Storing a row may take this many pages beyond its own, where SQLite splits the pages above it."""
 _FREE_SHARE: Final = 4
-"""If more than one part in so many of the file is free, the disk gets it back."""
+"""Free pages go back to the disk when they are more than a quarter of the file."""
 ALERTS_MAX: Final = 200_000
-"""What more of them say is not kept, so that the search for some takes no longer than a second or two."""
+"""The labels of more alerts than this are not kept, so that a search takes no longer than a second or two."""
 _NOTIFICATIONS_TOGETHER: Final = 300
 _CACHE_KIB: Final = 256
-"""SQLite keeps so much of the file in memory. The system has the rest, and nearly every write only adds rows."""
+"""SQLite caches this much of the file. The system caches the rest, and nearly every write only adds rows."""
 _LAST_NUMBER: Final = """
 SELECT max(
   ifnull((SELECT last FROM entries ORDER BY number DESC LIMIT 1), 0),
   ifnull((SELECT last FROM alerts ORDER BY number DESC LIMIT 1), 0)
 )
 """
-"""Selects the number of the newest entry. Its alerts may have outlived it."""
+"""This selects the number of the newest entry. Its alerts may have outlived it."""
 _ALERTS_BEFORE: Final = """
 SELECT hashes, since FROM alerts WHERE number < (SELECT ifnull(min(number), 0) FROM entries) ORDER BY number
 """
-"""Selects the alerts that came to fire before the entries that are left."""
+"""This selects the alerts that began to fire before the remaining entries."""
 
 
-class Unusable(Exception):  # noqa: N818 - an answer more than an error
-    """The file is damaged, something else, or of another version."""
+class Unusable(Exception):  # noqa: N818 - it names a state of the file
+    """The file is damaged, belongs to another program, or has another version."""
 
 
 @contextlib.contextmanager
-def telling_errors() -> Iterator[None]:
-    """Raise Unusable or OSError for what sqlite3 raises, and Unusable for rows that cannot be read."""
+def translating_errors() -> Iterator[None]:
+    """Translate the errors of sqlite3 to Unusable or OSError, and those of unreadable rows to Unusable."""
     try:
         yield
     except sqlite3.Error as error:
@@ -63,7 +63,7 @@ def telling_errors() -> Iterator[None]:
 
 
 class Database:
-    """An open file. It raises OSError where the disk fails, and Unusable, as its methods do."""
+    """An open database. The constructor and all methods raise OSError if the disk fails, and Unusable."""
 
     def __init__(self, path: Path, size_max: int) -> None:
         self._files = Files(path, size_max)
@@ -71,22 +71,25 @@ class Database:
         """The room for the change that is under way."""
         self._aside_size = self._page_size = self._too_large = 0
         self._database_spare = self._journal_spare = 0
-        """The files may grow by at least so many bytes. They are measured only when this is used up."""
+        """The files may grow by at least this many bytes. They are measured only when that is used up."""
         self._block: Block | None = None
         """The last row, to which later entries are added."""
-        self._alerts: SaidAlerts | None = None
+        self._alerts: AlertsBlock | None = None
         self._known: dict[int, int] | None = None
-        """Since when alerts fire. It is known as long as the node hears again of alerts from before its start."""
-        self._oldest_ns = 0
-        """No row is old enough to be forgotten until this time is."""
-        self._alerts_count = ALERTS_MAX + 1
-        """At most so many alerts are in the file; they are counted when that is too many."""
+        """This has since when each alert fires.
 
-        with telling_errors():
+        It is kept while alerts from before the start are being posted again.
+        """
+        self._oldest_ns = 0
+        """No row can be pruned before this time has left the retention."""
+        self._alerts_count = ALERTS_MAX + 1
+        """The file has at most this many alerts. They are counted when this bound is too high."""
+
+        with translating_errors():
             self.connection = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
         self._pruner = Pruner(self.connection, self._commit_if_large)
         try:
-            with telling_errors():
+            with translating_errors():
                 self._prepare()
         except BaseException:
             self.connection.close()
@@ -94,7 +97,7 @@ class Database:
 
     def _prepare(self) -> None:
         ask = self.connection.execute
-        # This process has the folder. So no memory need be shared, which not every file system can do.
+        # Only this process uses the folder, so SQLite needs no shared memory, which some file systems lack.
         ask("PRAGMA locking_mode = EXCLUSIVE")
         ask(f"PRAGMA cache_size = -{_CACHE_KIB}")
         self._page_size = self._number("PRAGMA page_size")
@@ -120,13 +123,13 @@ class Database:
             self._give_back()
 
     def close(self) -> None:
-        with telling_errors():
+        with translating_errors():
             self.connection.close()
 
     @property
     def size(self) -> int:
         """The size of what is kept, in bytes."""
-        with telling_errors():
+        with translating_errors():
             pages = self._number("PRAGMA page_count") - self._number("PRAGMA freelist_count")
             return pages * self._page_size
 
@@ -139,7 +142,7 @@ class Database:
     def write(self, batch: Batch, keep_from_ns: int) -> int:
         """Add what happened, and forget what is too old or has no room. Returns how many entries were too large."""
         self._too_large = 0
-        with telling_errors():
+        with translating_errors():
             self._use(self._files.room()._replace(is_disk_full=False))
             with self._at_once():
                 for item in batch:
@@ -150,7 +153,7 @@ class Database:
                     elif isinstance(item, Row):
                         self._add(item)
                     else:
-                        self._add_changes(self._news(item))
+                        self._add_changes(self._without_known(item))
                 self._store_block()
                 if self._oldest_ns < keep_from_ns:
                     self._oldest_ns = self._pruner.forget_old(keep_from_ns)
@@ -164,7 +167,7 @@ class Database:
 
     def shrink(self, room: Room) -> None:
         """Forget the oldest entries until the file fits into the room. The disk gets each part back at once."""
-        with telling_errors():
+        with translating_errors():
             self._use(room)
             self._begin_rows()
             self._give_back()
@@ -175,7 +178,7 @@ class Database:
                 self._give_back()
 
     def rest(self) -> None:
-        """Let go of what only writes that follow one another need."""
+        """Free the cache that only consecutive writes need."""
         self._known = None
 
     def _use(self, room: Room) -> None:
@@ -218,34 +221,34 @@ class Database:
             yield
         except BaseException:
             self._begin_rows()
-            with contextlib.suppress(Unusable, OSError), telling_errors():
+            with contextlib.suppress(Unusable, OSError), translating_errors():
                 self.connection.execute("ROLLBACK")
             raise
         self.connection.execute("COMMIT")
 
     def _begin_rows(self) -> None:
-        """Let the next entries begin other rows, as the last rows may have gone."""
+        """Make the next entries begin new rows, because the last rows may have been pruned."""
         self._block = self._alerts = None
 
     def _add(self, row: Row) -> None:
-        at_ns, kind, group, said, alerts, resolved = row
+        at_ns, kind, group, details, alerts, resolved = row
         about = hash_bytes(alerts), hash_bytes(resolved)
-        self._open_block().add(at_ns, kind, group_json(group), said, *about)
+        self._open_block().add(at_ns, kind, group_json(group), details, *about)
 
-    def _add_changes(self, news: Changes) -> None:
-        if news.began:
-            self._alerts_count += len(news.began) >> 3
+    def _add_changes(self, found: Changes) -> None:
+        if found.began:
+            self._alerts_count += len(found.began) >> 3
             block = self._open_block()
-            block.add(news.at_ns, "fired", "", "", news.began, news.since)
+            block.add(found.at_ns, "fired", "", "", found.began, found.since)
             if self._alerts is None or self._alerts.size >= FULL_BYTES:
                 self._store_alerts()
-                self._alerts = SaidAlerts(block.last)
-            self._alerts.add(block.last, news.began, news.since, news.said)
-        if news.ended:
-            self._open_block().add(news.at_ns, "ended", "", "", news.ended, news.ended_at)
+                self._alerts = AlertsBlock(block.last)
+            self._alerts.add(block.last, found.began, found.since, found.details)
+        if found.ended:
+            self._open_block().add(found.at_ns, "ended", "", "", found.ended, found.ended_at)
 
     def _open_block(self) -> Block:
-        """Give the row in which the next entry belongs."""
+        """Return the row in which the next entry belongs."""
         if self._block is None:
             self._block = Block(self._number(_LAST_NUMBER) + 1)
         elif self._block.size >= FULL_BYTES:
@@ -264,7 +267,7 @@ class Database:
             self._store(STORE_ALERTS, self._alerts)
             self._alerts.is_stored = True
 
-    def _store(self, how: str, row: Block | SaidAlerts) -> None:
+    def _store(self, how: str, row: Block | AlertsBlock) -> None:
         values = row.values()
         size = sum([len(value) for value in values if isinstance(value, bytes)])
         if size > self._room.database // 2:
@@ -275,14 +278,16 @@ class Database:
             self._make_room(size)
         self.connection.execute(how, values)
         self._database_spare -= size
-        self._journal_spare -= size + FULL_BYTES  # The row may replace an earlier version, which was not full.
+        self._journal_spare -= (
+            size + FULL_BYTES
+        )  # The row may replace an earlier version, which was not full.
         if self._journal_spare < 0:
             self._commit_if_large()
 
-    # Where other programs and lives are involved
+    # Restarts and free pages
 
-    def _news(self, found: Changes) -> Changes:
-        """Leave out the alerts of which the history knows already that they have fired since then."""
+    def _without_known(self, found: Changes) -> Changes:
+        """Leave out the alerts that the history already has as firing since the same time."""
         if not found.may_be_known:
             self._known = None
             return found
@@ -292,24 +297,24 @@ class Database:
         known.update(zip(hashes, since, strict=True))
         if len(left) == len(hashes):
             return found
-        said = lines(found.said)
+        details = lines(found.details)
         return found._replace(
             began=number_bytes(hashes[at] for at in left),
             since=number_bytes(since[at] for at in left),
-            said=b"".join([said[at] + b"\n" for at in left]),
+            details=b"".join([details[at] + b"\n" for at in left]),
         )
 
     def _give_back(self) -> None:
-        """Let the disk have the free pages. That moves others, so it is done in steps whose journal has room."""
+        """Return the free pages to the disk. That moves other pages, so it is done in steps that fit the journal."""
         pages = self._room.journal // _JOURNAL_SHARE // self._page_size
         for _ in range(0, self._number("PRAGMA freelist_count"), pages):
             self.connection.executescript(
                 f"PRAGMA incremental_vacuum({pages})"
-            )  # `execute` would free one page
+            )  # `execute` would free only one page.
 
 
 def firing(connection: sqlite3.Connection) -> dict[int, int]:
-    """Tell which alerts fire and since when, as far as the history knows."""
+    """Return which alerts fire and since when, as far as the history knows."""
     known: dict[int, int] = {}
     for hashes, since in connection.execute(_ALERTS_BEFORE):
         known.update(zip(numbers(hashes), numbers(since), strict=True))

@@ -1,4 +1,4 @@
-"""Puts events into words: JSON members as the API shows them, and the alerts that they are about."""
+"""Formats events as the JSON members that the API shows, with the alerts that they concern."""
 
 from __future__ import annotations
 
@@ -39,26 +39,26 @@ class EventFormatter:
     def __init__(self) -> None:
         self._rows: list[Row] = []
         self._muted: dict[tuple[str, object], tuple[int, str, array[int]]] = {}
-        """Arrays, as Python would look for cycles in lists, which may have millions of alerts in all."""
+        """The hashes are in arrays, because the cycle collector would walk lists with millions of items in all."""
         self._silenced: dict[int, tuple[int, Iterable[Silence], array[int]]] = {}
-        """The alerts that the same silences have muted, by the address of those."""
+        """Alerts that the same silences have muted are collected under the address of that tuple of silences."""
 
     def silenced(self) -> Iterator[None]:
-        """Put into words what silences have muted, one at each step. To be called once, after all events."""
+        """Format what silences have muted, one silence in each step. Call this once, after all events."""
         for at_ns, silences, hashes in self._silenced.values():
             for silence in silences:
-                by_whom = "silenced", (silence.id, silence.updated_at_ns)
-                known = self._muted.get(by_whom)
+                cause = "silenced", (silence.id, silence.updated_at_ns)
+                known = self._muted.get(cause)
                 if known is None:
-                    said = f',"by":{encode(_silenced_by(silence))}'
-                    known = self._muted[by_whom] = at_ns, said, array("Q")
+                    details = f',"by":{encode(_silenced_by(silence))}'
+                    known = self._muted[cause] = at_ns, details, array("Q")
                 known[2].extend(hashes)
                 yield
 
     def rows(self) -> Iterator[Row]:
-        """Give all rows, in no order."""
-        for (kind, _), (at_ns, said, hashes) in self._muted.items():
-            yield Row(at_ns, kind, None, said, hashes)
+        """Yield all rows, in no particular order."""
+        for (kind, _), (at_ns, details, hashes) in self._muted.items():
+            yield Row(at_ns, kind, None, details, hashes)
         yield from self._rows
 
     def add(self, at_ns: int, event: RareEvent, write: Callable[[object], str] = encode) -> None:
@@ -90,15 +90,15 @@ class EventFormatter:
                 "attempts": event.attempts,
                 "triesAgain": event.goes_on,
             }
-        said = f",{write(members)[1:-1]}"
-        self._rows.append(Row(at_ns, kind, group, said, firing, resolved))
+        details = f",{write(members)[1:-1]}"
+        self._rows.append(Row(at_ns, kind, group, details, firing, resolved))
 
     def _add_inhibited(self, at_ns: int, event: InhibitionMuted) -> None:
-        by_whom = "inhibited", (event.rule, event.source)
-        if by_whom not in self._muted:
+        cause = "inhibited", (event.rule, event.source)
+        if cause not in self._muted:
             members = {"rule": event.rule, "fingerprint": f"{event.source:016x}"}
-            self._muted[by_whom] = at_ns, f',"by":{encode(members)}', array("Q")
-        self._muted[by_whom][2].append(alert_hash(event.labels))
+            self._muted[cause] = at_ns, f',"by":{encode(members)}', array("Q")
+        self._muted[cause][2].append(alert_hash(event.labels))
 
 
 def _silenced_by(silence: Silence) -> dict[str, object]:
@@ -129,5 +129,5 @@ def _matcher(spec: MatcherSpec) -> str:
 
 
 def number_of(group: InGroup) -> int:
-    """Give the id of a group as a number."""
+    """Return the id of a group as a number."""
     return int(id_of(group.name), 16)

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from amfast.storage.disk import free_bytes
 
 ASIDE: Final = ".aside"
-"""Ends the name of a file that could not be used. There is one only, as a disk may damage files again and again."""
+"""This suffix marks an unusable file. Only one is kept, as a disk may damage files again and again."""
 ROOM_MIN: Final = 384 << 10
 """With less room than this, the database cannot hold a few rows and the journal that changing them needs."""
 _JOURNAL_MAX: Final = 4 << 20

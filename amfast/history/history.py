@@ -1,4 +1,4 @@
-"""The history collects every second what happened, and has the database keep it. Nobody waits for that."""
+"""Collects every second what has happened, and writes it to the database without making anything else wait."""
 
 from __future__ import annotations
 
@@ -35,36 +35,36 @@ T = TypeVar("T")
 
 FILE: Final = "history.db"
 LOOK_S: Final = 1.0
-"""So many seconds pass between two looks at what became of alerts."""
+"""The alerts are scanned for changes at this interval."""
 WRITE_S: Final = 5.0
-"""Events wait so long for the database, as a row costs a third if many are written at once. Questions do not wait."""
+"""Events wait this long for the database, as a row costs a third in a large batch. A query writes them at once."""
 ROWS_MAX: Final = 5_000
-"""If more events than that wait, they are written at once."""
+"""If more events than this are waiting, they are written at once."""
 BEGUN_S: Final = 3.0
-"""A question waits no longer for a node that has just started."""
+"""A query waits at most this long for a node that has just started."""
 AGAIN_S: Final = 30.0
-"""So many seconds after a failure the disk is tried again."""
+"""The disk is retried this long after a failure."""
 ROOM_S: Final = 10.0
-"""So many seconds pass between two looks at the room on the disk, which others may take while nothing happens."""
+"""The free room is checked at this interval, because others may fill the disk while nothing happens."""
 WAITING_MAX: Final = 50_000
-"""While so many events wait, others are lost."""
+"""While this many events are waiting, further ones are lost."""
 BATCH_BYTES: Final = 2 << 20
-"""The database gets no more of what alerts say at one time, or little more."""
+"""One write takes about this many bytes of labels and annotations at most."""
 MUCH_BYTES: Final = 256 << 10
-"""After so much of what alerts say, the system gets back the memory that writing took. It is several times as much."""
+"""After writing this much of labels and annotations, which takes several times the memory, that is given back."""
 MUTED_AGAIN_NS: Final = 3_600_000_000_000
-"""If nothing was heard for so long of time intervals that mute a group, it is news again that they do."""
+"""A group that time intervals mute is recorded again if no flush has reported that for this long."""
 MUTED_MAX: Final = 10_000
 WAIT_MAX_S: Final = 10.0
-"""A disk that takes longer counts as one that hangs."""
+"""A disk that takes longer than this counts as hanging."""
 END_S: Final = 5.0
-"""A stop waits no longer for the disk."""
+"""A stop waits at most this long for the disk."""
 
 
 class History:
-    """Begins with :meth:`run`, once the data folder is this process's own; events wait until then.
+    """Records the history. Events wait until :meth:`run` begins, once this process has the data folder.
 
-    ``find`` makes who looks for changes of alerts, ``make_run`` where the database is worked on.
+    ``find`` makes the scanner for changes of alerts, and ``make_run`` starts the database's thread.
     """
 
     def __init__(
@@ -91,7 +91,7 @@ class History:
         self._muted: dict[GroupName, tuple[tuple[str, ...], int]] = {}
         """For each muted group, this has the time intervals that mute it and when a flush last reported them."""
         self._found: list[Changes] = []
-        """What became of alerts. It waits, too."""
+        """These changes of alerts wait for the database too."""
         self._looking = asyncio.Lock()
         self._written_us = clock.monotonic_us()
         self._run: RunInThread | None = None
@@ -99,12 +99,12 @@ class History:
         self._begun = asyncio.Event()
         self._finder: Finder | None = None
         self._looked_ns = clock.now_ns()
-        """The time at which all alerts had been looked at last."""
+        """The last complete scan of the alerts ended at this time."""
         self._may_be_known = True
-        """Whether the history may know already of alerts that come to fire."""
+        """The database may already have some of the alerts that are found to begin firing."""
         self._kept = self._lost = self._set_aside = self._size = 0
         self._handed_over = 0
-        """Bytes of what alerts say, written since memory was last given back."""
+        """This many bytes of labels and annotations were written since memory was last given back."""
         self._is_failing = False
         recording.keep = self.keep
 
@@ -116,28 +116,28 @@ class History:
             self._notified.append((self._now_ns(), event))
             if self._muted:
                 self._muted.pop(event.group.name, None)
-        elif self._is_news(event):
+        elif self._is_new(event):
             self._waiting.append((self._now_ns(), event))
 
-    def _is_news(self, event: RareEvent) -> bool:
-        """Whether an event says something new. Each flush of a muted group says again that it is muted."""
+    def _is_new(self, event: RareEvent) -> bool:
+        """Return whether an event is worth recording. Every flush of a muted group reports again that it is muted."""
         if not isinstance(event, GroupMuted):
             return True
         now_ns = self._now_ns()
-        before, heard_ns = self._muted.pop(event.group.name, ((), 0))
+        before, reported_ns = self._muted.pop(event.group.name, ((), 0))
         if len(self._muted) >= MUTED_MAX:
             self._muted.clear()
         self._muted[event.group.name] = event.intervals, now_ns
-        return before != event.intervals or now_ns - heard_ns > MUTED_AGAIN_NS
+        return before != event.intervals or now_ns - reported_ns > MUTED_AGAIN_NS
 
     async def run(self) -> None:
-        """Keep what happens, until this is cancelled."""
+        """Record what happens, until cancelled."""
         await self._clock.sleep(LOOK_S)
         self._run = self._run or self._make_run()
         self._finder = self._finder or self._find()
         self._begun.set()
         while True:
-            if self._has_news(self._finder):
+            if self._has_work(self._finder):
                 async with self._looking:
                     while not await self._look(self._run, self._finder):
                         pass
@@ -147,7 +147,7 @@ class History:
             await self._keep_to_room(self._run)
             await self._clock.sleep(AGAIN_S if self._is_failing else LOOK_S)
             if self._is_failing:
-                self._begin_anew(self._finder)  # what fires since then is not known there
+                self._begin_anew(self._finder)  # The database lacks the alerts that began during the failure.
 
     async def _keep_to_room(self, run: RunInThread) -> None:
         """Have the files made smaller if others have filled the disk, or ``--history.size`` was lowered."""
@@ -158,11 +158,11 @@ class History:
             except OSError as error:
                 self._fail(error, 0)
 
-    def _has_news(self, finder: Finder) -> bool:
-        """Whether there is anything to do. Mostly there is not, and then nobody looks through the alerts."""
+    def _has_work(self, finder: Finder) -> bool:
+        """Return whether there is anything to do. Mostly there is not, and then the alerts are not scanned."""
         return (
             self._is_failing
-            or finder.has_news(self._now_ns())
+            or finder.has_changes(self._now_ns())
             or (bool(self._notified or self._waiting or self._found) and self._is_due())
         )
 
@@ -184,8 +184,8 @@ class History:
             self._fail(error, 0)
 
     async def answer(self, question: HistoryQuery) -> bytes:
-        """Give a page of entries as JSON. Raises NoHistory and TooMuch."""
-        if self._run is None:  # who asks at once after the start need not ask again
+        """Return a page of entries as JSON. Raises NoHistory and TooMuch."""
+        if self._run is None:  # A query right after the start waits instead of failing.
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(BEGUN_S):
                     await self._begun.wait()
@@ -195,15 +195,15 @@ class History:
             async with asyncio.timeout(WAIT_MAX_S):
                 if not self._is_failing:
                     written = asyncio.ensure_future(self._write_all())
-                    written.add_done_callback(_hear)
-                    await asyncio.wait([written])  # which goes on when this is given up
+                    written.add_done_callback(_ignore_failure)
+                    await asyncio.wait([written])  # The write continues even if this wait times out.
                 return await self._run(partial(self._store.answer, question))
         except TimeoutError:
             raise NoHistory("the disk is slow, or others ask for much") from None
         except OSError as error:
             raise NoHistory(f"the history cannot be read: {error}") from None
 
-    # Keeping
+    # Writing
 
     async def _write_all(self) -> None:
         """Write everything that has happened by now."""
@@ -213,7 +213,7 @@ class History:
                     pass
 
     async def _look(self, run: RunInThread, finder: Finder, *, at_once: bool = False) -> bool:
-        """Write what there is, if it is time for that. Gives False if there is more. One caller at a time may do so."""
+        """Write what is due, and return False if there is more. Only one caller at a time may do this."""
         found, is_all = await self._changes(finder)
         self._found += found
         if is_all and not (at_once or self._is_failing or self._is_due() or self._handed_over >= MUCH_BYTES):
@@ -225,7 +225,7 @@ class History:
         found, self._found = self._found, []
         rare: list[Row | Changes] = [*found, *await self._rows(events, run)]
         batch = await in_steps(in_order(rare, notified), self._clock.pause)
-        self._handed_over += sum([len(one.said) for one in found])
+        self._handed_over += sum([len(one.details) for one in found])
         if not batch and not self._is_failing:
             return is_all
         try:
@@ -255,25 +255,25 @@ class History:
         return is_all
 
     async def _patiently(self, writing: Awaitable[T]) -> T:
-        """Wait for the disk however long it takes. If it hangs, the log says so."""
+        """Wait for the disk however long it takes, and log it if the disk hangs."""
         hangs = asyncio.get_running_loop().call_later(WAIT_MAX_S, self._fail, TimeoutError(), 0)
         try:
-            return await writing  # the thread goes on also if a stop does not wait for it
+            return await writing  # The thread continues even if a stop does not wait for it.
         finally:
             hangs.cancel()
 
     async def _changes(self, finder: Finder) -> tuple[list[Changes], bool]:
-        """Find out what became of alerts, and whether that is all."""
+        """Scan for alerts that began to fire or were resolved. Also returns whether the scan is complete."""
         found: list[Changes] = []
-        size, is_all = 0, not finder.has_news(self._now_ns())
+        size, is_all = 0, not finder.has_changes(self._now_ns())
         while not is_all and size < BATCH_BYTES:
-            is_all, first_ns, said, began, since, ended, ended_at = finder.take(
+            is_all, first_ns, details, began, since, ended, ended_at = finder.take(
                 self._now_ns(), number_of, STEP_BYTES
             )
             if began or ended:
-                size += len(said)
+                size += len(details)
                 at_ns = max(first_ns, self._looked_ns)
-                found.append(Changes(at_ns, said, began, since, ended, ended_at, self._may_be_known))
+                found.append(Changes(at_ns, details, began, since, ended, ended_at, self._may_be_known))
             if not is_all:
                 await self._clock.pause()
         if is_all:
@@ -282,7 +282,7 @@ class History:
         return found, is_all
 
     def _begin_anew(self, finder: Finder) -> None:
-        """Tell the history anew of everything that fires."""
+        """Have the next scan report all firing alerts again."""
         finder.begin_anew()
         self._may_be_known = True
 
@@ -331,13 +331,13 @@ class History:
             yield single(f"amfast_history_{name}", kind, text, float(value))
 
 
-def _hear(done: asyncio.Future[Written] | asyncio.Future[None]) -> None:
+def _ignore_failure(done: asyncio.Future[Written] | asyncio.Future[None]) -> None:
     if not done.cancelled():
         done.exception()
 
 
 def in_order(rare: list[Row | Changes], notified: Notifications) -> Generator[None, None, Batch]:
-    """Put everything into the order in which it happened, a slice at each step."""
+    """Merge all events into chronological order, in steps."""
     batch: list[Row | Changes | Notifications] = []
     start = 0
     for number, item in enumerate(sorted(rare, key=itemgetter(0)), 1):

@@ -1,4 +1,4 @@
-"""Packs texts and numbers for the database, many together, into few bytes."""
+"""Compresses texts and numbers for the database."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from typing import Final
 _LEVEL: Final = 1
 _ZSTD_MAGIC: Final = b"\x28\xb5\x2f\xfd"
 _AS_IT_IS: Final = b"\0"
-"""This byte stands before what is not packed. No library begins with it."""
+"""This byte precedes uncompressed data. Neither zstd nor zlib begins with it."""
 _SMALL: Final = 1024
-"""Packing less is not worth the time."""
+"""Compressing less than this is not worth the time."""
 
 
 def _load_zstd() -> ModuleType | None:
-    """Load zstd, without which a Python can be built."""
+    """Load zstd, which some builds of Python lack."""
     try:
         return import_module("compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd")
     except ImportError:
@@ -28,7 +28,7 @@ def _load_zstd() -> ModuleType | None:
 
 _ZSTD: Final = _load_zstd()
 _SEVEN_BYTES: Final = 7
-"""The shortest repetition that is looked for. Alerts repeat whole labels, so this takes less time and fewer bytes."""
+"""zstd looks for no shorter matches. Alerts repeat whole labels, so this saves both time and bytes."""
 _OPTIONS: Final = _ZSTD and {
     _ZSTD.CompressionParameter.compression_level: _LEVEL,
     _ZSTD.CompressionParameter.min_match: _SEVEN_BYTES,
@@ -36,7 +36,7 @@ _OPTIONS: Final = _ZSTD and {
 
 
 def pack(data: bytes, *, is_final: bool = True) -> bytes:
-    """Make fewer bytes, which :func:`unpack` undoes. What will soon be packed with more stays as it is."""
+    """Compress data for :func:`unpack`. Data that is not final stays uncompressed, as it is soon rewritten."""
     if len(data) < _SMALL or not is_final:
         return data and _AS_IT_IS + data
     if _ZSTD is None:
@@ -55,13 +55,13 @@ def unpack(packed: bytes) -> bytes:
         if _ZSTD is not None:
             data: bytes = _ZSTD.decompress(packed)
             return data
-    except Exception as error:  # noqa: BLE001 - each library has its own
+    except Exception as error:  # noqa: BLE001 - each library has its own errors
         raise ValueError(f"a row is damaged: {error}") from None
     raise ValueError("it is packed with zstd, which this Python does not have")
 
 
 def numbers(data: bytes) -> array[int]:
-    """Read numbers of 64 bits with a sign."""
+    """Read signed 64-bit numbers."""
     return array("q", data)
 
 
@@ -71,5 +71,5 @@ def number_bytes(values: Iterable[int]) -> bytes:
 
 
 def hash_bytes(hashes: Iterable[int]) -> bytes:
-    """Write numbers without a sign as :func:`number_bytes` does."""
+    """Write unsigned 64-bit numbers."""
     return array("Q", hashes).tobytes()

@@ -1,4 +1,4 @@
-"""Forgets the oldest of the history. What that costs depends on how much goes, not on how much stays."""
+"""Removes the oldest part of the history, at a cost that depends on how much goes and not on how much stays."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from amfast.history.rows import Entry, entries, lines
 from amfast.history.schema import STORE_ALERTS
 
 _SHARE: Final = 16
-"""If there is no room, one part in so many goes at one time."""
+"""When there is no room, a sixteenth is removed at a time."""
 _ALERTS_SHARE: Final = 4
-"""What alerts say may take all but one part in so many, before it goes ahead of the entries about them."""
+"""Labels and annotations may fill three quarters of the file before they are removed ahead of their entries."""
 _ROWS_MAX: Final = 100
-"""No more rows go at one time because they are old."""
+"""One write removes at most this many rows because of their age."""
 _SIZES: Final = {
     "entries": "length(changes) + length(about) + length(said)",
     "alerts": "length(hashes) + length(since) + length(said)",
@@ -30,7 +30,7 @@ class Pruner:
         self._may_commit = may_commit
 
     def forget_old(self, keep_from_ns: int) -> int:
-        """Forget entries that are older than that. Gives the time that must become too old before more can go."""
+        """Remove the entries before ``keep_from_ns``. Returns the time that has to expire before more can go."""
         last, left_ns = 0, keep_from_ns
         rows = self._ask("SELECT last, until FROM entries ORDER BY number LIMIT ?", (_ROWS_MAX,))
         for number, until_ns in rows:
@@ -44,13 +44,13 @@ class Pruner:
         return left_ns
 
     def forget_oldest(self) -> bool:
-        """Forget a part of what there is, to make room. Gives False if there is nothing."""
+        """Remove the oldest part to make room. Returns False if there is nothing left."""
         sizes = [sum(size for _, size in self._rows(table)) for table in ("entries", "alerts")]
         is_mostly_alerts = sizes[1] > (_ALERTS_SHARE - 1) * sizes[0]
         return self._forget_share("alerts" if is_mostly_alerts else "entries")
 
     def forget_alerts(self, most: int) -> int:
-        """Forget the oldest entries until the file has no more alerts than that, or the oldest alerts if all fire.
+        """Remove the oldest entries until at most ``most`` alerts are left, or the oldest alerts if all are firing.
 
         Returns how many alerts are left.
         """
@@ -68,7 +68,7 @@ class Pruner:
         return int(self._ask("SELECT ifnull(sum(length(hashes)), 0) / 8 FROM alerts").fetchone()[0])
 
     def _forget_share(self, table: str) -> bool:
-        """Forget the oldest rows of a table, and the entries of that time. Gives False if it has none."""
+        """Remove the oldest rows of a table, and the entries of that time. Returns False if the table is empty."""
         rows, gone = self._rows(table), 0
         total = sum(size for _, size in rows)
         for last, size in rows:
@@ -81,32 +81,32 @@ class Pruner:
         return False
 
     def _rows(self, table: str) -> list[tuple[int, int]]:
-        """Give the number of the last entry of each row, and the size of the row."""
-        text = f"SELECT last, {_SIZES[table]} FROM {table} ORDER BY number"  # noqa: S608 - the names above
+        """Return the number of the last entry and the size of each row."""
+        text = f"SELECT last, {_SIZES[table]} FROM {table} ORDER BY number"  # noqa: S608 - the names are constants
         return self._ask(text).fetchall()
 
     def _forget(self, last: int) -> None:
-        """Forget all entries up to this one, and what alerts say that have ended with them."""
+        """Remove all entries up to ``last``, and the labels of the alerts that were resolved in them."""
         old = self._ask(
             "SELECT number, changes, about, said FROM entries WHERE number <= ?1 AND last <= ?1 ORDER BY number",
             (last,),
         ).fetchall()
         over: set[int] = set()
-        for number, changes, about, said in old:
-            _follow(over, entries(number, changes, about, unpack(said)))
-        # Of an end people are told soon after, and then it is still to be shown who ended.
+        for number, changes, about, details in old:
+            _follow(over, entries(number, changes, about, unpack(details)))
+        # A resolved notification follows soon after the resolution, and its entry still needs the alert's labels.
         following = self._ask(
             "SELECT changes, about FROM entries WHERE number > ? ORDER BY number LIMIT ?",
             (last, len(old) + 1),
         )
         for changes, about in following:
             over.difference_update(numbers(unpack(changes)), numbers(unpack(about)))
-        # The entries go last. If the process is killed in between, they still say which alerts have ended.
+        # The entries go last. If the process is killed in between, they still show which alerts are resolved.
         self._forget_alerts(last, over)
         self._delete_up_to("entries", last)
 
     def _forget_alerts(self, last: int, over: set[int]) -> None:
-        """Forget what these alerts said up to an entry, and of the others what they said before they said it anew."""
+        """Up to entry ``last``, remove the labels of the alerts in ``over``, and outdated versions of all others."""
         gone = set(over)
         rows = self._ask(
             "SELECT number, hashes FROM alerts WHERE number <= ?1 AND last <= ?1 ORDER BY number DESC",
@@ -122,17 +122,17 @@ class Pruner:
                 self._keep(number, left)
 
     def _keep(self, number: int, places: list[int]) -> None:
-        """Leave only the alerts at these places of a row."""
+        """Keep only the alerts at these positions of a row."""
         row = self._ask("SELECT last, hashes, since, said FROM alerts WHERE number = ?", (number,)).fetchone()
-        last, hashes, since, said = row[0], numbers(row[1]), numbers(row[2]), lines(unpack(row[3]))
+        last, hashes, since, details = row[0], numbers(row[1]), numbers(row[2]), lines(unpack(row[3]))
         columns = (number_bytes([column[at] for at in places]) for column in (hashes, since))
-        text = b"".join([said[at] + b"\n" for at in places])
+        text = b"".join([details[at] + b"\n" for at in places])
         self._change(STORE_ALERTS, number, last, *columns, pack(text))
 
     def _delete_up_to(self, table: str, last: int) -> None:
         found = f"SELECT number FROM {table} WHERE number <= ?1 AND last <= ?1 ORDER BY number"  # noqa: S608
         for (number,) in self._ask(found, (last,)).fetchall():
-            self._change(f"DELETE FROM {table} WHERE number = ?", number)  # noqa: S608 - the names above
+            self._change(f"DELETE FROM {table} WHERE number = ?", number)  # noqa: S608 - the names are constants
 
     def _change(self, statement: str, *values: int | bytes) -> None:
         self._ask(statement, values)
@@ -140,7 +140,7 @@ class Pruner:
 
 
 def _follow(over: set[int], found: Iterable[Entry]) -> None:
-    """Change ``over`` to the alerts that have ended after these entries."""
+    """Update ``over`` to the alerts that are resolved after these entries."""
     for entry in found:
         if entry.kind == "ended":
             over.update(entry.alerts)

@@ -1,4 +1,4 @@
-"""What may be asked of the history."""
+"""The queries that the history answers."""
 
 from __future__ import annotations
 
@@ -9,32 +9,32 @@ from typing import Final
 from amfast.matching.matcher import Matcher
 
 KINDS: Final = ("fired", "ended", "notified", "failed", "silenced", "inhibited", "muted", "silence")
-"""What an entry may tell of."""
+"""Every entry has one of these kinds."""
 SHOWN: Final = 10
-"""Alerts that an entry shows unless more are asked for."""
+"""An entry shows this many alerts unless the query asks for more."""
 
 
 @dataclass(frozen=True, slots=True)
 class HistoryQuery:
-    """Which entries to show, the newest first. All conditions hold; an empty one leaves nothing out."""
+    """Selects entries, the newest first. All conditions have to hold, and an empty one selects everything."""
 
     matchers: Sequence[Matcher] = ()
-    """Of alerts that an entry is about."""
+    """An entry has to concern an alert that fulfils these matchers."""
     takes_receiver: Callable[[str], bool] | None = None
     group_id: str = ""
     kinds: Sequence[str] = ()
     since_ns: int | None = None
     until_ns: int | None = None
     before: int | None = None
-    """The number of an entry that is not shown, nor any later one."""
+    """Only entries with a lower number than this are shown."""
     limit: int = 50
     alerts: int = SHOWN
-    """How many of the alerts that it is about an entry shows."""
+    """Each entry shows at most this many of its alerts."""
 
 
-class TooMuch(Exception):  # noqa: N818 - an answer more than an error
+class TooMuch(Exception):  # noqa: N818 - it stands for a response
     """Answering would take too long."""
 
 
-class NoHistory(Exception):  # noqa: N818 - likewise
-    """There is none to ask; the text says why."""
+class NoHistory(Exception):  # noqa: N818 - it stands for a response
+    """The history cannot be queried, for the reason in the message."""

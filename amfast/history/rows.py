@@ -1,4 +1,4 @@
-"""Makes and reads rows of the database. One has entries that follow each other, or alerts that came to fire in turn."""
+"""Makes and reads the rows of the database. A row has consecutive entries, or the alerts that began in them."""
 
 from __future__ import annotations
 
@@ -14,31 +14,31 @@ from amfast.model.group_name import id_of
 from amfast.model.json_text import encode
 
 CHANGES: Final = ("fired", "ended")
-"""Entries of alerts that came to fire or ended."""
+"""Entries of these kinds list alerts that began to fire or were resolved."""
 FULL_BYTES: Final = 32_768
-"""A row with so many bytes before packing is full. Rows stay small, as each write stores the last one again."""
+"""A row is full with this many uncompressed bytes. Rows stay small, as each write stores the last one again."""
 _REMEMBERED_MAX: Final = 5000
 _NEVER_NS: Final = (1 << 63) - 1
 
 
 class Entry(NamedTuple):
-    """Something that happened."""
+    """One event as it is read from the database."""
 
     number: int
     at_ns: int
     kind: str
     group: str
     """The JSON that the API shows; empty without a group."""
-    said: str
-    """JSON members, with a comma before each."""
+    details: str
+    """This text has JSON members, each preceded by a comma."""
     alerts: Sequence[int]
-    """The hashes of the alerts. Of a notification, only of those that fire."""
+    """These are the hashes of the alerts. A notification lists only its firing ones here."""
     others: Sequence[int]
-    """The alerts that a notification calls resolved. Of changes, when each alert began to fire or ended."""
+    """A notification lists its resolved alerts here. A change lists when each alert began or was resolved."""
 
 
 class Block:
-    """Entries on their way into a row; it is stored anew when more come."""
+    """Collects the entries of one row, which is stored again when more are added."""
 
     def __init__(self, number: int) -> None:
         self.last = number - 1
@@ -51,9 +51,9 @@ class Block:
         self._until_ns = 0
         self._changes: list[bytes] = []
         self._about: list[bytes] = []
-        self._said: list[bytes] = []
+        self._details: list[bytes] = []
         self._groups: dict[int, tuple[object, bytes]] = {}
-        """See :func:`notification_lines`."""
+        """:func:`notification_lines` notes here which groups the row already has."""
 
     @property
     def count(self) -> int:
@@ -61,11 +61,13 @@ class Block:
         return self.last + 1 - self._number
 
     def add(
-        self, at_ns: int, kind: str, group: str, said: str, alerts: bytes = b"", others: bytes = b""
+        self, at_ns: int, kind: str, group: str, details: str, alerts: bytes = b"", others: bytes = b""
     ) -> None:
-        """Add an entry; see :class:`Entry`."""
+        """Add an entry with the fields of :class:`Entry`."""
         count = len(alerts) >> 3
-        line = f"{at_ns}\t{kind}\t{count}\t{len(others) >> 3}\t{group}\t{said}\n".encode("utf-8", "replace")
+        line = f"{at_ns}\t{kind}\t{count}\t{len(others) >> 3}\t{group}\t{details}\n".encode(
+            "utf-8", "replace"
+        )
         if kind in CHANGES:
             head = number_bytes((count if kind == "fired" else -count,))
             self._changes += head, alerts, others
@@ -75,8 +77,10 @@ class Block:
         self.size += len(alerts) + len(others)
 
     def add_notifications(self, events: Notifications) -> None:
-        """Add an entry for each."""
-        found = notification_lines(events, self.count, self._groups, _WHOM, _group_bytes, _whom_bytes)
+        """Add an entry for each notification."""
+        found = notification_lines(
+            events, self.count, self._groups, _INTEGRATIONS, _group_bytes, _integration_bytes
+        )
         self._add(len(events), events[0][0], events[-1][0], *found)
 
     def _add(self, count: int, since_ns: int, until_ns: int, lines: bytes, about: bytes) -> None:
@@ -85,20 +89,21 @@ class Block:
         self.is_stored = False
         self._since_ns = min(self._since_ns, since_ns)
         self._until_ns = max(self._until_ns, until_ns)
-        self._said.append(lines)
+        self._details.append(lines)
         self._about.append(about)
 
     def values(self) -> tuple[int | bytes, ...]:
-        """Give the values of its row."""
+        """Return the values of the row."""
         is_final = self.size >= FULL_BYTES
         columns = [
-            pack(b"".join(column), is_final=is_final) for column in (self._changes, self._about, self._said)
+            pack(b"".join(column), is_final=is_final)
+            for column in (self._changes, self._about, self._details)
         ]
         return self._number, self.last, self._since_ns, self._until_ns, *columns
 
 
-class SaidAlerts:
-    """Alerts on their way into a row; it is stored anew when more come."""
+class AlertsBlock:
+    """Collects the labels and annotations of the alerts of one row, which is stored again when more are added."""
 
     def __init__(self, number: int) -> None:
         self.size = 0
@@ -107,44 +112,44 @@ class SaidAlerts:
         self._number = self._last = number
         self._hashes: list[bytes] = []
         self._since: list[bytes] = []
-        self._said: list[bytes] = []
+        self._details: list[bytes] = []
 
     @property
     def count(self) -> int:
         """The number of entries whose alerts are in the row."""
         return len(self._hashes)
 
-    def add(self, number: int, hashes: bytes, since: bytes, said: bytes) -> None:
-        """Add those of which this entry says that they came to fire, with a line for each."""
+    def add(self, number: int, hashes: bytes, since: bytes, details: bytes) -> None:
+        """Add the alerts that began to fire in entry ``number``, with a line of text for each."""
         self._hashes.append(hashes)
         self._since.append(since)
-        self._said.append(said)
+        self._details.append(details)
         self._last = number
-        self.size += len(said) + len(hashes) + len(since)
+        self.size += len(details) + len(hashes) + len(since)
         self.is_stored = False
 
     def values(self) -> tuple[int | bytes, ...]:
-        """Give the values of its row."""
+        """Return the values of the row."""
         columns = b"".join(self._hashes), b"".join(self._since)
-        said = pack(b"".join(self._said), is_final=self.size >= FULL_BYTES)
-        return self._number, self._last, *columns, said
+        details = pack(b"".join(self._details), is_final=self.size >= FULL_BYTES)
+        return self._number, self._last, *columns, details
 
 
 def group_json(group: GroupInfo | None) -> str:
-    """Write what the API shows of a group."""
+    """Return the JSON that the API shows of a group."""
     if group is None:
         return ""
-    said = {
+    details = {
         "id": id_of(group.name),
         "key": group.key,
         "labels": dict(group.labels),
         "receiver": {"name": group.receiver},
     }
-    return encode(said)
+    return encode(details)
 
 
 _GROUPS: Final[dict[int, tuple[GroupInfo, bytes]]] = {}
-"""The JSON of groups, by their addresses. No other object can get an address while its group is here."""
+"""The JSON of groups is cached by address. No other object can get an address while its group is held here."""
 
 
 def _group_bytes(group: GroupInfo) -> bytes:
@@ -152,29 +157,29 @@ def _group_bytes(group: GroupInfo) -> bytes:
         return known[1]
     if len(_GROUPS) >= _REMEMBERED_MAX:
         _GROUPS.clear()
-    said = group_json(group).encode("utf-8", "replace")
-    _GROUPS[id(group)] = group, said
-    return said
+    details = group_json(group).encode("utf-8", "replace")
+    _GROUPS[id(group)] = group, details
+    return details
 
 
-_WHOM: Final[dict[tuple[str, int, str], bytes]] = {}
-"""The JSON members of notifications, by integration and reason, of which there are few."""
+_INTEGRATIONS: Final[dict[tuple[str, int, str], bytes]] = {}
+"""The JSON members of notifications are cached by integration and reason, of which there are few."""
 
 
-def _whom_bytes(integration: str, number: int, reason: str) -> bytes:
-    if len(_WHOM) >= _REMEMBERED_MAX:
-        _WHOM.clear()
+def _integration_bytes(integration: str, number: int, reason: str) -> bytes:
+    if len(_INTEGRATIONS) >= _REMEMBERED_MAX:
+        _INTEGRATIONS.clear()
     members = {"integration": {"name": integration, "index": number}, "reason": reason}
     return f",{encode(members)[1:-1]}".encode("utf-8", "replace")
 
 
 def group_tag(its_id: str, receiver: str) -> bytes:
-    """Write what stands behind an alert for each group that it is in."""
+    """Return the suffix that an alert's line has for each of its groups."""
     return f"\t{its_id} {encode(receiver)}".encode("utf-8", "replace")
 
 
 def changes(packed: bytes) -> list[tuple[bool, array[int], array[int]]]:
-    """Read the changes of a row: whether alerts came to fire, which ones, and when."""
+    """Read the changes of a row: whether alerts began to fire, which ones, and when."""
     stream, at, found = numbers(unpack(packed)), 0, []
     while at < len(stream):
         count = abs(stream[at])
@@ -184,14 +189,14 @@ def changes(packed: bytes) -> list[tuple[bool, array[int], array[int]]]:
     return found
 
 
-def entries(number: int, packed_changes: bytes, packed_about: bytes, said: bytes) -> list[Entry]:
+def entries(number: int, packed_changes: bytes, packed_about: bytes, details: bytes) -> list[Entry]:
     """Read the entries of a row, whose text is unpacked."""
     of_changes = iter(changes(packed_changes))
     about, at = numbers(unpack(packed_about)), 0
     found: list[Entry] = []
-    for line in lines(said):
+    for line in lines(details):
         time, kind, count, other_count, group, members = line.decode().split("\t", 5)
-        if group and not group.startswith("{"):  # the entry that has said it
+        if group and not group.startswith("{"):  # This is the index of an earlier entry with the same group.
             group = found[int(group)].group
         if kind in CHANGES:
             _, alerts, others = next(of_changes)

@@ -5,10 +5,11 @@ from __future__ import annotations
 from typing import Final
 
 APPLICATION: Final = 0x616D6673
-"""The letters ``amfs``, which tell the file from other databases."""
+"""These are the letters ``amfs``, which distinguish the file from other databases."""
 VERSION: Final = 2
 """The version of the tables. A file with a later one is set aside."""
 
+# The column ``said`` has the JSON details of entries and alerts. Its name is part of the file format.
 TABLES: Final = (
     """
 CREATE TABLE entries (         -- entries that follow each other
@@ -16,14 +17,14 @@ CREATE TABLE entries (         -- entries that follow each other
   last INTEGER NOT NULL,       -- of the last
   since INTEGER NOT NULL,      -- when the earliest of them happened, in ns since 1970
   until INTEGER NOT NULL,      -- and the latest
-  changes BLOB NOT NULL,       -- packed numbers: who came to fire or ended
-  about BLOB NOT NULL,         -- packed numbers: whom the others are about
+  changes BLOB NOT NULL,       -- packed numbers: alerts that began to fire or were resolved
+  about BLOB NOT NULL,         -- packed numbers: alerts that the other entries concern
   said BLOB NOT NULL           -- packed text: a line for each
 )
 """,
     """
-CREATE TABLE alerts (          -- what alerts said when they came to fire, and their groups
-  number INTEGER PRIMARY KEY,  -- of the first entry that says so
+CREATE TABLE alerts (          -- labels, annotations and groups of alerts that began to fire
+  number INTEGER PRIMARY KEY,  -- of the first entry that lists them
   last INTEGER NOT NULL,       -- and the last
   hashes BLOB NOT NULL,        -- of their labels, as in the notification log
   since BLOB NOT NULL,         -- when each began, in ns since 1970

@@ -16,7 +16,7 @@ from amfast.history.files import ROOM_MIN, Files, Room, log
 from amfast.history.query import HistoryQuery
 
 _BUSY_S: Final = 0.25
-"""A writer that needs room waits so long for the history's thread, and then looks whether that has made some."""
+"""A writer that needs room waits this long for the history's thread, and then retries its write."""
 
 
 class Written(NamedTuple):
@@ -33,9 +33,9 @@ class Written(NamedTuple):
 
 
 class Store:
-    """The history on disk. Its methods raise OSError where the disk fails, and are tried again with a file opened anew.
+    """The history on disk. Its methods raise OSError if the disk fails, and the next call reopens the file.
 
-    They are for the history's thread, except :meth:`reclaim`.
+    Only the history's thread calls them, except for :meth:`reclaim`.
     """
 
     def __init__(self, path: Path, size_max: int) -> None:
@@ -46,20 +46,20 @@ class Store:
         self._damage = ""
         """The damage that was found outside of a write. A write might not notice it."""
         self._keep_from_ns = 0
-        """What happened before is not shown, even if it is still there."""
+        """Entries before this time are not shown, even if they are still in the file."""
         self._was_removed = False
         self._has_warned = False
-        """Whether the log has said that the disk is short of room, since it last had enough."""
+        """The shortage of room was logged since the disk last had enough."""
 
     def write(self, batch: Batch, keep_from_ns: int) -> Written:
-        """Keep what happened, and nothing that is older than that."""
+        """Store a batch, and remove the entries before ``keep_from_ns``."""
         with self._lock:
             self._keep_from_ns = keep_from_ns
             if self.keep_to_room().total < ROOM_MIN:
                 raise OSError("the disk is nearly full")
             try:
                 if self._damage:
-                    raise Unusable(self._damage)  # noqa: TRY301 - one way out
+                    raise Unusable(self._damage)  # noqa: TRY301 - the handler below sets the file aside
                 return self._write(batch, "")
             except Unusable as error:
                 self._give_up()
@@ -77,11 +77,11 @@ class Store:
         return Written(database.size, trouble, was_removed, too_large)
 
     def answer(self, question: HistoryQuery) -> bytes:
-        """See :func:`answer`."""
+        """Return a page of entries as JSON. Raises TooMuch and OSError."""
         with self._lock:
             try:
                 return answer(self._opened().connection, question, self._keep_from_ns)
-            except Unusable as error:  # the next write sees to it
+            except Unusable as error:  # The next write sets the file aside.
                 self._damage = str(error)
                 raise OSError(str(error)) from None
 
@@ -100,7 +100,7 @@ class Store:
             return room
 
     def reclaim(self, size: int) -> bool:
-        """Give room back to the disk, which lacks so many bytes. Gives nothing, and False, if the history has fewer.
+        """Free room on a disk that lacks ``size`` bytes. If the history is smaller, free nothing and return False.
 
         The threads that write the other files of the data folder call this when the disk is full. After True they try
         again, and call it again if that fails.
@@ -127,7 +127,7 @@ class Store:
             self._lock.release()
 
     def rest(self) -> None:
-        """Give back the memory that much writing took, if there is nothing more to write now."""
+        """Give back the memory that a large write took."""
         with self._lock:
             if self._database is not None:
                 self._database.rest()
@@ -147,7 +147,7 @@ class Store:
             return
         try:
             if room.is_disk_full:
-                self._give_up()  # A connection goes on with the journal file that it has open, whatever it is told.
+                self._give_up()  # A connection keeps using its open journal file, whatever the journal mode.
             self._opened().shrink(room)
         except (OSError, Unusable) as error:
             self._give_up()

@@ -1,4 +1,4 @@
-"""Moves rows of version 1 into the tables of today. Version 1 had a row for each entry, alert and mention."""
+"""Migrates a database of version 1, which had a row for each entry, alert and mention."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from operator import itemgetter
 from typing import Final
 
 from amfast.history.packing import number_bytes
-from amfast.history.rows import CHANGES, FULL_BYTES, Block, SaidAlerts, group_tag
+from amfast.history.rows import CHANGES, FULL_BYTES, AlertsBlock, Block, group_tag
 from amfast.history.schema import STORE_ALERTS, STORE_ENTRIES
 
 _ALERTS: Final = """
@@ -36,11 +36,11 @@ def _move_alerts(connection: sqlite3.Connection) -> None:
     rows = connection.execute(_ALERTS)
     number = _ALERTS_BEFORE
     while some := rows.fetchmany(_ALERTS_A_ROW):
-        row = SaidAlerts(number)
+        row = AlertsBlock(number)
         lines = [
-            said.encode("utf-8", "replace")
+            details.encode("utf-8", "replace")
             + (b"".join([tags.get(one, b"") for one in members.split(",")]) if members else b"")
-            for _, _, said, members in some
+            for _, _, details, members in some
         ]
         hashes, since = number_bytes([one[0] for one in some]), number_bytes([one[1] or 0 for one in some])
         row.add(number, hashes, since, b"\n".join(lines) + b"\n")
@@ -53,7 +53,7 @@ def _move_entries(connection: sqlite3.Connection) -> None:
     about = groupby(connection.execute(_ABOUT), itemgetter(0))
     mentioned: tuple[int, Iterator[tuple[int, int, int]]] | None = next(about, None)
     block: Block | None = None
-    for number, at_ns, kind, group, said in connection.execute(_EVENTS):
+    for number, at_ns, kind, group, details in connection.execute(_EVENTS):
         while mentioned is not None and mentioned[0] < number:
             mentioned = next(about, None)
         states = [*mentioned[1]] if mentioned is not None and mentioned[0] == number else []
@@ -65,6 +65,6 @@ def _move_entries(connection: sqlite3.Connection) -> None:
             columns = [[one[place] for one in states] for place in (1, 2)]
         else:
             columns = [[alert for _, alert, state in states if state == one] for one in (1, 0)]
-        block.add(at_ns, kind, groups.get(group, ""), said, *map(number_bytes, columns))
+        block.add(at_ns, kind, groups.get(group, ""), details, *map(number_bytes, columns))
     if block is not None:
         connection.execute(STORE_ENTRIES, block.values())

@@ -15,18 +15,18 @@ T = TypeVar("T")
 
 
 class Worker:
-    """The thread does one thing after the other. The process ends without waiting for it."""
+    """Runs jobs one after the other in a thread. The process ends without waiting for it."""
 
     def __init__(self, name: str) -> None:
         self._loop = asyncio.get_running_loop()
         self._jobs: queue.SimpleQueue[tuple[asyncio.Future[Any], Callable[[], Any]] | None] = (
             queue.SimpleQueue()
         )
-        # Not one of the loop's own threads, for which the end of the process would wait.
+        # The event loop's own threads are avoided, because the end of the process would wait for them.
         threading.Thread(target=self._work, name=name, daemon=True).start()
 
     def __call__(self, work: Callable[[], T], /) -> Awaitable[T]:
-        """Give what the work returns or raises. The work is done even if nobody waits for it any more."""
+        """Return the result of the work, which is done even if the caller is cancelled."""
         done: asyncio.Future[T] = self._loop.create_future()
         self._jobs.put((done, work))
         return done
@@ -40,7 +40,7 @@ class Worker:
             done, work = job
             try:
                 found, error = work(), None
-            except Exception as raised:  # noqa: BLE001 - for who waits
+            except Exception as raised:  # noqa: BLE001 - the caller gets it
                 found, error = None, raised
-            with contextlib.suppress(RuntimeError):  # the loop has ended
+            with contextlib.suppress(RuntimeError):  # The event loop has ended.
                 self._loop.call_soon_threadsafe(answer, done, found, error)

@@ -1,7 +1,7 @@
-"""Time as the parts see it: handed in, never read from the system by themselves.
+"""The clock that every part is given, so that no part reads the system's time itself.
 
-Production gives every part one :class:`Clock` over the running event loop; tests and the simulator give one
-whose time is virtual. Wall time and loop time are two things: wall time may step, loop time only grows.
+A node uses a :class:`Clock` over the running event loop; tests and the simulator use one with virtual time. Wall time
+may step in either direction, while monotonic time only grows.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ class Timer(Protocol):
 
 
 class Clock(Protocol):
-    """Everything a part may know about time."""
+    """Provides the time, timers and pauses."""
 
     def now_ns(self) -> int:
-        """Wall time, nanoseconds since the Unix epoch."""
+        """Return the wall time in nanoseconds since the Unix epoch."""
         ...
 
     def monotonic_us(self) -> int:
-        """Monotonic time, microseconds since an arbitrary start."""
+        """Return the monotonic time in microseconds since an arbitrary start."""
         ...
 
     def call_later(self, seconds: float, callback: Callable[[], object]) -> Timer:

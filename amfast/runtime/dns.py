@@ -1,8 +1,7 @@
-"""Addresses of host names, found so that a name server which does not answer for one delays no other.
+"""Resolves host names so that a name server that hangs on one name delays no other.
 
-Event loops have few threads for such questions, and uvloop looks up two names at a time. As many that nobody answers
-for would hold up all others, also those that this machine knows by itself. Here each name has a thread of its own, and
-whoever asks for it meanwhile waits for the same answer.
+Event loops have few threads for lookups, and uvloop resolves only two names at a time. Two hanging lookups would block
+all others, even those of ``/etc/hosts``. Here each name has its own thread, and concurrent callers share its result.
 """
 
 from __future__ import annotations
@@ -15,21 +14,21 @@ from threading import Thread
 from typing import Any, Final, TypeAlias
 
 _NAMES_MAX: Final = 200
-"""Under way at a time: templates can make any number of them."""
+"""At most this many lookups run at a time, because templates can produce any number of names."""
 
 Found: TypeAlias = list[tuple[Any, ...]]
-"""As from :func:`socket.getaddrinfo`, with port 0."""
+"""A result has the form that :func:`socket.getaddrinfo` returns, with port 0."""
 _Question: TypeAlias = tuple[asyncio.AbstractEventLoop, str]
 _Refusal: TypeAlias = tuple[int, str]
-"""An error's number and text: the error itself would hold, and be held by, whoever waited."""
+"""A failure is kept as number and text, because the exception would form a cycle with the waiting tasks."""
 
 _under_way: Final[dict[_Question, asyncio.Future[Found | _Refusal]]] = {}
 
 
 async def look_up(host: str) -> Found:
-    """All addresses of a host, whenever that is known: who does not want to wait gives up.
+    """Return all addresses of a host. There is no timeout, but the caller may be cancelled.
 
-    Raises OSError, and ValueError for a name that is none.
+    Raises OSError, and ValueError for an invalid name.
     """
     with suppress(socket.gaierror):
         return _ask(host, socket.AI_NUMERICHOST)
@@ -59,14 +58,14 @@ def _answer(*question: *_Question) -> None:
     found: Found | _Refusal
     try:
         found = _ask(host)
-    except Exception as error:  # noqa: BLE001 - whatever it is, who waits is to hear of it
+    except Exception as error:  # noqa: BLE001 - the waiting tasks get any error
         number = getattr(error, "errno", None) or socket.EAI_FAIL
         found = number, getattr(error, "strerror", None) or "the host was not found"
     try:
-        loop.call_soon_threadsafe(_tell, question, found)
-    except RuntimeError:  # the loop was closed meanwhile
+        loop.call_soon_threadsafe(_wake_waiters, question, found)
+    except RuntimeError:  # The loop was closed meanwhile.
         del _under_way[question]
 
 
-def _tell(question: _Question, found: Found | _Refusal) -> None:
+def _wake_waiters(question: _Question, found: Found | _Refusal) -> None:
     _under_way.pop(question).set_result(found)

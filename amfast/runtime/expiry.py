@@ -1,4 +1,4 @@
-"""Forgetting for good, which waits until it is sure that the wall clock is right."""
+"""Delays the removal of expired records, in case the wall clock is wrong."""
 
 from __future__ import annotations
 
@@ -10,22 +10,22 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches, emptying
 
 SURE_AFTER_US: Final = 3600 * 1_000_000
-"""A clock that begins with a wrong time is put right within this."""
+"""A clock that starts with a wrong time is expected to be corrected within this time."""
 
 K = TypeVar("K", bound=Hashable)
 
 
 class Expiry(Generic[K]):
-    """What has been over at each look for an hour of monotonic time."""
+    """Finds the keys that have been expired at every check for an hour of monotonic time."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._since_us: LargeDict[K, int] = LargeDict()
 
     def look(self, over: list[K]) -> Generator[None, None, list[K]]:
-        """Those of what is over by the wall clock that may go; they are not known here any more.
+        """Take the keys that are expired by the wall clock, and return those that may now be removed.
 
-        Each step is a slice of the work. The list that is given is emptied.
+        The generator yields after each step, and empties the given list.
         """
         now_us = self._clock.monotonic_us()
         before, self._since_us = self._since_us, LargeDict()

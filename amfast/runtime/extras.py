@@ -1,4 +1,4 @@
-"""Packages that only some configurations need: they are extras of the installation."""
+"""Imports the optional packages, the extras, that only some configurations need."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ def load(extra: str, needs: str, *modules: str) -> None:
 
 
 def way_to(extra: str) -> str:
-    """How to get what an extra consists of, as an error says it."""
-    if __file__.startswith("/bundle/"):  # see packaging/program: nothing can be added to that
+    """Return the advice on installing an extra, for an error message."""
+    if __file__.startswith("/bundle/"):  # Nothing can be added to the bundle of packaging/program.
         return f"this program comes without it, amfast installed by pip can have it as the extra [{extra}]"
-    # By this Python: for another one, pip would install the program that is called amfast on PyPI.
+    # The command names this Python, because for another one pip would install a different package called amfast.
     return f"{sys.executable} -m pip install 'amfast[{extra}]'"

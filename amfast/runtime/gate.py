@@ -1,4 +1,4 @@
-"""Lets a crowd of tasks that wait for the same thing go on a few at a time."""
+"""Wakes many tasks that wait for the same event, a few at a time."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ from collections import deque
 from typing import Final
 
 FEW: Final = 8
-"""Tasks that are woken in one turn of the event loop. Each may then take some tenths of a millisecond."""
+"""One iteration of the event loop wakes at least this many tasks. Each may run for some tenths of a millisecond."""
 MANY: Final = 50
 
 
-def at_once(turn_s: float) -> int:
-    """How many to wake after a turn that took so long: one for each millisecond, or a busy node would keep them."""
-    return min(max(int(turn_s * 1000), FEW), MANY)
+def at_once(iteration_s: float) -> int:
+    """Return how many tasks to wake: one per millisecond of the last iteration, so that a busy loop starves none."""
+    return min(max(int(iteration_s * 1000), FEW), MANY)
 
 
 class Gate:
-    """As :class:`asyncio.Event`, with which the flushes of all groups would go on in one turn of the event loop."""
+    """Works like :class:`asyncio.Event`, which would wake the flushes of all groups in one iteration."""
 
     def __init__(self) -> None:
         self._is_set = False
@@ -27,7 +27,7 @@ class Gate:
         return self._is_set
 
     def set(self) -> None:
-        """Let all go on that wait now, even if it is cleared meanwhile."""
+        """Wake all tasks that are waiting now, even if the gate is cleared before they have run."""
         self._is_set = True
         if self._waiting:
             waiting, self._waiting = self._waiting, deque()
@@ -37,7 +37,7 @@ class Gate:
         self._is_set = False
 
     def wait(self) -> asyncio.Future[None]:
-        """What to await until it is set."""
+        """Return a future that is done once the gate is set."""
         mine: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         if self._is_set:
             mine.set_result(None)
@@ -50,7 +50,7 @@ def _wake(waiting: deque[asyncio.Future[None]], since_s: float) -> None:
     loop = asyncio.get_running_loop()
     for _ in range(min(at_once(loop.time() - since_s), len(waiting))):
         first = waiting.popleft()
-        if not first.done():  # or it was cancelled
+        if not first.done():  # The task may have been cancelled.
             first.set_result(None)
     if waiting:
         loop.call_soon(_wake, waiting, loop.time())

@@ -17,7 +17,7 @@ async def hand_over(
     name: str | None = None,
     handshake_s: float | None = None,
 ) -> None:
-    """Have the event loop run a protocol on a socket, which it closes in the end, also if this fails.
+    """Have the event loop run a protocol on a socket. The socket is closed in the end, also after a failure.
 
     Raises OSError.
     """

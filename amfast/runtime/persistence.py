@@ -1,4 +1,4 @@
-"""Whoever has changes on disk before anybody is told that they are done."""
+"""The interface through which a state has its changes on disk before it confirms them."""
 
 from __future__ import annotations
 
@@ -7,22 +7,22 @@ from typing import Protocol
 
 
 class Persistence(Protocol):
-    """Takes delimited records as they are stored."""
+    """Takes the delimited records of a state as they are stored."""
 
     def add(self, record: bytes) -> None:
-        """Have a record on disk soon; the call never waits."""
+        """Queue a record for the disk. The call never blocks."""
         ...
 
     def settled(self) -> Awaitable[None] | None:
-        """Something to wait for until what was added so far is on disk or was given up; None if there is nothing."""
+        """Return an awaitable that ends when all queued records are on disk or given up, or None if there are none."""
         ...
 
 
 class NoPersistence:
-    """Keeps nothing, as for a state that lives in memory only."""
+    """Keeps nothing, for a state that lives in memory only."""
 
     def add(self, record: bytes) -> None:
-        """Pass over it."""
+        """Ignore the record."""
 
     def settled(self) -> None:
-        """Say that there is nothing to wait for."""
+        """Return None, because there is never anything to wait for."""

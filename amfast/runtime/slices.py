@@ -1,4 +1,4 @@
-"""Work that would hold up the event loop: a thread does it, or it is cut into slices, and others go on in between."""
+"""Helps with work that would block the event loop: it runs in a thread, or as a generator of short steps."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ LET_GO_AT_ONCE: Final = STEP_ITEMS
 
 
 class RunInThread(Protocol):
-    """Runs work elsewhere and gives what it returns or raises, as ``asyncio.to_thread`` does."""
+    """Runs a function off the event loop and returns its result, as ``asyncio.to_thread`` does."""
 
     def __call__(self, work: Callable[[], T], /) -> Awaitable[T]: ...
 
 
 class Slices:
-    """Does one piece of work after the other, a slice at a time. ``in_thread`` is for what cannot be cut."""
+    """Runs queued generators one after the other, with pauses. ``in_thread`` runs work that has no steps."""
 
     def __init__(self, clock: Clock, in_thread: RunInThread = asyncio.to_thread) -> None:
         self._clock = clock
@@ -38,11 +38,13 @@ class Slices:
         self._work: deque[Iterator[None]] = deque()
         self._is_done = Gate()
         self.on_work: Callable[[], object] | None = None
-        """Called when there is work, to have somebody call :meth:`run`. While it is None, nobody does, and all work is
-        done at once."""
+        """This callback has to arrange a call of :meth:`run`.
+
+        While it is None, work is done at once instead of queued.
+        """
 
     def do(self, work: Iterator[None]) -> None:
-        """Have work done soon. Each step of the iterator is a slice."""
+        """Queue the work."""
         if self.on_work is None:
             exhaust(work)
             return
@@ -52,36 +54,36 @@ class Slices:
             self.on_work()
 
     def finish(self) -> None:
-        """Do all work at once, now and from now on: nobody runs it any more."""
+        """Do all queued work at once, and queue none from now on."""
         self.on_work = None
         while self._work:
             attempt(partial(exhaust, self._work.popleft()))
         self._is_done.set()
 
     def settled(self) -> Callable[[], Awaitable[object]] | None:
-        """Something to call and wait for until all work is done; None if it is."""
+        """Return a function that waits until all queued work is done, or None if there is none."""
         return self._is_done.wait if self._work else None
 
     async def run(self) -> None:
-        """Do all the work there is."""
+        """Do the queued work until there is none left."""
         while self._work:
             try:
                 for _ in self._work[0]:
                     await self._clock.pause()
-            except Exception as error:  # noqa: BLE001 - it is told, and the other work goes on
+            except Exception as error:  # noqa: BLE001 - it is logged, and the other work continues
                 report_failure(error)
             self._work.popleft()
         self._is_done.set()
 
 
 def exhaust(work: Iterator[None]) -> None:
-    """Do all slices at once."""
+    """Run all steps without a pause."""
     for _ in work:
         pass
 
 
 def completed(work: Generator[None, None, T]) -> T:
-    """What comes of the work, all of whose slices are done at once."""
+    """Run all steps without a pause, and return the result."""
     while True:
         try:
             next(work)
@@ -105,12 +107,12 @@ async def in_turns(work: Generator[None, None, T], clock: Clock) -> T:
 
 
 def batches(items: Sequence[T], size: int = STEP_ITEMS) -> Iterator[Sequence[T]]:
-    """So many of them at a time."""
+    """Yield slices of a sequence, one for each step."""
     return (items[start : start + size] for start in range(0, len(items), size))
 
 
 def portions(items: Iterable[T], size: int = STEP_ITEMS) -> Iterator[list[T]]:
-    """The same of what can only be gone through."""
+    """Yield the items of any iterable in lists, one for each step."""
     left = iter(items)
     while some := list(islice(left, size)):
         yield some
@@ -119,7 +121,7 @@ def portions(items: Iterable[T], size: int = STEP_ITEMS) -> Iterator[list[T]]:
 def emptying(
     things: LargeDict[Any, Any] | dict[Any, Any] | list[Any] | deque[Any],
 ) -> Generator[None, None, None]:
-    """Let go of many things, a slice at each step. To drop them all at once takes a while, too."""
+    """Empty a container in steps, because freeing many objects at once blocks the event loop too."""
     if isinstance(things, LargeDict):
         for part in things.parts:
             yield from emptying(part)

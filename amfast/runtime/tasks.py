@@ -1,6 +1,6 @@
-"""Work in the background, none of which ends unheard.
+"""Runs background tasks so that none fails silently.
 
-Whatever goes wrong there is told to the event loop, whose handler of exceptions writes it into the log.
+Every failure goes to the event loop's exception handler, which logs it.
 """
 
 from __future__ import annotations
@@ -12,27 +12,27 @@ from typing import Any, Final, TypeVar
 from amfast.runtime.clock import Clock
 
 PAUSE_S: Final = 1.0
-"""Before work that has failed begins again."""
+"""Work that has failed is restarted after this time."""
 
 T = TypeVar("T")
 
 
 class Tasks:
-    """The tasks of one owner, who must call :meth:`cancel` in the end."""
+    """Holds the tasks of one owner, which must call :meth:`cancel` in the end."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._running: dict[asyncio.Task[Any], None] = {}
-        """In the order they began, in which they are cancelled."""
+        """The tasks are kept, and cancelled, in the order in which they began."""
 
     def begin(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Do something once."""
+        """Run a coroutine once."""
         task = self._hold(work)
         task.add_done_callback(_report_if_failed)
         return task
 
     def keep(self, work: Callable[[], Coroutine[Any, Any, None]]) -> asyncio.Task[None]:
-        """Do what goes on until it returns or is cancelled. Where it fails it begins again a little later."""
+        """Run the work until it returns or is cancelled, and restart it after each failure."""
 
         async def again() -> None:
             while not await self._worked(work):
@@ -41,7 +41,7 @@ class Tasks:
         return self.begin(again())
 
     def every(self, interval_s: float, action: Callable[[], Awaitable[None]]) -> asyncio.Task[None]:
-        """Do ``action`` again and again, ``interval_s`` after the last time; first after one interval."""
+        """Repeat ``action`` for ever, with a sleep of ``interval_s`` before each run."""
 
         async def repeat() -> None:
             while True:
@@ -51,7 +51,10 @@ class Tasks:
         return self.keep(repeat)
 
     async def finish(self, work: Coroutine[Any, Any, T]) -> T:
-        """Do something to its end, even if the caller is cancelled; else what goes wrong is for the caller to hear."""
+        """Run a coroutine to its end even if the caller is cancelled.
+
+        Only then is a failure logged instead of raised.
+        """
         task = self._hold(work)
         try:
             return await asyncio.shield(task)
@@ -60,7 +63,7 @@ class Tasks:
             raise
 
     async def cancel(self) -> None:
-        """Cancel all and wait until they ended."""
+        """Cancel all tasks and wait until they have ended."""
         tasks = tuple(self._running)
         for task in tasks:
             task.cancel()
@@ -82,8 +85,8 @@ class Tasks:
             task = asyncio.current_task()
             if task is None or task.cancelling():
                 raise
-            report_failure(error)  # something that it waited for was cancelled, not it
-        except Exception as error:  # noqa: BLE001 - it is told
+            report_failure(error)  # Something that the task awaited was cancelled, not the task.
+        except Exception as error:  # noqa: BLE001 - it is logged
             report_failure(error)
         else:
             return True
@@ -91,7 +94,7 @@ class Tasks:
 
 
 def report_failure(error: BaseException) -> None:
-    """Have the log say what went wrong where nobody else would hear of it."""
+    """Log an error that has no caller to be raised to."""
     context = {"message": "work in the background failed", "exception": error}
     asyncio.get_running_loop().call_exception_handler(context)
 
@@ -100,10 +103,10 @@ tell = report_failure
 
 
 def attempt(action: Callable[[], object]) -> bool:
-    """Do something whose failure must not keep the caller from going on; whether it worked."""
+    """Call a function, log its failure instead of raising it, and return whether it succeeded."""
     try:
         action()
-    except Exception as error:  # noqa: BLE001 - it is told
+    except Exception as error:  # noqa: BLE001 - it is logged
         report_failure(error)
         return False
     return True

@@ -1,8 +1,8 @@
-"""The one place that makes TLS contexts, for both sides, so that a certificate is good everywhere or nowhere.
+"""Makes all TLS contexts, for clients and servers, so that a certificate is valid everywhere or nowhere.
 
-What counts is what Go's ``crypto/tls`` takes. Whoever is listed is trusted, also an authority below another one or a
-server itself; certificates need none of the extensions that Python 3.13 has come to insist on; and keys and suites may
-be as old as there.
+The contexts accept what Go's ``crypto/tls`` accepts. Every listed certificate is trusted, also an intermediate
+authority or a server's own. Certificates need none of the extensions that Python 3.13 requires, and keys and cipher
+suites may be as old as Go allows.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ from amfast.model.errors import AmfastError
 Part = Literal["authorities", "certificate", "key"]
 
 _SUITES: Final = "ECDH+AESGCM:ECDH+CHACHA20:ECDH+AES:DHE+AES:!aNULL:!eNULL:!aDSS:!AESCCM"
-"""Up to TLS 1.2; those of TLS 1.3 are always on."""
+"""These suites apply up to TLS 1.2. Those of TLS 1.3 are always enabled."""
 _CERTIFICATE: Final = re.compile(rb"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 _KEY: Final = b"PRIVATE KEY-----"
 
 
 class PemError(AmfastError):
-    """PEM text that is of no use: ``part`` is which, and the text says why, so that a place can stand before it."""
+    """PEM data is unusable. ``part`` names which data, and the message is worded to follow a file name."""
 
     def __init__(self, part: Part, why: str) -> None:
         super().__init__(why)
@@ -37,12 +37,12 @@ class PemError(AmfastError):
 
 
 def client_context() -> ssl.SSLContext:
-    """For connections that we begin. It trusts nobody yet, see :func:`trust`."""
+    """Return a context for outgoing connections. It trusts nobody until :func:`trust` is called."""
     return _context(ssl.PROTOCOL_TLS_CLIENT)
 
 
 def server_context() -> ssl.SSLContext:
-    """For connections that we accept. It shows no certificate yet, see :func:`show`, and asks for none."""
+    """Return a context for accepted connections. It has no certificate until :func:`show`, and requests none."""
     return _context(ssl.PROTOCOL_TLS_SERVER)
 
 
@@ -57,20 +57,20 @@ def _context(protocol: int) -> ssl.SSLContext:
 
 
 def speak(context: ssl.SSLContext, oldest: ssl.TLSVersion | None, newest: ssl.TLSVersion | None) -> None:
-    """Set the versions of TLS; None is for TLS 1.2 and for the newest there is."""
+    """Set the range of TLS versions. The defaults are TLS 1.2 and the newest version."""
     oldest = oldest or ssl.TLSVersion.TLSv1_2
     if oldest < ssl.TLSVersion.TLSv1_2:
-        context.set_ciphers(f"@SECLEVEL=0:{_SUITES}")  # or OpenSSL does not speak them
+        context.set_ciphers(f"@SECLEVEL=0:{_SUITES}")  # OpenSSL refuses these versions at higher levels.
     with warnings.catch_warnings():
-        warnings.simplefilter("ignore", DeprecationWarning)  # of the old versions, which were asked for
+        warnings.simplefilter("ignore", DeprecationWarning)  # The user has asked for the deprecated versions.
         context.minimum_version = oldest
         context.maximum_version = newest or ssl.TLSVersion.MAXIMUM_SUPPORTED
 
 
 def trust(context: ssl.SSLContext, authorities: bytes | None) -> None:
-    """Trust the certificates in a PEM text, passing over those that cannot be read; None is for the system's.
+    """Trust the readable certificates in PEM data, or the system's authorities for None.
 
-    Raises PemError when there is none.
+    Raises PemError if the data has no certificate.
     """
     if authorities is None:
         is_client = context.protocol is ssl.PROTOCOL_TLS_CLIENT
@@ -88,7 +88,7 @@ def trust(context: ssl.SSLContext, authorities: bytes | None) -> None:
 
 
 def show(context: ssl.SSLContext, certificate: bytes, key: bytes) -> None:
-    """Say with a certificate who we are; behind it may stand those that lead to an authority. Raises PemError."""
+    """Present a certificate, which may be followed by its chain, to the other side. Raises PemError."""
     if not _CERTIFICATE.search(certificate):
         raise PemError("certificate", "holds no PEM certificate")
     if _KEY not in key:
@@ -108,7 +108,7 @@ def show(context: ssl.SSLContext, certificate: bytes, key: bytes) -> None:
 
 
 def subject_names(connection: ssl.SSLObject) -> frozenset[str]:
-    """The alternative names in the certificate of the other side, if it was asked for one."""
+    """Return the alternative names in the peer's certificate, if one was requested."""
     certificate: Mapping[str, Any] = connection.getpeercert() or {}
     found = set()
     for kind, name in certificate.get("subjectAltName", ()):
@@ -118,7 +118,7 @@ def subject_names(connection: ssl.SSLObject) -> frozenset[str]:
 
 @contextmanager
 def _as_file(data: bytes) -> Iterator[str]:
-    """A name under which OpenSSL can read ``data``, which it takes from files only; in memory where possible."""
+    """Yield a path from which OpenSSL, which reads only files, can read ``data``. It is in memory where possible."""
     if hasattr(os, "memfd_create") and Path("/proc/self/fd").exists():
         with os.fdopen(os.memfd_create("pem"), "wb") as memory:
             memory.write(data)

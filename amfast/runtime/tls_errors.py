@@ -1,4 +1,4 @@
-"""Why a TLS connection did not come about, in words, and in the log once rather than at every attempt."""
+"""Explains why a TLS handshake failed, and logs that once rather than at every attempt."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from amfast.runtime.clock import Clock
 _REPEAT_AFTER_US = 300 * 1_000_000
 _REMEMBERED_MAX = 256
 _LINES_MAX = 32
-"""Lines within ``_REPEAT_AFTER_US`` in all, whatever number of addresses they are about."""
+"""At most this many lines are logged within ``_REPEAT_AFTER_US``, for all addresses together."""
 
 _NOT_TLS = frozenset(("WRONG_VERSION_NUMBER", "HTTP_REQUEST", "HTTPS_PROXY_REQUEST", "UNKNOWN_PROTOCOL"))
 _ALERT = "_ALERT_"
 
 
 class TlsRefusedError(ConnectionError):
-    """One side refused the other; the text says which and why."""
+    """One side refused the handshake. The message names the side and the reason."""
 
 
 class TlsError(NamedTuple):
-    """``by`` is ``peer`` or ``this node``."""
+    """The reason for a failed handshake. ``by`` is ``peer`` or ``this node``."""
 
     by: str
     why: str
@@ -32,7 +32,7 @@ class TlsError(NamedTuple):
 
 
 def refusal_of(error: ssl.SSLError) -> TlsError:
-    """Which side refused, and why. OpenSSL's own words carry nothing from the network."""
+    """Return which side refused, and why. OpenSSL's reasons contain no bytes from the network."""
     if isinstance(error, ssl.SSLCertVerificationError):
         return TlsError("this node", f"the peer's certificate was not accepted: {error.verify_message}")
     reason = error.reason or ""
@@ -46,39 +46,39 @@ def refusal_of(error: ssl.SSLError) -> TlsError:
 
 
 class TlsErrors:
-    """Writes them down. The same about the same host comes again after five minutes at the earliest."""
+    """Logs failed handshakes. The same error with the same host is logged at most every five minutes."""
 
     def __init__(self, clock: Clock, log: logging.Logger) -> None:
         self._clock = clock
         self._log = log
-        self._told: dict[tuple[str, str, TlsError], tuple[int, int]] = {}
-        """When each was told last, and how often it happened since."""
+        self._logged: dict[tuple[str, str, TlsError], tuple[int, int]] = {}
+        """For each error, this has when it was last logged and how often it has occurred since."""
         self._lines = 0
         self._lines_since_us = 0
 
     def accepted(self, refusal: TlsError, host: str, address: str) -> None:
-        """A peer that dialled; ``address`` is host and port."""
-        self._tell(refusal, "inbound", host, address)
+        """Log the failure of an incoming connection. ``address`` is host and port."""
+        self._log_once(refusal, "inbound", host, address)
 
     def dialled(self, refusal: TlsError, address: str) -> None:
-        """A peer that was dialled."""
-        self._tell(refusal, "outbound", address, address)
+        """Log the failure of an outgoing connection."""
+        self._log_once(refusal, "outbound", address, address)
 
-    def _tell(self, refusal: TlsError, direction: str, host: str, address: str) -> None:
+    def _log_once(self, refusal: TlsError, direction: str, host: str, address: str) -> None:
         now_us = self._clock.monotonic_us()
         key = direction, host, refusal
-        told_us, repeats = self._told.pop(key, (None, 0))
-        if told_us is not None and now_us - told_us < _REPEAT_AFTER_US:
-            self._told[key] = told_us, repeats + 1
+        logged_us, repeats = self._logged.pop(key, (None, 0))
+        if logged_us is not None and now_us - logged_us < _REPEAT_AFTER_US:
+            self._logged[key] = logged_us, repeats + 1
             return
         if now_us - self._lines_since_us >= _REPEAT_AFTER_US:
             self._lines, self._lines_since_us = 0, now_us
         self._lines += 1
         if self._lines > _LINES_MAX:
             return
-        self._told[key] = now_us, 0
-        if len(self._told) > _REMEMBERED_MAX:
-            del self._told[next(iter(self._told))]
+        self._logged[key] = now_us, 0
+        if len(self._logged) > _REMEMBERED_MAX:
+            del self._logged[next(iter(self._logged))]
         attrs = {"peer": address, "direction": direction, "refused_by": refusal.by, "err": refusal.why}
         if repeats:
             attrs["repeated"] = str(repeats)

@@ -1,6 +1,6 @@
-"""Spans, as the parts make them: what was done, for how long, and on whose behalf.
+"""The interface through which the parts make tracing spans.
 
-Without a tracer nothing is made and nothing costs anything. What a span stands in follows the running task.
+Without a tracer, no span is made. The current span belongs to the running task.
 """
 
 from __future__ import annotations
@@ -15,23 +15,23 @@ SpanKind = Literal["internal", "server", "client"]
 
 
 class Span(Protocol):
-    """Something that is being done."""
+    """One traced operation."""
 
     def set(self, name: str, value: Attribute) -> None:
-        """Say something of it."""
+        """Set an attribute of the span."""
         ...
 
     def event(self, name: str) -> None:
-        """Note that something happens now."""
+        """Add an event with the current time."""
         ...
 
     def fail(self, text: str) -> None:
-        """Say that it failed, and why."""
+        """Mark the span as failed, with a reason."""
         ...
 
 
 class Tracer(Protocol):
-    """Makes spans and sends them somewhere."""
+    """Makes spans and exports them."""
 
     def span(
         self,
@@ -42,16 +42,16 @@ class Tracer(Protocol):
         *,
         stays: bool,
     ) -> AbstractContextManager[Span]:
-        """See :meth:`Tracing.span`."""
+        """Open a span, with the arguments of :meth:`Tracing.span`."""
         ...
 
     def headers(self) -> Mapping[str, str]:
-        """See :meth:`Tracing.headers`."""
+        """Return the W3C Trace Context headers of the current span."""
         ...
 
 
 class _NoSpan:
-    """A span that nobody wants to see."""
+    """A span that records nothing."""
 
     def __enter__(self) -> Self:
         return self
@@ -62,13 +62,13 @@ class _NoSpan:
         """Let errors pass."""
 
     def set(self, name: str, value: Attribute) -> None:
-        """Forget it."""
+        """Ignore the attribute."""
 
     def event(self, name: str) -> None:
-        """Forget it."""
+        """Ignore the event."""
 
     def fail(self, text: str) -> None:
-        """Forget it."""
+        """Ignore the failure."""
 
 
 _NO_SPAN: Final = _NoSpan()
@@ -76,7 +76,7 @@ _NOTHING: Final[Mapping[str, str]] = {}
 
 
 class Tracing:
-    """Where the parts find the tracer of the configuration in force, None for none."""
+    """Holds the tracer of the current configuration, which is None while tracing is off."""
 
     def __init__(self) -> None:
         self.tracer: Tracer | None = None
@@ -90,15 +90,15 @@ class Tracing:
         caller: Mapping[str, str] | None = None,
         stays: bool = False,
     ) -> AbstractContextManager[Span]:
-        """A span for the time of a ``with``.
+        """Return a span that lasts for a ``with`` block.
 
-        ``caller`` are the headers of who asked for it, names in lower case, empty for nobody; None for whatever this
-        task does already. With ``stays``, whatever this task does
-        next stands below it too, as one step of a chain below the one before.
+        ``caller`` has the request headers, with lower-case names, that may name a parent; if it is empty, the span has
+        no parent. With None the parent is the task's current span. With ``stays``, the span remains the parent of what
+        the task does after the block.
         """
         tracer = self.tracer
         return _NO_SPAN if tracer is None else tracer.span(name, attributes, kind, caller, stays=stays)
 
     def headers(self) -> Mapping[str, str]:
-        """What tells a server that a request belongs to the span we are in (W3C Trace Context)."""
+        """Return the W3C Trace Context headers that tie an outgoing request to the current span."""
         return _NOTHING if self.tracer is None else self.tracer.headers()

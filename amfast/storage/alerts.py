@@ -1,8 +1,8 @@
-"""Writes and reads the file of alerts and group timers, with which a restarted node goes on.
+"""Writes and reads the file of alerts and group timers, from which a restarted node continues.
 
-The file has a header line, then frames. The first byte of a frame says what it contains: ``M`` when the writing began,
-``P`` earlier times without a process, ``R`` a slice of the table of alerts, ``G`` the next flushes of some groups,
-``O`` ends of muted alerts that receivers have yet to hear of, ``E`` nothing, at the end.
+The file has a header line, then frames. The first byte of a frame gives its kind: ``M`` has the time of writing, ``P``
+earlier downtimes, ``R`` some rows of the alert table, ``G`` the next flushes of some groups, ``O`` muted alerts whose
+resolved notifications are pending, and the empty ``E`` marks the end.
 """
 
 from __future__ import annotations
@@ -28,49 +28,49 @@ from amfast.storage.frames import CONTENT_BYTES_MAX, frame, frames_of
 HEADER: Final = b"amfast alerts 2\n"
 TIMES_END_NS: Final = 1 << 63
 APART_S: Final = 60.0
-"""Seconds between two writes: about the time in which Prometheus repeats every alert."""
+"""Writes are this far apart, which is about the interval at which Prometheus repeats every alert."""
 APART: Final = 100
-"""If a write takes long, the pause after it is at least so many times as long."""
+"""After a slow write, the next one waits at least this many times as long as it took."""
 SPARE_BYTES: Final = 1 << 20
-"""The file leaves so much of the disk to silences and the notification log. Unlike alerts, nobody sends those again."""
+"""The file leaves this much of the disk to silences and the notification log, which nobody would send again."""
 PAUSES_MAX: Final = 100
-"""The most restarts that the file remembers. An alert that was last repeated before them counts as repeated after."""
+"""The file remembers this many restarts. An alert that was last repeated before them counts as repeated after."""
 
 
 @dataclass(frozen=True, slots=True)
 class Contents:
-    """The functions that give the contents of the file, and that take them back at the start."""
+    """The functions that supply the contents of the file, and that restore them at the start."""
 
     rows: Callable[[int], tuple[int, bytes]]
-    """Gives a slice of the alerts from a place on, and the next place; 0 at the end."""
+    """This returns the next position, which is 0 at the end, and one frame of alerts from a position on."""
     take_rows: Callable[[bytes, int], tuple[int, int]]
-    """Takes a slice that was written at a time. Gives the number of alerts, and of those that are invalid.
+    """This restores a frame that was written at a given time, and returns the numbers of all and of invalid alerts.
 
-    Raises ValueError.
+    It raises ValueError.
     """
     timers: Callable[[], Iterator[tuple[GroupName, int]]]
-    """Gives every group with the wall time of its next flush, in nanoseconds."""
-    owed: Callable[[], Iterator[object]]
-    """Gives the muted alerts whose end receivers have yet to hear of."""
-    take_owed: Callable[[Sequence[object]], None]
-    """Takes these alerts back. Raises ValueError if some are invalid, after it took the others."""
+    """This yields every group with the wall time of its next flush, in nanoseconds."""
+    pending_resolved: Callable[[], Iterator[object]]
+    """This yields the muted alerts whose resolved notifications are pending."""
+    take_pending_resolved: Callable[[Sequence[object]], None]
+    """This restores the pending resolutions. If some are invalid, it restores the others and raises ValueError."""
 
 
 @dataclass(slots=True)
 class Restored:
-    """What the file said at the start."""
+    """The result of reading the file at the start."""
 
     saved_at_ns: int = 0
-    """When the writing of the file began; 0 without a file."""
+    """The writing of the file began at this time. It is 0 without a file."""
     pauses: list[tuple[int, int]] = field(default_factory=list)
-    """The wall times between which no process listened, in order. Each lasts from a write to the next start."""
+    """No process was running between these wall times. Each downtime lasts from a write to the next start."""
     alerts: int = 0
     timers: dict[GroupName, int] = field(default_factory=dict)
     is_complete: bool = False
 
 
 class AlertsFile:
-    """The file of alerts and group timers, written and read a slice at a time."""
+    """Writes and reads the file of alerts and group timers, a frame at a time."""
 
     def __init__(
         self,
@@ -89,7 +89,7 @@ class AlertsFile:
         self._run = run
         self._disk = disk
         self._new: NewFile | None = None
-        """The latest write."""
+        """This is the file of the latest write."""
         self._is_failing = False
         self._errors = 0
         self._damages = 0
@@ -97,12 +97,12 @@ class AlertsFile:
         self._took_s = 0.0
         self._durations = Summary()
         self._pauses: Sequence[tuple[int, int]] = ()
-        """The pauses of :class:`Restored`, which go into the next file, too."""
+        """The downtimes that were restored go into the next file too."""
 
     # Reading
 
     async def restore(self, *, is_ours: bool = True) -> Restored:
-        """Take back the contents of the file. Raises AmfastError if it cannot be read at all.
+        """Restore the contents of the file. Raises AmfastError if it cannot be read at all.
 
         A damaged file is kept under another name, and what can be read of it is taken. A file with another format stays
         as it is.
@@ -116,7 +116,7 @@ class AlertsFile:
             damage = await self._read(file, restored)
         if restored.saved_at_ns:
             now_ns = self._clock.now_ns()
-            # the clock may have been ahead when the file was written
+            # The clock may have been ahead when the file was written.
             restored.pauses.append((min(restored.saved_at_ns, now_ns), now_ns))
             self._pauses = restored.pauses[-PAUSES_MAX:]
         if damage and is_ours:
@@ -127,7 +127,7 @@ class AlertsFile:
         return restored
 
     async def _read(self, file: BinaryIO, restored: Restored) -> str:
-        """Take what can be read. Gives the first error, or an empty text."""
+        """Restore what can be read. Returns the first error, or an empty text."""
         try:
             reader = frames_of(file, HEADER)
         except ValueError as error:
@@ -145,7 +145,7 @@ class AlertsFile:
         return damage
 
     def _take(self, content: bytes, restored: Restored) -> None:
-        """Raises ValueError for invalid content, after it took the rest.
+        """Restore the content of a frame. If some of it is invalid, restore the rest and raise ValueError.
 
         A matching checksum does not make content valid.
         """
@@ -164,7 +164,7 @@ class AlertsFile:
         elif kind == b"G":
             _take_timers(_read_list(body), restored.timers)
         elif kind == b"O":
-            self._contents.take_owed(_read_list(body))
+            self._contents.take_pending_resolved(_read_list(body))
         elif kind == b"E":
             restored.is_complete = True
 
@@ -193,11 +193,11 @@ class AlertsFile:
             await self.write()
 
     async def write(self) -> None:
-        """Write the file now. The event loop goes on between the slices. Errors are logged and counted."""
+        """Write the file now, without blocking the event loop. Errors are logged and counted."""
         await self._write(self._run)
 
     async def finish(self) -> bool:
-        """Write the file for the last time. False if the disk hangs; then a thread may still be writing."""
+        """Write the file for the last time. Returns False if the disk hangs, and a thread may then still be writing."""
         return await self._write(lambda work: in_time(self._run(work)))
 
     async def _write(self, run: RunInThread) -> bool:
@@ -269,7 +269,7 @@ class AlertsFile:
             [key, values, min(due_ns, TIMES_END_NS - 1)] for (key, values), due_ns in self._contents.timers()
         )
         yield from _list_frames(b"G", timers)
-        yield from _list_frames(b"O", self._contents.owed())
+        yield from _list_frames(b"O", self._contents.pending_resolved())
         yield b"E"
 
     def forget(self) -> None:
@@ -313,7 +313,7 @@ def _read_json(body: bytes) -> object:
 def _read_list(body: bytes) -> list[object]:
     found = _read_json(body)
     if not isinstance(found, list):
-        raise ValueError("it is no list")  # noqa: TRY004 - what is wrong is the file
+        raise ValueError("it is no list")  # noqa: TRY004 - the file is wrong, not the caller
     return found
 
 
@@ -347,7 +347,7 @@ def _frames_of(kind: bytes, rows: Sequence[object]) -> Iterator[bytes]:
 
 
 def _take_timers(rows: list[object], timers: dict[GroupName, int]) -> None:
-    """Raises ValueError if a timer is invalid, after it took all others."""
+    """Restore the valid timers, and then raise ValueError if any was invalid."""
     wrong: list[object] = []
     for row in rows:
         match row:

@@ -17,7 +17,7 @@ from amfast.storage.disk import MACHINE, Disk
 
 _TEMPORARY = re.compile(r"\.[0-9a-f]{16}\.tmp")
 COPIES_MAX = 1000
-"""The most copies of damaged files with the same name and time."""
+"""At most this many damaged files with the same name and time are kept."""
 
 
 def write_atomically(path: Path, pieces: Iterable[bytes], disk: Disk = MACHINE) -> None:
@@ -124,7 +124,7 @@ def make_folder(folder: Path, disk: Disk = MACHINE) -> None:
     made = [one for one in (folder, *folder.parents) if not one.exists()]
     folder.mkdir(parents=True, exist_ok=True)
     for one in reversed(made):
-        with contextlib.suppress(PermissionError):  # a folder that may not be read cannot be synced
+        with contextlib.suppress(PermissionError):  # A folder that may not be read cannot be synced.
             sync_folder(one.parent, disk)
 
 
@@ -141,7 +141,7 @@ def take_folder(folder: Path) -> int | None:
     try:
         attempt = folder / ".writable"
         attempt.touch()
-        attempt.unlink(missing_ok=True)  # two nodes may try at the same time
+        attempt.unlink(missing_ok=True)  # Two nodes may try at the same time.
     except OSError as error:
         raise AmfastError(f"cannot write into the data directory {folder}: {error.strerror}") from None
     return lock_folder(folder)
@@ -150,7 +150,7 @@ def take_folder(folder: Path) -> int | None:
 def lock_folder(folder: Path) -> int | None:
     """Lock a folder for this process, until the file descriptor is closed or the process ends.
 
-    None if another process has it. Raises AmfastError.
+    Returns None if another process has the lock. Raises AmfastError.
     """
     try:
         opened = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
@@ -159,7 +159,7 @@ def lock_folder(folder: Path) -> int | None:
         except BlockingIOError:
             os.close(opened)
             return None
-        except OSError:  # the file system has no locks
+        except OSError:  # The file system has no locks.
             pass
     except OSError as error:
         raise AmfastError(f"cannot open the data directory {folder}: {error.strerror}") from error
@@ -167,7 +167,7 @@ def lock_folder(folder: Path) -> int | None:
 
 
 def used_by(folder: Path) -> str:
-    """The id of the process that has locked a folder, if the system tells."""
+    """Return the id of the process that has locked a folder, if the system reports it."""
     try:
         inode = f":{folder.stat().st_ino}"
         locks = [line.split() for line in Path("/proc/locks").read_text().splitlines()]
@@ -179,14 +179,14 @@ def used_by(folder: Path) -> str:
 
 def remove_leftovers(path: Path, disk: Disk = MACHINE) -> None:
     """Remove what crashes have left of unfinished writes to this file."""
-    with contextlib.suppress(OSError):  # leftovers do no harm
+    with contextlib.suppress(OSError):  # Leftovers do no harm.
         for other in disk.listdir(path.parent):
             if other.startswith(path.name) and _TEMPORARY.fullmatch(other[len(path.name) :]):
                 disk.unlink(path.with_name(other))
 
 
 def set_aside(path: Path, now_ns: int, disk: Disk = MACHINE) -> Path:
-    """Keep a copy of a damaged file under another name, and give that name. Raises AmfastError.
+    """Keep a copy of a damaged file under another name, and return that name. Raises AmfastError.
 
     The file itself stays until the next one replaces it, so that a crash loses nothing.
     """
@@ -207,7 +207,7 @@ def _set_aside(path: Path, now_ns: int, disk: Disk) -> Path:
             disk.link(path, name)
         except FileExistsError:
             continue
-        except OSError:  # the file system has no hard links
+        except OSError:  # The file system has no hard links.
             if size_of(name, disk) is not None:
                 continue
             write_atomically(name, [read_all(path, disk)], disk)

@@ -18,11 +18,11 @@ T = TypeVar("T")
 log = logging.getLogger("amfast.storage")
 
 WAIT_MAX_S: Final = 10.0
-"""Seconds that anybody waits for the disk. After that it counts as hanging."""
+"""A disk that takes longer than this counts as hanging."""
 
 
 async def in_time(work: Awaitable[T]) -> T:
-    """The result of the work. Raises TimeoutError if it takes too long; the work itself goes on."""
+    """Return the result of the work. Raises TimeoutError if it takes too long, but does not stop the work."""
     return await asyncio.wait_for(asyncio.shield(work), WAIT_MAX_S)
 
 
@@ -74,7 +74,7 @@ class Disk(Protocol):
         ...
 
     def reclaim(self, size: int, /) -> bool:
-        """Ask for so many bytes of the history's room. False if it does not have them."""
+        """Ask the history to free ``size`` bytes. Returns False if it does not have them."""
         ...
 
 
@@ -87,7 +87,7 @@ class Machine:
 
     def __init__(self, reclaim: Callable[[int], bool] = lambda _size: False) -> None:
         self._reclaim = reclaim
-        self._said: set[str] = set()
+        self._logged: set[str] = set()
 
     def free(self, folder: Path, /) -> int:
         return free_bytes(folder)
@@ -150,8 +150,8 @@ class Machine:
             if error.errno not in _UNABLE:
                 raise
             what = "folders" if S_ISDIR(os.fstat(file).st_mode) else "files"
-            if what not in self._said:
-                self._said.add(what)
+            if what not in self._logged:
+                self._logged.add(what)
                 attrs = {"cannot_sync": what, "err": error.strerror}
                 log.warning("A power failure may lose the last changes", extra={"attrs": attrs})
 

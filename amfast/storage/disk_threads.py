@@ -18,7 +18,7 @@ class DiskThreads:
         self._idle: list[_Worker] = []
 
     def __call__(self, work: Callable[[], T], /) -> Awaitable[T]:
-        """The result of the work. If the caller is cancelled, the work is done all the same."""
+        """Return the result of the work, which is done even if the caller is cancelled."""
         loop = asyncio.get_running_loop()
         done: asyncio.Future[T] = loop.create_future()
         worker = self._idle.pop() if self._idle else _Worker(self._idle)
@@ -48,10 +48,10 @@ class _Worker:
             found, error = None, None
             try:
                 found = work()
-            except Exception as raised:  # noqa: BLE001 - for who waits
+            except Exception as raised:  # noqa: BLE001 - the caller gets it
                 error = raised
-            self._idle.append(self)  # work that comes from now on waits for the lock
-            with contextlib.suppress(RuntimeError):  # the event loop has ended
+            self._idle.append(self)  # Work that arrives from now on waits for the lock.
+            with contextlib.suppress(RuntimeError):  # The event loop has ended.
                 loop.call_soon_threadsafe(answer, done, found, error)
             del loop, done, work, found, error
 

@@ -22,14 +22,14 @@ from amfast.storage.atomic_files import used_by
 from amfast.storage.snapshot import SnapshotFile
 
 LOOK_S: Final = 1.0
-"""Seconds between two looks whether the other process has ended."""
+"""The node checks at this interval whether the other process has ended."""
 
 
 class DataFolder:
     """The files of a node, written by one process at a time.
 
-    ``take`` locks the folder: it gives a file descriptor to close at the end, or a negative number for none, or None
-    while another process has the folder. Without ``keeps_alerts`` there is no file of alerts.
+    ``take`` locks the folder. It returns a file descriptor to close at the end, a negative number if there is none, or
+    None while another process has the folder. Without ``keeps_alerts`` there is no file of alerts.
     """
 
     def __init__(
@@ -52,7 +52,7 @@ class DataFolder:
         self._log = log
         self._lock: int | None = None
         self.on_taken: Callable[[Tasks], object] = id
-        """Called when this process may write, with the tasks that run until the end."""
+        """The folder calls this once the process may write, with the tasks that run until the end."""
 
     def open(self) -> None:
         """Read silences and notification log. Raises AmfastError."""
@@ -70,7 +70,7 @@ class DataFolder:
                 file.load()
 
     async def restore_alerts(self) -> Restored:
-        """Read the file of alerts, if there is to be one. Raises AmfastError."""
+        """Read the file of alerts, if alerts are kept. Raises AmfastError."""
         if self._keeps_alerts:
             return await self._alerts.restore(is_ours=self._lock is not None)
         if self._lock is not None:
@@ -101,7 +101,10 @@ class DataFolder:
         self.begin(tasks, interval_s)
 
     async def finish(self, *, with_alerts: bool) -> bool:
-        """Write all files for the last time. False if the disk hangs; then a thread may still be writing."""
+        """Write all files for the last time.
+
+        Returns False if the disk hangs, and a thread may then still be writing.
+        """
         if self._lock is None:
             what = (
                 "Another process still uses the data directory, what was changed here is known to peers only"

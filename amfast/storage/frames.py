@@ -23,9 +23,9 @@ MARK: Final = b"\xffamfast\xfe"
 _LENGTH = struct.Struct("<I")
 _HEAD_BYTES: Final = len(MARK) + 2 * _LENGTH.size
 _READ_BYTES: Final = 1 << 20
-"""How much is read at once if nothing else says how much."""
+"""Searches through damaged data read this much at a time."""
 _READS_MAX: Final = 4
-"""The most that is read of a damaged file, in multiples of its size. A crafted file could otherwise take far more."""
+"""A damaged file is read at most this many times over. A crafted file could otherwise take far longer."""
 
 
 def frame(content: bytes) -> bytes:
@@ -40,7 +40,7 @@ def frames_of(file: BinaryIO, header: bytes) -> FrameReader:
     if found != header:
         if found.startswith(header[: header.rindex(b" ") + 1]):
             raise ValueError("it is of another version")
-        file.seek(0)  # the line is damaged
+        file.seek(0)  # The header line is damaged.
     return FrameReader(file)
 
 
@@ -119,5 +119,5 @@ class FrameReader:
         found = zlib.crc32(_LENGTH.pack(self.size - start))
         for at in range(start, self.size, _READ_BYTES):
             found = zlib.crc32(self._read(at, _READ_BYTES), found)
-        is_whole = found == checksum  # the frame is whole, only its length is damaged
+        is_whole = found == checksum  # The frame is whole, and only its length is damaged.
         return not is_whole

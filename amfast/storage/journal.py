@@ -1,7 +1,7 @@
 """The journal beside a snapshot.
 
-It has all changes since the snapshot, on disk before anybody hears that they are done. A thread does the writing, and
-the event loop never waits for the disk. Changes that come while the disk is busy are written together.
+It has all changes since the snapshot, which are on disk before they are confirmed. A thread does the writing, and the
+event loop never waits for the disk. Changes that come while the disk is busy are written together.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from amfast.storage.frames import frame, frames_of
 
 HEADER: Final = b"amfast journal 2\n"
 FRAME_BYTES_MAX: Final = 16 << 20
-"""The most bytes of records in one frame."""
+"""One frame holds at most this many bytes of records."""
 PENDING_BYTES_MAX: Final = 64 << 20
-"""The most bytes of records that wait for the disk. Further ones are left to the next snapshot."""
+"""At most this many bytes of records wait for the disk. Further ones are left to the next snapshot."""
 
 
 class Mark(NamedTuple):
@@ -42,11 +42,11 @@ class Replay:
 
     records: int = 0
     damaged_at: int = -1
-    """Where the first damage begins; -1 if there is none."""
+    """The first damage begins at this offset, which is -1 if there is none."""
     lost_bytes: int = 0
     """The number of damaged bytes."""
     torn_bytes: int = 0
-    """The length of a write that a crash has cut off. Nobody had heard that it was done."""
+    """A crash has cut off a write of this length. That write had not been confirmed."""
 
 
 class _Batch:
@@ -70,13 +70,13 @@ class _Batch:
         self.end()
 
     def end(self) -> None:
-        """Let all waiting tasks go on."""
+        """Wake all waiting tasks."""
         self._deadline.cancel()
         self._ended.set()
 
 
 class Journal:
-    """Delimited records in frames with checksums, one frame for each write. ``on_failure`` hears why the disk fails.
+    """Writes delimited records in checksummed frames, one for each write. ``on_failure`` gets the disk's errors.
 
     Writes begin at least ``spacing_s`` apart, so that several records can share one.
     """
@@ -109,13 +109,13 @@ class Journal:
         self.writes = 0
 
     def replay(self, file: BinaryIO, take: Callable[[bytes], object]) -> Replay:
-        """Read the journal of an earlier process, and go on behind its last good record. ``take`` gets each write.
+        """Read the journal of an earlier process, and continue after its last good record. ``take`` gets each write.
 
         Raises ValueError if the journal has another version, and OSError.
         """
         begun = file.read(len(HEADER))
         if HEADER.startswith(begun) and begun != HEADER:
-            return Replay()  # a crash came before the first record
+            return Replay()  # A crash came before the first record.
         file.seek(0)
         reader = frames_of(file, HEADER)
         found = Replay()
@@ -161,7 +161,7 @@ class Journal:
         return self._next is None and self._under_way is None
 
     def settled(self) -> Awaitable[None] | None:
-        """What to await until that is so; None if it is so already."""
+        """Return an awaitable that ends when the journal is settled, or None if it is."""
         latest = self._next or self._under_way
         return None if latest is None else latest.settled()
 
@@ -180,7 +180,7 @@ class Journal:
             try:
                 if batch.records:
                     await self._run(partial(self._append, batch.records))
-            except Exception as error:  # noqa: BLE001 - whatever it is, it must be told, and nobody wait for ever
+            except Exception as error:  # noqa: BLE001 - any error is reported, and no task may wait for ever
                 self._on_failure(error)
             self._under_way = None
             batch.end()
@@ -189,9 +189,9 @@ class Journal:
     # Called in threads
 
     def look(self) -> None:
-        """See whether the file is still there and complete.
+        """Check that the file is still there and complete.
 
-        If not, tell ``on_failure`` and begin anew. Raises OSError.
+        If not, call ``on_failure`` and begin a new one. Raises OSError.
         """
         with self._lock:
             self._look()
@@ -216,7 +216,7 @@ class Journal:
             except OSError:
                 with contextlib.suppress(OSError):
                     self._disk.ftruncate(self._file, self.size)
-                self._close()  # the next write opens the file again
+                self._close()  # The next write opens the file again.
                 raise
             self.size = size
             self.writes += 1
@@ -250,7 +250,7 @@ class Journal:
                     write_atomically(self._path, (HEADER, rest), self._disk)
                 else:
                     self._disk.unlink(self._path)
-            finally:  # the new file may be in place even after an error
+            finally:  # The new file may be in place even after an error.
                 self.size = min(self.size, size_of(self._path, self._disk) or 0)
 
     def close(self) -> None:

@@ -13,9 +13,9 @@ from typing import Final
 RECORD_BYTES_MAX: Final = 4 << 20
 """The longest record that is ever written. After damage, a larger length is taken for more damage."""
 LENGTH_BYTES_MAX: Final = 4
-"""The most bytes in which such a length is written."""
+"""The length of a record takes at most this many bytes."""
 TRIES_MAX: Final = 1_000_000
-"""The most places at which a record is searched for.
+"""A record is searched for at no more than this many positions.
 
 The rest of the file then counts as lost, which bounds the time.
 """
@@ -31,15 +31,15 @@ class Recovered:
     records: int = 0
     """The number of records that could be read."""
     first_at: int = -1
-    """Where the first damage begins; -1 if there is none."""
+    """The first damage begins at this offset, which is -1 if there is none."""
     lost_bytes: int = 0
 
 
 def salvage(data: bytes, take: Callable[[bytes], object], is_certain: Callable[[bytes], bool]) -> Recovered:
     """Read every record that can be read, and give it to ``take`` in delimited form.
 
-    ``take`` raises ValueError for a record that it cannot read. ``is_certain`` says whether bytes are certainly such a
-    record.
+    ``take`` raises ValueError for a record that it cannot read. ``is_certain`` returns whether bytes are certainly such
+    a record.
     """
     found = Recovered()
     search = _Search(data, is_certain)
@@ -90,7 +90,7 @@ class _Search:
         self._tries = TRIES_MAX
 
     def next(self, start: int) -> int:
-        """The first place from ``start`` on at which a record begins, followed by another or the end. Else the end."""
+        """Find from ``start`` on a record that another one or the end follows. Returns the end if there is none."""
         data = self._data
         tag_at = data.find(FIRST_TAG, start + 1)
         while tag_at >= 0 and self._tries > 0:

@@ -22,19 +22,19 @@ from amfast.storage.journal import HEADER, Journal, Mark
 from amfast.storage.recovery import salvage
 
 JOURNAL_BYTES_MAX: Final = 64 << 20
-"""The length of the journal at which a snapshot is written early."""
+"""A snapshot is written early when the journal reaches this length."""
 LOOK_S: Final = 10.0
-"""Seconds between two looks whether a snapshot is needed early."""
+"""The node checks at this interval whether a snapshot is needed early."""
 
 
 class Persistent(Protocol):
     """A state that consists of delimited records."""
 
     persistence: Persistence
-    """Gets every record that is stored, whether it comes from this node or from a peer."""
+    """This gets every record that is stored, whether it comes from this node or from a peer."""
 
     def marshalling(self) -> Iterator[bytes]:
-        """All records, in the parts that are put together at each step."""
+        """Yield all records, one piece for each step."""
         ...
 
     def load(self, data: bytes) -> None:
@@ -50,7 +50,7 @@ class Persistent(Protocol):
         ...
 
     def collecting(self) -> Generator[None, None, int]:
-        """Forget what is over, a slice at each step; returns how much."""
+        """Remove expired records in steps, and return their number."""
         ...
 
 
@@ -105,9 +105,9 @@ class SnapshotFile:
         """Read what another process has written so far. Raises AmfastError if a file cannot be read at all."""
         with open_if_there(
             self._journal_path, self._disk
-        ) as file:  # first the journal: records that leave it are in the snapshot by then
+        ) as file:  # The journal is opened first, as records that leave it are in the snapshot by then.
             if file is not None:
-                with contextlib.suppress(ValueError):  # the journal has another version
+                with contextlib.suppress(ValueError):  # The journal has another version.
                     for content in frames_of(file, HEADER):
                         self._merge(content)
         with open_if_there(self._path, self._disk) as file:
@@ -121,7 +121,7 @@ class SnapshotFile:
             salvage(data, self._state.merge, self._state.is_certain)
 
     async def take_over(self) -> None:
-        """Begin to write, as the other process has ended: what it has left, and what this node knows."""
+        """Begin to write once the other process has ended, and merge what it has left with this node's state."""
         self._load(self._state.merge)
         await self._run(partial(self._write, *await in_steps(self._preparing(), self._clock.pause)))
 
@@ -148,7 +148,7 @@ class SnapshotFile:
             if file is not None:
                 self._replay(file)
         if self._damages:
-            self.maintain()  # what was read from damaged files must be on disk before anything else happens
+            self.maintain()  # What was read from damaged files must be on disk before anything else happens.
         elif self.journal.size:
             self.journal.hold()
         self._state.persistence = self.journal
@@ -174,7 +174,7 @@ class SnapshotFile:
             nonlocal unreadable
             try:
                 self._state.merge(content)
-            except ValueError:  # the record is invalid; the others of the same write are not
+            except ValueError:  # This record is invalid, but the others of the same write are not.
                 unreadable += 1
                 salvage(content, self._state.merge, self._state.is_certain)
 
@@ -224,7 +224,7 @@ class SnapshotFile:
             await self._run(partial(self._write, *await in_steps(self._preparing(), self._clock.pause)))
 
     def _look(self) -> None:
-        """See whether the files are still there. Called in a thread."""
+        """Check that the files are still there. This runs in a thread."""
         try:
             self.journal.look()
             if not self._is_there or size_of(self._path, self._disk) is not None:
@@ -243,7 +243,7 @@ class SnapshotFile:
     async def finish(self) -> bool:
         """Write everything before the process ends, and empty the journal.
 
-        False if the disk hangs; then a thread may still be writing.
+        Returns False if the disk hangs, and a thread may then still be writing.
         """
         try:
             await in_time(self._finish())
@@ -260,7 +260,7 @@ class SnapshotFile:
         await self._run(partial(self._end, *await in_steps(self._preparing(), self._clock.pause)))
 
     def _wait(self) -> None:
-        """Wait for a run that was given up and may still be writing. Called in a thread."""
+        """Wait for a run that was given up and may still be writing. This runs in a thread."""
         with self._writing:
             pass
 
@@ -269,9 +269,9 @@ class SnapshotFile:
         self.journal.close()
 
     def _preparing(self) -> Generator[None, None, tuple[int, Mark, list[bytes]]]:
-        """Give the number of this run, the mark in the journal, and the content of the snapshot.
+        """Return the number of this run, the mark in the journal, and the content of the snapshot.
 
-        What changes while that is put together may be in it or not, as it stands behind the mark.
+        A change that happens meanwhile may be missing from the snapshot, because the journal has it after the mark.
         """
         started_us = self._clock.monotonic_us()
         yield from self._state.collecting()
@@ -285,7 +285,7 @@ class SnapshotFile:
         return number, mark, pieces
 
     def _write(self, number: int, mark: Mark, pieces: list[bytes]) -> None:
-        """Write the snapshot. Errors are logged and counted. Called in any thread."""
+        """Write the snapshot, in any thread. Errors are logged and counted."""
         started_us = self._clock.monotonic_us()
         try:
             with self._writing:

@@ -1,4 +1,4 @@
-"""The first bytes of an answer: status line and headers."""
+"""Writes the head of a response: its status line and headers."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ from amfast.web.message import Headers, reason
 
 REMEMBERED_MAX: Final = 64
 BODILESS: Final = (204, 304)
-"""Statuses whose answers never have a body, and say nothing of its length."""
+"""Responses with these statuses have neither a body nor a length."""
 _DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _MONTHS: Final = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 _ONE_LINE: Final = {ord("\r"): " ", ord("\n"): " "}
 
 
 class AnswerHeads:
-    """Writes heads. The same head is written once a second, for all who send it: only its date would change."""
+    """Writes heads. Each distinct head is cached for a second, because only its date would change."""
 
     def __init__(self, clock: Clock, common: Callable[[], Headers] = tuple) -> None:
-        """``common`` gives headers for all answers that have no other value for them."""
+        """``common`` returns the headers that every response gets unless it sets them itself."""
         self._clock = clock
         self._common = common
         self._now_s = -1
@@ -29,7 +29,7 @@ class AnswerHeads:
         self._written: dict[tuple[int, Headers, str, bool], bytes] = {}
 
     def head(self, status: int, headers: Headers, framing: str, *, is_http10: bool) -> bytes:
-        """The head as it goes out; ``framing`` is the lines about where the body ends, and the connection."""
+        """Return the bytes of a head. ``framing`` has the header lines about the body's length and the connection."""
         now_s = self._clock.now_ns() // 1_000_000_000
         if now_s != self._now_s:
             self._now_s = now_s
@@ -46,7 +46,7 @@ class AnswerHeads:
         return written
 
     def bare(self, status: int, headers: Headers) -> bytes:
-        """The whole of an answer without a body to a request of HTTP/1.1, after which the connection goes on."""
+        """Return a whole HTTP/1.1 response that has no body and keeps the connection open."""
         framing = "" if status in BODILESS else "Content-Length: 0\r\n"
         return self.head(status, headers, framing, is_http10=False)
 
@@ -58,7 +58,7 @@ def _written(status: int, headers: Headers, framing: str, *, is_http10: bool) ->
 
 
 def _http_date(now_s: int) -> bytes:
-    """RFC 9110, section 5.6.7. The library's function would load all that mails take."""
+    """Format a date as RFC 9110, section 5.6.7 requires."""
     now = time.gmtime(now_s)
     day, month = _DAYS[now.tm_wday], _MONTHS[now.tm_mon - 1]
     return f"{day}, {now.tm_mday:02} {month} {now.tm_year:04} {time.strftime('%H:%M:%S', now)} GMT".encode()

@@ -19,19 +19,19 @@ from amfast.web.ports import AlertFilter, AlertReader, AlertSink, StatusReader
 
 _EVERYTHING: Final = AlertFilter()
 _LIVE: Final = "&live=true"
-"""The end of a query for a summary, from a client that was told of a change."""
+"""A client that follows the event stream ends its query for a summary with this."""
 _WRONG: Final = BodyEmpty, BodyError, BodyInvalid
 
 
 def _refusal(error: ValueError) -> RequestRefused:
-    """What is wrong with a body, in the API's words."""
+    """Translate a parser's error into the API's."""
     if isinstance(error, BodyEmpty):
         return required("alerts")
     return _invalid(*error.args) if isinstance(error, BodyInvalid) else body_unreadable("alerts", str(error))
 
 
 class AlertsApi:
-    """Takes alerts in and lists them."""
+    """Receives and lists alerts."""
 
     def __init__(
         self, *, sink: AlertSink, reader: AlertReader, status: StatusReader, mode: MatcherMode
@@ -45,16 +45,16 @@ class AlertsApi:
         self._invalid = 0
 
     def post(self, request: Request) -> Response | Awaitable[Response]:
-        """Store every valid alert; complain about the others. Raises RequestRefused."""
+        """Store every valid alert, and report the invalid ones to the client. Raises RequestRefused."""
         timeout_ns = self._status.resolve_timeout_ns()
         try:
             posted = self._sink.try_post(request.body, timeout_ns)
         except _WRONG as error:
             raise _refusal(error) from None
         if posted is None:
-            request.body = body = bytes(request.body)  # which the connection keeps, too
+            request.body = body = bytes(request.body)  # The connection then keeps the same copy.
             storing = self._sink.post_in_parts(body, timeout_ns)
-            # Who has begun to store goes on, even if the client does not wait for the answer.
+            # Storing continues even if the client does not wait for the response.
             return asyncio.shield(asyncio.ensure_future(self._post_large(storing)))
         if self._sink.is_behind:
             return asyncio.shield(asyncio.ensure_future(self._answer_later(posted)))
@@ -113,7 +113,7 @@ class AlertsApi:
         return self._tagged(wanted, in_groups=in_groups)
 
     async def _tagged(self, wanted: AlertFilter, *, in_groups: bool) -> Response:
-        """A list that is too long to be known before it is sent, with an ``ETag`` that is."""
+        """Return a streamed list with an ``ETag``, which has to be computed before the list is sent."""
         tag = await self._reader.tag(wanted, in_groups=in_groups)
         response = json_in_portions(self._portions(wanted, in_groups=in_groups))
         response.headers = (*response.headers, ("ETag", f'W/"{tag}"'))
@@ -123,7 +123,7 @@ class AlertsApi:
         return self._reader.groups(wanted) if in_groups else self._reader.alerts(wanted)
 
     def get_summary(self, request: Request) -> Response | Awaitable[Response]:
-        """Show the groups in short, a page at a time, the worst first."""
+        """Return a page of the summary of groups, the worst first."""
         try:
             wanted = self._filter(request)
             page = read_page(params_of(request.target.query))
@@ -134,7 +134,7 @@ class AlertsApi:
         return _as_json(self._reader.summary(wanted, page, query.removesuffix(_LIVE), is_live=is_live))
 
     def get_labels(self, request: Request) -> Response | Awaitable[Response]:
-        """Show which labels alerts have, for who types a matcher."""
+        """Return the labels that alerts have, as suggestions for a matcher."""
         try:
             wanted = self._filter(request)
             asked = read_labels_asked(params_of(request.target.query))
@@ -143,7 +143,7 @@ class AlertsApi:
         return _as_json(self._reader.labels(wanted, asked))
 
     def get_silenced(self, request: Request) -> Response | Awaitable[Response]:
-        """Show how many of the alerts that are asked for each silence matches."""
+        """Return how many of the requested alerts each silence matches."""
         try:
             wanted = self._filter(request)
         except BadParameter as error:

@@ -1,4 +1,4 @@
-"""``/api/v2/events``: who listens is told what has changed, so that nobody has to ask for lists again and again."""
+"""``/api/v2/events``: a stream of server-sent events that announces changes, so that clients need not poll."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from amfast.web.ports import AlertReader, SilenceStore, StatusReader
 from amfast.web.streaming import Feed
 
 LOOK_S: Final = 1.0
-"""Between two looks at what there is; changes in between are told as one."""
+"""The node checks for changes at this interval, and announces those in between as one."""
 BUSY_LOOKS: Final = 5
-"""Where alerts change all the time, they are looked at this seldom: all who listen ask, and nobody reads faster."""
+"""Alerts that change constantly are checked only once in this many intervals, as each event makes all clients ask."""
 SAVED_LOOKS_MAX: Final = 3 * BUSY_LOOKS
-"""After a while without changes, so many looks at alerts may follow one another without a pause."""
+"""Quiet intervals save up to this much credit, with which alerts may be checked in consecutive intervals."""
 ALIVE_LOOKS: Final = 5
-"""After so many looks without a change, a sign of life: a client that misses it knows that the connection is lost."""
+"""A heartbeat follows this many checks without a change, so that clients can detect a lost connection."""
 _HEADERS: Final = (("Content-Type", "text/event-stream"), ("X-Accel-Buffering", "no"))
 _ALERTS, _SILENCES, _CLUSTER = "alerts", "silences", "cluster"
 
 
 class EventsApi:
-    """Looks for changes itself, once for all who listen, and only while somebody does."""
+    """Checks for changes once for all clients, and only while there are any."""
 
     def __init__(
         self, reader: AlertReader, silences: SilenceStore, status: StatusReader, clock: Clock
@@ -40,13 +40,13 @@ class EventsApi:
         self._silences_changes = 0
         self._quiet_looks = 0
         self._saved_looks = SAVED_LOOKS_MAX
-        """Grows with each look, and shrinks by ``BUSY_LOOKS`` when alerts have changed."""
+        """This credit grows with each check, and shrinks by ``BUSY_LOOKS`` when alerts have changed."""
 
     def get(self, _request: Request) -> Response:
-        """Tell of everything at once, and then of what changes."""
+        """Open a stream that announces all kinds of data at once, and from then on those that change."""
         if self._timer is None:
             self._known = {}
-            self._look()  # what changes from now on is news
+            self._look()  # This sets the baseline for later changes.
         feed = Feed(_events((_ALERTS, _SILENCES, _CLUSTER)), self._feeds.discard)
         self._feeds.add(feed)
         return Response(200, b"", _HEADERS, parts=feed)
@@ -83,7 +83,7 @@ class EventsApi:
             feed.put(text)
 
     def _silences_state(self) -> int:
-        """Another number when a silence changed, or has begun or ended by itself."""
+        """Return a number that changes when a silence is edited, becomes active or expires."""
         version = self._silences.version
         if version != self._silences_seen or self._clock.now_ns() >= self._silences_steady_until_ns:
             self._silences_seen = version

@@ -1,4 +1,4 @@
-"""``/api/v2/explain``: why somebody was told of an alert, or was not."""
+"""``/api/v2/explain``: why an alert was notified, or was not."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from amfast.web.params import params_of
 from amfast.web.ports import Explain
 
 ALERTS: Final = 10
-"""Explained unless the client wants another number."""
+"""This many alerts are explained unless the client sets a limit."""
 ALERTS_MAX: Final = 100
 
 
 class ExplainApi:
-    """Asks the node what it makes of an alert."""
+    """Serves the node's explanations of alerts."""
 
     def __init__(self, explain: Explain, clock: Clock, mode: MatcherMode) -> None:
         self._explain = explain

@@ -1,4 +1,4 @@
-"""``/api/v2/history``: what fired, what was told to whom, what failed and what was muted, the newest first."""
+"""``/api/v2/history``: what fired, who was notified, what failed and what was muted, the newest first."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _NUMBER = re.compile(r"[0-9]{1,18}")
 
 
 class HistoryApi:
-    """Reads the question, and has the history answer it."""
+    """Parses a query and passes it to the history."""
 
     def __init__(self, history: HistoryReader | None, clock: Clock, mode: MatcherMode) -> None:
         self._history = history
@@ -32,7 +32,7 @@ class HistoryApi:
         self._mode = mode
 
     def get(self, request: Request) -> Response | Awaitable[Response]:
-        """A page of entries."""
+        """Return a page of entries."""
         if self._history is None:
             return json_response(404, "the history is switched off (--history.size=0)")
         try:
@@ -52,7 +52,7 @@ class HistoryApi:
 
 
 def read_question(params: Params, mode: MatcherMode, now_ns: int) -> HistoryQuery:
-    """What is asked for. Raises BadParameter for the first parameter that is wrong."""
+    """Parse the query. Raises BadParameter for the first invalid parameter."""
     receiver = receiver_pattern(params)
     kinds = params.many("event")
     if strange := [kind for kind in kinds if kind not in KINDS]:
@@ -81,7 +81,7 @@ def _count(params: Params, name: str, default: int, most: int) -> int:
 
 
 def _time(params: Params, name: str, now_ns: int) -> int | None:
-    """A time, or how long ago it is."""
+    """Parse a parameter that is either a time or a duration before now."""
     text = params.last(name)
     if not text:
         return None

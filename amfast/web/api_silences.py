@@ -53,7 +53,7 @@ class SilencesApi:
         digest = None if request.header(b"if-none-match") is None else xxh3_64()
 
         def choose() -> list[Silence] | None:
-            """Of the next silences those to list, in order; None at the end."""
+            """Filter and sort the silences of the next step. Returns None at the end."""
             some = list(islice(silences, STEP_ITEMS))
             chosen = [one for one in some if one.state(now_ns) in wanted and _has(one, specs)]
             if digest is not None:
@@ -93,7 +93,7 @@ class SilencesApi:
             return patterns_in(body), self._read(body)
 
         try:
-            kept, silence = await apart(read, self._clock)  # while patterns are here they are not read again
+            kept, silence = await apart(read, self._clock)  # Holding the patterns keeps them compiled.
         except SilenceRefused as error:
             return json_response(400, str(error))
         answer = self._set(lambda: silence)
@@ -129,13 +129,13 @@ class SilencesApi:
         return self._once_kept(Response(200)) if self._store.expire(silence_id) else Response(404)
 
     def _once_kept(self, response: Response) -> Response | Awaitable[Response]:
-        """The answer, once what it says is on disk. If the disk fails it is given all the same: the change holds."""
+        """Return the response once the change is on disk. If the disk fails, the change still holds in memory."""
         settled = self._store.settled()
         return response if settled is None else _after(settled, response)
 
 
 def _tagged(response: Response, digest: xxh3_64 | None) -> Response:
-    """A list in parts with an ``ETag`` of what it is to say: the first is sent before the last is there."""
+    """Add an ``ETag`` to a streamed list, whose content is not known when its head is sent."""
     if digest is not None and response.parts is not None:
         response.headers = (*response.headers, ("ETag", f'W/"{digest.hexdigest()}"'))
     return response
@@ -166,7 +166,7 @@ def _order(silence: Silence, now_ns: int) -> tuple[int, int]:
 
 
 def _unshowable(silence: Silence) -> Response | None:
-    """The answer where this version of the API has no form for a silence."""
+    """Return an error response if version 2 of the API cannot represent the silence."""
     if len(silence.matcher_sets) <= 1:
         return None
     text = f"silence {silence.id} has several sets of matchers, which API version 2 cannot show"
@@ -174,7 +174,7 @@ def _unshowable(silence: Silence) -> Response | None:
 
 
 def _listing(chosen: Sequence[Sequence[Silence]], now_ns: int) -> Response:
-    """Several lists as one; each is in order."""
+    """Merge sorted lists into one response."""
     for some in chosen:
         for silence in some:
             if (refused := _unshowable(silence)) is not None:

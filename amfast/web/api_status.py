@@ -54,7 +54,7 @@ class StatusApi:
         )
 
     def get_receivers(self, request: Request) -> Response:
-        """The configured receivers whose labels satisfy ``receiver_matchers``, and how sending to them goes."""
+        """Return the receivers whose labels satisfy ``receiver_matchers``, with the state of their deliveries."""
         texts = params_of(request.target.query).many("receiver_matchers")
         try:
             matchers = parse_filter(texts, self._mode, "failed to parse receiver_matchers param: ")
@@ -74,7 +74,7 @@ class StatusApi:
         )
 
     def get_routes(self, request: Request) -> Response:
-        """The tree of routes. With ``filter=name="value"`` for each label of an alert, also which of them take it."""
+        """Return the tree of routes. Given the labels of an alert as ``filter=name="value"``, mark those that match."""
         try:
             matchers = parse_filter(params_of(request.target.query).many("filter"), self._mode)
         except BadParameter as error:
@@ -99,7 +99,7 @@ def _route(route: RouteStatus) -> dict[str, object]:
 
 
 def _integration(status: IntegrationStatus) -> dict[str, object]:
-    """Under the names that the Alertmanagers of Grafana and Mimir have for it, as far as they have any."""
+    """Return the status under the field names of Grafana's and Mimir's Alertmanagers, where they have any."""
     return {
         "index": status.index,
         "lastNotifyAttempt": _time(status.attempted_at_ns),

@@ -1,4 +1,4 @@
-"""Answers compressed for clients that take it (RFC 9110, section 12.5.3): with zstd, else with gzip."""
+"""Compresses responses with zstd or else gzip, for clients that accept it (RFC 9110, section 12.5.3)."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from amfast.runtime.slices import STEP_BYTES
 from amfast.web.message import Handler, Request, Response
 
 GZIP: Final = 31
-"""What zlib takes for gzip's format."""
+"""This value of ``wbits`` selects the gzip format in zlib."""
 _GZIP_LEVEL: Final = 3
 """Lists shrink to an eighth, at 5 ms for a megabyte. Level 6 takes more than twice as long for a sixth less."""
 _ZSTD_LEVEL: Final = 1
 """Lists shrink to less than with gzip, in a quarter of its time. Up to level 5, higher ones make them no smaller."""
 WORTH_BYTES: Final = 1000
-"""What is shorter goes into one packet anyway."""
+"""A shorter body fits into one packet anyway."""
 CACHED_BYTES_MAX: Final = 256 * 1024
 """A longer body is not cached, and is compressed in steps while it is sent."""
 PACKED_KEPT: Final = 16
-"""Answers that were compressed last: all who have the page open get the same."""
+"""This many compressed bodies are cached, because all open pages get the same ones."""
 
 
 class _Packer(Protocol):
@@ -32,9 +32,9 @@ class _Packer(Protocol):
 
 
 def coding_for(accept_encoding: str) -> str:
-    """The coding to answer with: what an ``Accept-Encoding`` header likes best of zstd and gzip; empty for neither.
+    """Return zstd or gzip, whichever an ``Accept-Encoding`` header prefers, or an empty text for neither.
 
-    ``*`` stands for the plain bytes, which are among all that somebody takes.
+    ``*`` is taken to mean the uncompressed body.
     """
     if not accept_encoding:
         return ""
@@ -65,7 +65,7 @@ def _weights(accept_encoding: str) -> Mapping[str, float]:
 
 
 def compressing(handler: Handler, coding: str) -> Handler:
-    """The handler, its answers compressed where that is worth it."""
+    """Wrap a handler so that its responses are compressed where that is worth it."""
 
     def answer(request: Request) -> Response | Awaitable[Response]:
         result = handler(request)
@@ -112,12 +112,12 @@ def _gzip() -> _Packer:
 
 def _zstd() -> _Packer:
     packer = _ZSTD_PACKER
-    assert packer is not None  # noqa: S101 - or coding_for would not have chosen it
+    assert packer is not None  # noqa: S101 - coding_for has checked it
     return packer(_ZSTD_LEVEL)
 
 
 def _load_zstd() -> Callable[[int], _Packer] | None:
-    """Load zstd, without which a Python can be built."""
+    """Load zstd, which some builds of Python lack."""
     try:
         library = import_module("compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd")
     except ImportError:

@@ -1,4 +1,4 @@
-"""One HTTP/1.1 connection: requests to the handler one after the other, responses out.
+"""One HTTP/1.1 connection, which passes requests to the handler one at a time and writes the responses.
 
 A request whose handler answers synchronously is answered from within the call that brought its last byte; while an
 answer is awaited or sent in parts, or the peer does not read, nothing more is read. Whatever a peer sends, memory and
@@ -62,7 +62,7 @@ class Connection(RequestReader):
         self._refused = False
         self._unsent_bytes = 0
 
-    # What asyncio calls
+    # Callbacks of asyncio
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
@@ -71,15 +71,15 @@ class Connection(RequestReader):
         is_direct = sock is not None and transport.get_extra_info("sslcontext") is None
         self._io.open(self._transport, sock.fileno() if is_direct else -1)
         settings = self._context.settings
-        if settings is not None and not settings.has_tls:  # there the handshake has looked
+        if settings is not None and not settings.has_tls:  # With TLS, the handshake has done this.
             settings.look()
         if self._context.draining:
             self._end()
 
     def on_full_read(self) -> None:
         if self._reading and not self._transport.is_closing():
-            # The event loop would go on with this one for tens of pads, which are thousands of
-            # requests, before it comes to another connection.
+            # Otherwise the event loop would read this connection tens of times, which is thousands of requests, before
+            # it turns to another one.
             self._reading = False
             self._transport.pause_reading()
             self._context.clock.call_later(0, self.tune_reading)
@@ -94,9 +94,9 @@ class Connection(RequestReader):
         self._stop_stream()
         self._sent()
         if self._answering is not None:
-            # What was cancelled before its first step would never give back the place it has taken.
+            # A task that is cancelled before its first step would never release its slot in the request limit.
             asyncio.get_running_loop().call_soon(self._answering.cancel)
-        del self._parser  # it refers back to us
+        del self._parser  # The parser refers back to this object.
 
     def eof_received(self) -> bool:
         """Keep the socket open for an answer under way: a client may close its half after asking."""
@@ -178,7 +178,7 @@ class Connection(RequestReader):
             return
         try:
             result = self._context.handler(item)
-        except Exception as error:  # noqa: BLE001 - it is told
+        except Exception as error:  # noqa: BLE001 - it is logged
             result = self.on_error(item, error)
         self._give(item, result)
 
@@ -214,7 +214,7 @@ class Connection(RequestReader):
         self.tune_reading()
 
     def tune_reading(self) -> None:
-        """Read on while little is owed to the peer, so that its going away is noticed even then."""
+        """Keep reading unless much output is pending, so that a disconnect is noticed even during a response."""
         is_busy = self._answering is not None or self._stream is not None
         owes_much = self._write_paused or self._waiting or (is_busy and self._io.in_message)
         wants = self._ending or not owes_much
@@ -253,7 +253,7 @@ class Connection(RequestReader):
         self._written(keep=keep)
 
     def _written(self, *, keep: bool) -> None:
-        """All of an answer is handed over to the transport."""
+        """Finish a response whose bytes are all with the transport."""
         if not self._write_paused:
             self._sent()
         if not self._io.in_message:
@@ -265,7 +265,7 @@ class Connection(RequestReader):
         self, request: Request | None, response: Response, parts: Iterator[bytes], *, keep: bool
     ) -> None:
         is_http10 = request is not None and request.is_http10
-        keep = keep and not is_http10  # there the end of the answer is the end of the connection
+        keep = keep and not is_http10  # In HTTP/1.0, closing the connection marks the end of the body.
         framing = _connection_line(keep=keep, is_http10=is_http10)
         if not is_http10:
             framing = f"Transfer-Encoding: chunked\r\n{framing}"
@@ -308,20 +308,20 @@ class Connection(RequestReader):
                 self._context.log.exception("the parts of an answer could not be closed")
 
     def _sent(self) -> None:
-        """Nothing of the last response is waiting here any more."""
+        """Run the callback of the last response, none of which is buffered any more."""
         if self._sending is not None:
             sending, self._sending = self._sending, None
-            # What is called may refer to the response, and so keep all that was left to send.
+            # The callback may refer to the response, and that cycle would keep its unsent parts alive.
             on_sent, sending.on_sent = sending.on_sent, None
             if on_sent is not None:
                 on_sent()
 
-    # The end
+    # Closing
 
     def _end(self) -> None:
         """Send what is left, then close.
 
-        A peer that still sends is heard out for a moment: a reset would take the answer away from it.
+        Input from a peer that is still sending is discarded for a moment, because a reset would lose the response.
         """
         self._since_us = self._context.clock.monotonic_us()
         self._io.ignores_input = self._ending = True
@@ -330,13 +330,11 @@ class Connection(RequestReader):
         if self._refused and self._transport.can_write_eof() and not self._transport.is_closing():
             self._transport.write_eof()
             self.tune_reading()
-        elif (
-            not self._transport.is_closing()
-        ):  # else the end may be near, and asyncio's TLS takes no second close
+        elif not self._transport.is_closing():  # asyncio's TLS transport must not be closed twice.
             self._transport.close()
 
     def drain(self) -> None:
-        """Close when the request under way is answered, at once without one."""
+        """Close after the current response, or at once if there is none."""
         if self._is_idle and not self._io.in_message and not self._ending:
             self._end()
         elif self._stream is not None:
@@ -346,7 +344,7 @@ class Connection(RequestReader):
         cut(self._transport)
 
     def check(self, now_us: int) -> None:
-        """Look whether the peer took too long over what it is doing; called every few seconds."""
+        """Enforce the timeouts. The server calls this every few seconds."""
         if self._io.has_answered:
             self._io.has_answered = False
             self._since_us = now_us

@@ -15,7 +15,7 @@ _WRONG_FORMAT: Final = 601
 _TOO_FEW_ITEMS: Final = 612
 
 
-class RequestRefused(Exception):  # noqa: N818 - an answer more than an error
+class RequestRefused(Exception):  # noqa: N818 - it stands for a response
     """A request that the framework refuses before any operation sees it."""
 
     def __init__(self, status: int, code: int, message: str, allow: str = "") -> None:
@@ -26,7 +26,7 @@ class RequestRefused(Exception):  # noqa: N818 - an answer more than an error
         self.allow = allow
 
     def response(self) -> Response:
-        """The answer, without a newline at its end."""
+        """Return the response, whose body has no final newline."""
         body = encode_for_html({"code": self.code, "message": self.message}).encode("utf-8", "replace")
         headers = (("Allow", self.allow), *JSON_HEADERS) if self.allow else JSON_HEADERS
         return Response(self.status, body, headers)
@@ -56,12 +56,12 @@ def not_acceptable() -> RequestRefused:
 
 
 def body_unreadable(body: str, why: str) -> RequestRefused:
-    """``body`` names what was expected: ``alerts`` or ``silence``."""
+    """Refuse a body that cannot be parsed. ``body`` is ``alerts`` or ``silence``."""
     return RequestRefused(400, 400, f'parsing {body} body from "" failed, because {why}')
 
 
 def required(name: str) -> RequestRefused:
-    """A missing body or property; ``name`` is its path, such as ``0.labels``."""
+    """Refuse a missing body or property. ``name`` is its path, such as ``0.labels``."""
     return RequestRefused(_UNPROCESSABLE, _REQUIRED, f"{name} in body is required")
 
 
@@ -70,7 +70,7 @@ def too_few(name: str) -> RequestRefused:
 
 
 def wrong_format(name: str, place: str, kind: str, value: str) -> RequestRefused:
-    """``place`` is ``body`` or ``path``, ``kind`` the format that ``value`` lacks."""
+    """Refuse a value that lacks the format ``kind``. ``place`` is ``body`` or ``path``."""
     return RequestRefused(
         _UNPROCESSABLE, _WRONG_FORMAT, f"{name} in {place} must be of type {kind}: {quote(value)}"
     )

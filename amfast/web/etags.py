@@ -1,4 +1,4 @@
-"""Answers that the client has already are not sent again (RFC 9110, section 13.1.2)."""
+"""Answers 304 if the client already has the response (RFC 9110, section 13.1.2)."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from amfast.web.message import Handler, Request, Response
 
 
 def tagging(handler: Handler, known: str) -> Handler:
-    """The handler, whose answers have an ``ETag``; ``known`` is what the client sent as ``If-None-Match``.
+    """Wrap a handler so that its responses have an ``ETag``. ``known`` is the client's ``If-None-Match``.
 
-    It is made of the whole answer, so it is right whatever the answer depends on, and the time too. An answer in parts
-    has the one that its handler gave it: the first is sent before the last is there.
+    The tag is a hash of the whole body, so it is right whatever the body depends on. A streamed response keeps the tag
+    that its handler gave it, because its head is sent before the body is known.
     """
     tags = {tag.strip().removeprefix("W/") for tag in known.split(",")}
 
@@ -24,7 +24,7 @@ def tagging(handler: Handler, known: str) -> Handler:
         if header is None:
             if response.parts is not None:
                 return response
-            # Weak, as it is the same for the compressed answer.
+            # The tag is weak, because the compressed response has the same one.
             header = ("ETag", f'W/"{xxh3_64(response.body).hexdigest()}"')
             response.headers = (*response.headers, header)
         if header[1].removeprefix("W/") in tags or "*" in tags:

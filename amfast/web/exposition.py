@@ -21,7 +21,7 @@ _DOUBLE: Final = struct.Struct("<d").pack
 
 
 def as_text(families: Iterable[Family]) -> Iterator[bytes]:
-    """The text format in pieces, between which other things can go on. A family without series is left out."""
+    """Yield the text format, one piece for each step. A family without series is left out."""
     for family in families:
         lines = [f"# HELP {family.name} {_escaped(family.help)}", f"# TYPE {family.name} {family.kind}"]
         for samples in portions(family.samples):
@@ -69,9 +69,9 @@ def _bound(bound: float) -> str:
 
 
 def as_protobuf(families: Iterable[Family], since_ns: int) -> Iterator[bytes]:
-    """Delimited ``io.prometheus.client.MetricFamily`` messages, in pieces as :func:`as_text`; some are empty.
+    """Yield delimited ``io.prometheus.client.MetricFamily`` messages, one piece, perhaps empty, for each step.
 
-    All that is counted began with 0 at ``since_ns``.
+    All counters were 0 at ``since_ns``.
     """
     seconds, ns = divmod(since_ns, 1_000_000_000)
     since = _uint(1, seconds) + _uint(2, ns)
@@ -117,7 +117,7 @@ def _histogram(histogram: Histogram) -> bytes:
 
 
 def _spans(buckets: dict[int, int]) -> Iterator[bytes]:
-    """Where there are buckets: how far each row of them is from the one before, and how long it is."""
+    """Yield the spans of consecutive buckets, each with its distance from the previous span and its length."""
     end = 0
     rows: list[list[int]] = []
     for key in buckets:

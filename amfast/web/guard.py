@@ -1,4 +1,4 @@
-"""Who may ask: what ``--web.config.file`` says of passwords, and how many requests there may be."""
+"""Enforces the passwords and the rate limit of ``--web.config.file``."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ _REFUSED: Final = (("WWW-Authenticate", "Basic"), *TEXT_HEADERS)
 
 
 class Guard:
-    """Stands before the handler of a server.
+    """Checks requests before the server's handler gets them.
 
-    Who answers requests with one head is remembered together with that head, so what is asked again with the same
-    password, as long as the settings are the same, is not looked at again.
+    The handler is cached with the head of a request. So a repeated request with the same password is not checked again
+    while the settings stay the same.
     """
 
     def __init__(self, settings: Settings, handler: Handler, *, clock: Clock, secret: bytes) -> None:
@@ -31,7 +31,7 @@ class Guard:
         self._bucket = Bucket(settings.config.rate_limit, clock)
 
     def handle(self, request: Request) -> Response | Awaitable[Response]:
-        """Answer one request, or say who may not ask."""
+        """Pass a request on, or refuse it."""
         config = self._settings.config
         if self._bucket.limit != config.rate_limit:
             self._bucket = Bucket(config.rate_limit, self._clock)
@@ -47,7 +47,7 @@ class Guard:
         hashed = hashes.get(user)
         is_known = hashed is not None
         if hashed is None:
-            # Whoever is not there is looked for as long as one of those who are.
+            # An unknown user takes as long to check as a known one, so that timing reveals no names.
             number = int.from_bytes(self._passwords.digest(user)[:8], "big")
             hashed = list(hashes.values())[number % len(hashes)]
         is_right = self._passwords.remembered(password, hashed)
@@ -63,7 +63,7 @@ class Guard:
         return response if isinstance(response, Response) else await response
 
     def _admit(self, request: Request) -> Response | Awaitable[Response]:
-        """Have the request answered. Whoever does so is asked directly the next time, if nothing stands against it."""
+        """Pass a request on. If possible, later requests with the same head go to its handler directly."""
         has_body = bool(request.body)
         request.answers.pop(has_body, None)
         response = self._handler(request)
@@ -78,7 +78,7 @@ class Guard:
 
 
 class Bucket:
-    """Lets through one request in each interval, and those that were not made earlier, up to ``burst``."""
+    """A token bucket that allows one request in each interval, and saves up to ``burst`` of them."""
 
     def __init__(self, limit: RateLimit, clock: Clock) -> None:
         self.limit = limit
@@ -92,7 +92,7 @@ class Bucket:
         return self.limit.interval_ns <= 0
 
     def take(self) -> bool:
-        """Whether one request more may pass."""
+        """Take a token, and return whether there was one."""
         if self.is_bottomless:
             return True
         now_us = self._clock.monotonic_us()

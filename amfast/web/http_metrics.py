@@ -1,4 +1,4 @@
-"""How long requests took and how big the responses were."""
+"""Measures the duration of requests and the size of responses."""
 
 from __future__ import annotations
 
@@ -40,9 +40,9 @@ class HttpMetrics:
         self._unknown_paths: set[str] = set()
 
     def wrap(self, handler: Handler, method: str, label: str, *, sized: bool) -> Handler:
-        """The handler, measured; the size of its responses only when ``sized``.
+        """Wrap a handler in the measurement of its duration and, if ``sized``, of its response sizes.
 
-        An answer in parts is measured when the last is sent, as one that is whole would have been made by then.
+        A streamed response is measured when its last part is sent.
         """
         name = method.lower() if method.lower() in _METHODS else "unknown"
         sizes = (
@@ -80,7 +80,7 @@ class HttpMetrics:
         return times
 
     def path_label(self, path: str) -> str:
-        """The label of a version 2 path (without the prefix), silences under one."""
+        """Return the label for a version 2 path without its prefix. All silence ids share one label."""
         if path in _KNOWN_PATHS:
             return path
         if path.startswith("/api/v2/silence/"):
@@ -109,5 +109,5 @@ class HttpMetrics:
 
 
 def _used(histograms: Mapping[tuple[str, ...], Histogram]) -> list[tuple[tuple[str, ...], Histogram]]:
-    """Those in which something was counted."""
+    """Return the histograms that have observations."""
     return [(key, histogram) for key, histogram in histograms.items() if any(histogram.counts)]

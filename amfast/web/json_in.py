@@ -1,4 +1,4 @@
-"""Request bodies as the reference's JSON reader takes them (docs/alertmanager/api.md, Requests and errors).
+"""Parses request bodies as Alertmanager does (docs/alertmanager/api.md, Requests and errors).
 
 Only the first value counts; property names match in any case; unknown properties are ignored; bytes that are not UTF-8
 become U+FFFD one by one. An object is read as a tuple of (name, value) pairs, so that it cannot be mistaken for an
@@ -17,7 +17,7 @@ from amfast._ext.codec.instant import read_time
 from amfast.model.timestamp import Time, parse_rfc3339
 
 VALUES_MAX: Final = 2_000_000
-"""Commas and brackets in one body, which bounds the values that it can hold and what they take in memory."""
+"""A body may have this many commas and brackets, which bounds its values and their memory."""
 
 Pairs: TypeAlias = tuple[tuple[str, Any], ...]
 
@@ -27,7 +27,7 @@ _REPLACEMENT: Final = "\ufffd"
 _ONE_EACH: Final = "amfast.replace-each-byte"
 
 
-class BodyEmpty(ValueError):  # noqa: N818 - what it is, not what went wrong
+class BodyEmpty(ValueError):  # noqa: N818 - it names a state of the body
     """A body without any value."""
 
 
@@ -49,7 +49,7 @@ def _refuse_constant(text: str) -> None:
 
 
 def _number(text: str) -> float:  # noqa: ARG001
-    return 0.0  # no property takes a number: all that counts is that it is one
+    return 0.0  # No property takes a number, so only the type matters.
 
 
 def _whole_text(text: str) -> str:

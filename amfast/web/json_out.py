@@ -1,4 +1,4 @@
-"""Responses that are JSON, a newline at their end."""
+"""Builds JSON responses, whose bodies end with a newline."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ JSON_HEADERS: Final[Headers] = (("Content-Type", "application/json"),)
 
 
 def json_response(status: int, value: Any) -> Response:  # noqa: ANN401 - any JSON value
-    """A response of the API's operations."""
+    """Return a response with the value as JSON."""
     return raw_json_response(status, encode(value))
 
 
 def raw_json_response(status: int, text: str) -> Response:
-    """A response whose JSON is there already."""
+    """Return a response with text that is JSON already."""
     return Response(status, text.encode("utf-8", "replace") + b"\n", JSON_HEADERS)
 
 
 def json_in_portions(portions: Iterator[bytes]) -> Response:
-    """One answer if all of it fits into the first portion, else one in parts."""
+    """Return a whole response if there is only one portion, and otherwise a streamed one."""
     first = next(portions, b"")
     second = next(portions, None)
     if second is None:

@@ -1,4 +1,4 @@
-"""What a request may take: one of a few places for GETs, and a time (docs/alertmanager/api.md, Limits)."""
+"""Limits the number of concurrent GETs and the time of a request (docs/alertmanager/api.md, Limits)."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ from amfast.web.message import Handler, Request, Response, text_error
 
 _HTML = (("Content-Type", "text/html; charset=utf-8"),)
 SMALL_BYTES: Final = 64 * 1024
-"""A shared answer that is not longer leaves this process's memory at once, and needs no place."""
+"""A shared response up to this size leaves the process's memory at once, and needs no slot."""
 WAIT_S: Final = 10.0
-"""In line for a place. Whoever does not read an answer keeps one for longer."""
+"""A GET waits this long for a slot. A client that does not read its response holds one for longer."""
 WAITING_MAX: Final = 1000
 
 
 class Limits:
-    """Wraps handlers. A GET holds its place until its response has left this process's memory.
+    """Wraps handlers. A GET holds a slot until its response has left the process's memory.
 
-    Whoever finds none waits in line: many pages ask at one time when something has changed.
+    A request that finds no free slot waits in a queue, because many pages ask at once after a change.
     """
 
     def __init__(self, *, gets_max: int, timeout_s: float | None, timeout_text: str, clock: Clock) -> None:
@@ -31,11 +31,11 @@ class Limits:
         self._timeout_text = timeout_text
         self._clock = clock
         self._gets = 0
-        self._line: dict[asyncio.Future[bool], None] = {}
+        self._queue: dict[asyncio.Future[bool], None] = {}
         self._refused = 0
 
     def wrap(self, handler: Handler, *, is_shared: bool = False) -> Handler:
-        """The handler within the limits. Who waits for an answer that ``is_shared`` by many needs no place for that."""
+        """Wrap a handler in the limits. A request needs no slot while it waits for a response that ``is_shared``."""
 
         def limited(request: Request) -> Response | Awaitable[Response]:
             if request.method != "GET":
@@ -45,16 +45,16 @@ class Limits:
                 result = handler(request)
                 return result if isinstance(result, Response) else self._shared(result)
             if self._gets >= self._gets_max:
-                return self._in_line(handler, request)
+                return self._queued(handler, request)
             self._gets += 1
-            return self._placed(handler, request)
+            return self._in_slot(handler, request)
 
         return limited
 
-    def _placed(
+    def _in_slot(
         self, handler: Handler, request: Request, waited_s: float = 0.0
     ) -> Response | Awaitable[Response]:
-        """The answer to who has a place, which is given back when it is sent."""
+        """Answer a request that holds a slot, and release the slot when the response is sent."""
         try:
             result = handler(request)
         except BaseException:
@@ -74,11 +74,11 @@ class Limits:
         response.when_sent(self._leave)
         return response
 
-    async def _in_line(self, handler: Handler, request: Request) -> Response:
+    async def _queued(self, handler: Handler, request: Request) -> Response:
         began_us = self._clock.monotonic_us()
         if not await self._enter():
             return self._refuse()
-        result = self._placed(handler, request, (self._clock.monotonic_us() - began_us) / 1e6)
+        result = self._in_slot(handler, request, (self._clock.monotonic_us() - began_us) / 1e6)
         return result if isinstance(result, Response) else await result
 
     async def _shared(self, awaitable: Awaitable[Response]) -> Response:
@@ -90,16 +90,16 @@ class Limits:
         return response
 
     async def _enter(self) -> bool:
-        """Take a place, perhaps after a while; False if there is none."""
+        """Wait for a slot, and return whether one became free in time."""
         if self._gets < self._gets_max:
             self._gets += 1
             return True
-        if len(self._line) >= WAITING_MAX:
+        if len(self._queue) >= WAITING_MAX:
             return False
         waiter: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-        self._line[waiter] = None
+        self._queue[waiter] = None
         wait_s = WAIT_S if self._timeout_s is None else min(WAIT_S, self._timeout_s)
-        timer = self._clock.call_later(wait_s, partial(_answer, waiter, has_place=False))
+        timer = self._clock.call_later(wait_s, partial(_answer, waiter, has_slot=False))
         try:
             return await waiter
         except asyncio.CancelledError:
@@ -108,14 +108,14 @@ class Limits:
             raise
         finally:
             timer.cancel()
-            self._line.pop(waiter, None)
+            self._queue.pop(waiter, None)
 
     def _leave(self) -> None:
-        """Give the place to who has waited longest, if anybody does."""
-        while self._line:
-            waiter = next(iter(self._line))
-            del self._line[waiter]
-            if _answer(waiter, has_place=True):
+        """Pass the slot to the request that has waited longest, if there is one."""
+        while self._queue:
+            waiter = next(iter(self._queue))
+            del self._queue[waiter]
+            if _answer(waiter, has_slot=True):
                 return
         self._gets -= 1
 
@@ -125,7 +125,7 @@ class Limits:
         return text_error(503, text)
 
     def _bounded(self, response: Response, used_s: float = 0.0) -> Response:
-        """Parts that are still to be made have what is left of the time."""
+        """Limit a streamed response to the time that the request has left."""
         if response.parts is not None and self._timeout_s is not None:
             response.seconds_left = max(self._timeout_s - used_s, 0.0)
         return response
@@ -162,9 +162,9 @@ class Limits:
         )
 
 
-def _answer(waiter: asyncio.Future[bool], *, has_place: bool) -> bool:
-    """Whether somebody still waits there."""
+def _answer(waiter: asyncio.Future[bool], *, has_slot: bool) -> bool:
+    """Wake a waiter, and return whether it was still waiting."""
     if waiter.done():
         return False
-    waiter.set_result(has_place)
+    waiter.set_result(has_slot)
     return True

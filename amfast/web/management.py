@@ -1,4 +1,4 @@
-"""What is neither API nor metrics nor for people: health, reload (docs/alertmanager/api.md, Paths outside the API)."""
+"""Serves the health checks and the reload (docs/alertmanager/api.md, Paths outside the API)."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _TEXT: Final = (("Content-Type", "text/plain; charset=utf-8"),)
 
 
 def health(request: Request) -> Response:
-    """Say that the process answers; it is ready as soon as it does."""
+    """Answer a health or readiness check. A node is ready as soon as it answers."""
     return Response(
         200, b"" if request.method == "HEAD" else b"OK", () if request.method == "HEAD" else _TEXT
     )

@@ -12,7 +12,7 @@ from amfast._ext.http.http_message import RequestFields, ResponseFields
 Headers: TypeAlias = Sequence[tuple[str, str]]
 
 TEXT_HEADERS: Headers = (("Content-Type", "text/plain; charset=utf-8"), ("X-Content-Type-Options", "nosniff"))
-"""What a plain text error carries besides its text."""
+"""Every plain text error has these headers."""
 _PLAIN: Headers = (("Content-Type", "text/plain; charset=utf-8"),)
 
 _REASONS = {int(status): status.phrase for status in HTTPStatus} | {
@@ -35,7 +35,7 @@ class Target(NamedTuple):
 
 
 class Request(RequestFields):
-    """One whole request: see :class:`amfast._ext.http.http_message.RequestFields`."""
+    """One whole request. :class:`amfast._ext.http.http_message.RequestFields` describes its fields."""
 
     __slots__ = ()
 
@@ -58,12 +58,12 @@ class Request(RequestFields):
 
 
 class Response(ResponseFields):
-    """What goes back: see :class:`amfast._ext.http.http_message.ResponseFields`."""
+    """One response. :class:`amfast._ext.http.http_message.ResponseFields` describes its fields."""
 
     __slots__ = ()
 
     def when_sent(self, call: Callable[[], None]) -> None:
-        """Have ``call`` called too, after what is called already."""
+        """Add a callback for when the response is sent. It runs after the earlier ones."""
         first = self.on_sent
 
         def both() -> None:
@@ -75,7 +75,7 @@ class Response(ResponseFields):
 
 
 Handler: TypeAlias = Callable[[Request], Response | Awaitable[Response]]
-"""A plain result is written at once; an awaitable is run as a task while the connection waits."""
+"""A response is written at once. An awaitable runs as a task while the connection waits."""
 
 
 def text_error(status: int, text: str) -> Response:
@@ -84,13 +84,13 @@ def text_error(status: int, text: str) -> Response:
 
 
 def refusal(status: int, detail: str = "") -> Response:
-    """The answer to bytes that never became a request; the connection ends with it."""
+    """Return the response to a malformed request, which also closes the connection."""
     text = f"{status} {reason(status)}{': ' if detail else ''}{detail}"
     return Response(status, text.encode(), _PLAIN, close=True)
 
 
 def parse_target(raw: bytes) -> Target | None:
-    """Take a request target apart (RFC 9112, section 3.2); None if it is none or its escapes are wrong."""
+    """Split a request target (RFC 9112, section 3.2). Returns None if it or its escapes are invalid."""
     text = raw.decode("latin-1")
     if text[:7].lower() == "http://" or text[:8].lower() == "https://":
         _, _, rest = text.partition("://")

@@ -1,4 +1,4 @@
-"""``/metrics``: what every part counted."""
+"""``/metrics``: the metrics of all parts."""
 
 from __future__ import annotations
 
@@ -24,10 +24,9 @@ _PATH_CODES: Final = ("200", "500", "503")
 
 
 class MetricsPage:
-    """Asks the parts each time it is read; parts can be added and taken away.
+    """Collects the metrics of its parts at each scrape. Parts can be added and removed.
 
-    ``prepare`` is awaited before: what takes long to work out is worked out there, in slices. ``pause`` is awaited in
-    the midst of writing.
+    A scrape first awaits ``prepare``, which computes the expensive values, and awaits ``pause`` while it writes.
     """
 
     def __init__(
@@ -117,7 +116,7 @@ class MetricsPage:
 
 
 def takes_protobuf(accept: str) -> bool:
-    """Whether an ``Accept`` header likes protobuf better than text, as that of Prometheus does."""
+    """Return whether an ``Accept`` header prefers protobuf to text, as that of Prometheus does."""
     for media_type, parameters in accepted(accept):
         if media_type == "application/vnd.google.protobuf":
             if (parameters.get("proto"), parameters.get("encoding")) == (_MESSAGE, "delimited"):

@@ -16,7 +16,7 @@ _ACCEPT_ITEM = re.compile(r'(?:[^",]|"(?:[^"\\]|\\.)*(?:"|\Z))+')
 
 
 def check_media_types(request: Request) -> None:
-    """Raise RequestRefused for a body that is not JSON, or a client that takes no JSON back."""
+    """Raise RequestRefused if the body is not JSON, or the client accepts no JSON."""
     if request.body:
         header = request.header(b"content-type") or "application/octet-stream"
         try:
@@ -25,7 +25,7 @@ def check_media_types(request: Request) -> None:
             raise media_type_unreadable(header, str(error)) from None
         if media_type != "application/json":
             raise media_type_unsupported(media_type)
-        return  # with a JSON body, JSON goes back whatever is accepted
+        return  # A request with a JSON body gets JSON, whatever it accepts.
     accepts = request.header_values(b"accept")
     if accepts and not accepts_json(",".join(accepts)):
         raise not_acceptable()
@@ -55,14 +55,14 @@ def parse_media_type(header: str) -> tuple[str, dict[str, str]]:
 
 
 def accepts_json(header: str) -> bool:
-    """Whether an ``Accept`` header leaves room for JSON."""
+    """Return whether an ``Accept`` header allows JSON."""
     return any(
         media_range in ("application/json", "application/*", "*/*") for media_range, _ in accepted(header)
     )
 
 
 def accepted(header: str) -> list[tuple[str, dict[str, str]]]:
-    """What an ``Accept`` header (RFC 9110, section 12.5.1) takes, the best first; unreadable parts are skipped."""
+    """Return the readable media types of an ``Accept`` header (RFC 9110, section 12.5.1), the preferred first."""
     found = []
     for item in _ACCEPT_ITEM.findall(header):
         try:

@@ -31,7 +31,7 @@ _EMPTY_HEADERS_MAX: Final = 16
 
 _LOG_AGAIN_US: Final = 300_000_000
 _LOGGED_MAX: Final = 20
-"""The log names so many origins in five minutes, as a client can make up any number of them."""
+"""The log names at most this many origins in five minutes, as a client can make up any number of them."""
 _SHOWN_CHARS: Final = 200
 
 
@@ -57,7 +57,7 @@ class AllowedOrigins:
         return (("Vary", "Origin"), *self._allowing(request, request.method))
 
     def preflight(self, request: Request) -> Response:
-        """Tell a browser whether it may send the request that it announces."""
+        """Answer a browser that asks whether it may send a request."""
         method = request.header(b"access-control-request-method") or ""
         wanted = request.header_values(b"access-control-request-headers")
         headers = [("Vary", _PREFLIGHT_VARY)]
@@ -98,7 +98,7 @@ class OriginCheck:
         self._logged_until_us = 0
 
     def refusing(self, request: Request) -> Handler | None:
-        """Give the handler that refuses all requests with this one's head; None if they may pass."""
+        """Return a handler that refuses all requests with this head, or None if they may pass."""
         origin = request.header(b"origin")
         if not origin or self._allowed.allows(origin) or self._is_own(request, origin):
             return None
@@ -146,7 +146,7 @@ class OriginCheck:
 
 
 def origin_of(url: str) -> str:
-    """Write the origin of a URL as browsers send it; empty if the text is no plain URL."""
+    """Return the origin of a URL as browsers send it, or an empty text if the URL is unsuitable."""
     found = _URL.fullmatch(url)
     if found is None:
         return ""

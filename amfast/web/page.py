@@ -1,4 +1,4 @@
-"""The page for people: the files of ``amfast/page`` as they are written."""
+"""Serves the web page from the unchanged files of ``amfast/page``."""
 
 from __future__ import annotations
 
@@ -44,12 +44,12 @@ def index(request: Request) -> Response | Awaitable[Response]:
 
 
 def file(request: Request) -> Response | Awaitable[Response]:
-    """One of the files that the page consists of."""
+    """Serve one file of the page."""
     return _answer(request, request.path.rpartition("/page/")[2])
 
 
 def _answer(request: Request, name: str) -> Response | Awaitable[Response]:
-    """Browsers keep a file, and ask each time whether it is still the same."""
+    """Serve a file so that browsers cache it, but revalidate it at each use."""
     body = _FILES.get(name)
     if body is None:
         return text_error(404, "404 page not found")

@@ -1,4 +1,4 @@
-"""Query parameters, read as the reference reads them (docs/alertmanager/api.md, Requests and errors)."""
+"""Parses query parameters as Alertmanager does (docs/alertmanager/api.md, Requests and errors)."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Params:
         return values[-1] if values else ""
 
     def flag(self, name: str) -> bool:
-        """A boolean whose default is true; any word that does not say yes says no."""
+        """Return a boolean that defaults to true. Any value that is not a word for true counts as false."""
         text = self.last(name)
         return not text or text.lower() in _TRUE
 

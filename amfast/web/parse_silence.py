@@ -1,4 +1,4 @@
-"""The body of ``POST /api/v2/silences``: bytes in, a silence out (docs/alertmanager/api.md, Silences)."""
+"""Parses the body of ``POST /api/v2/silences`` (docs/alertmanager/api.md, Silences)."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _EQUAL, _REGEX, _NOT_EQUAL, _NOT_REGEX = range(4)
 
 
 _Matcher: TypeAlias = tuple[str | None, str | None, bool | None, bool]
-"""Name, value, whether it is a regular expression, and whether it must match; None for what was not said."""
+"""A matcher is its name, its value, whether it is a regular expression, and whether it must match. None is unset."""
 
 
 @dataclass(slots=True)
@@ -115,7 +115,7 @@ def _check_matchers(specs: tuple[MatcherSpec, ...], is_name: NameCheck) -> None:
 
 
 def patterns_in(body: bytes) -> list[Pattern]:
-    """The patterns of a silence, not compiled yet; none if the body says no silence."""
+    """Return the uncompiled patterns of a silence, or none if the body is not a silence."""
     try:
         matchers = _read(body).matchers or []
     except RequestRefused:
@@ -124,7 +124,7 @@ def patterns_in(body: bytes) -> list[Pattern]:
 
 
 def _compile(text: str) -> Pattern:
-    """A pattern that compiles both anchored and as it stands: ``a)|(b`` does only the former."""
+    """Compile a pattern that is valid both anchored and as it stands. ``a)|(b`` is valid only when anchored."""
     pattern = Pattern(text)
     if not pattern.is_whole:
         raise PatternError(f"unexpected ): `{text}`")

@@ -1,4 +1,4 @@
-"""Whether a password is that of a hash by bcrypt, which takes a processor for a long time, by intent."""
+"""Checks passwords against bcrypt hashes, which is slow by design."""
 
 from __future__ import annotations
 
@@ -15,47 +15,47 @@ from amfast.config.web_config import HASH
 
 REMEMBERED_MAX: Final = 100
 _USED_BYTES: Final = 72
-"""What of a password goes into a hash by bcrypt."""
+"""bcrypt hashes only this many bytes of a password."""
 
 
 class Passwords:
-    """Asks bcrypt in a thread, once at a time, and remembers its last answers.
+    """Runs one bcrypt check at a time in a thread, and caches the latest results.
 
-    What is remembered cannot be turned into a password again: ``secret`` is random, and never told.
+    The cache reveals no password, because its keys are hashed with the random ``secret``.
     """
 
     def __init__(self, secret: bytes) -> None:
         self._secret = secret
         self._right: dict[bytes, None] = {}
         self._wrong: dict[bytes, None] = {}
-        self._turn = asyncio.Lock()
+        self._lock = asyncio.Lock()
 
     def digest(self, *texts: bytes) -> bytes:
-        """The same for the same texts only, and without meaning for anybody else."""
+        """Return a keyed hash of the texts."""
         found = blake2b(key=self._secret, digest_size=32)
         for text in texts:
             found.update(b"%d:" % len(text) + text)
         return found.digest()
 
     def remembered(self, password: bytes, hashed: str) -> bool | None:
-        """What was found last time; None if that is not known any more."""
+        """Return the cached result of a check, or None if there is none."""
         question = self.digest(password, hashed.encode())
         return True if question in self._right else False if question in self._wrong else None
 
     async def check(self, password: bytes, hashed: str) -> bool:
-        """Whether it is the right one. Who asks what somebody before has asked has the same answer.
+        """Return whether the password is right. Requests with the same password share one result.
 
-        Nothing is done for those who give up while they wait for their turn.
+        A caller that is cancelled while it waits for the lock causes no check.
         """
-        await self._turn.acquire()
+        await self._lock.acquire()
         found = self.remembered(password, hashed)
         if found is not None:
-            self._turn.release()
+            self._lock.release()
             return found
         try:
             answer = _in_thread(password, hashed)
-        except RuntimeError:  # there is no thread to spare
-            self._turn.release()
+        except RuntimeError:  # The system could not start a thread.
+            self._lock.release()
             raise
         answer.add_done_callback(partial(self._answered, self.digest(password, hashed.encode())))
         return await asyncio.shield(answer)
@@ -65,11 +65,11 @@ class Passwords:
         if len(answers) >= REMEMBERED_MAX:
             del answers[next(iter(answers))]
         answers[question] = None
-        self._turn.release()
+        self._lock.release()
 
 
 def _in_thread(password: bytes, hashed: str) -> asyncio.Future[bool]:
-    """Ask in a thread that ends with the process: a hash may say that it wants hours."""
+    """Run the check in a daemon thread, because the cost factor of a hash may demand hours."""
     loop = asyncio.get_running_loop()
     answer: asyncio.Future[bool] = loop.create_future()
 
@@ -78,7 +78,7 @@ def _in_thread(password: bytes, hashed: str) -> asyncio.Future[bool]:
         try:
             is_right = _is_right(password, hashed)
         finally:
-            with suppress(RuntimeError):  # the loop was closed meanwhile
+            with suppress(RuntimeError):  # The loop was closed meanwhile.
                 loop.call_soon_threadsafe(answer.set_result, is_right)
 
     Thread(target=ask, name="password", daemon=True).start()
@@ -86,7 +86,7 @@ def _in_thread(password: bytes, hashed: str) -> asyncio.Future[bool]:
 
 
 def _is_right(password: bytes, hashed: str) -> bool:
-    """As Go's bcrypt: the version in the hash says nothing, and what is damaged fits no password."""
+    """Check as Go's bcrypt does: the version in the hash is ignored, and a damaged hash matches no password."""
     if not HASH.fullmatch(hashed):
         return False
     _, _, cost, rest = hashed.split("$")

@@ -1,4 +1,4 @@
-"""What the web station asks of the others; ``daemon/app.py`` hands the implementations in."""
+"""The interfaces that the web server needs of the other parts. ``daemon/app.py`` provides them."""
 
 from __future__ import annotations
 
@@ -15,37 +15,37 @@ from amfast.model.timestamp import Time
 
 
 class AlertSink(Protocol):
-    """Where the bodies of posted alerts go."""
+    """Takes the bodies of posted alerts."""
 
     def try_post(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts | None:
         """Store the valid alerts of a body. Raises BodyEmpty, BodyError and BodyInvalid, with nothing stored.
 
-        Some of what follows from them may be left to :meth:`catch_up`. None, with nothing stored, says that the
-        body needs :meth:`post_in_parts`.
+        Routing them may be left to :meth:`catch_up`. Returns None, with nothing stored, if the body needs
+        :meth:`post_in_parts`.
         """
         ...
 
     @property
     def is_behind(self) -> bool:
-        """Whether something that follows from what was posted is still to be done."""
+        """Whether posted alerts are still waiting to be routed."""
         ...
 
     async def catch_up(self) -> None:
-        """Do it. The event loop may go on meanwhile."""
+        """Route the alerts that are waiting, with pauses."""
         ...
 
     async def post_in_parts(self, body: bytes, resolve_timeout_ns: int) -> Sequence[PostedAlerts]:
-        """The same, for a large body: the event loop may go on meanwhile."""
+        """Store and route the alerts of a large body, with pauses."""
         ...
 
 
 ReceiverFilter: TypeAlias = Callable[[Collection[str]], bool]
-"""Whether any of the receivers named is wanted."""
+"""The filter returns whether any of the named receivers is wanted."""
 
 
 @dataclass(frozen=True, slots=True)
 class AlertFilter:
-    """Which of the alerts not yet over to list; ``takes_receivers`` is None when receivers do not matter."""
+    """Selects among the unresolved alerts. ``takes_receivers`` is None if receivers do not matter."""
 
     matchers: Sequence[Matcher] = ()
     active: bool = True
@@ -54,28 +54,28 @@ class AlertFilter:
     muted: bool = True
     takes_receivers: ReceiverFilter | None = None
     words: Sequence[str] = ()
-    """All of them are to be found in what an alert says: the values of its labels and annotations."""
+    """Each word has to occur in a value of the alert's labels or annotations."""
     group_id: str = ""
-    """Of the one group to list; empty for all."""
+    """If this is not empty, only the group with this id is listed."""
 
 
 class GroupPlace(NamedTuple):
-    """Where a group stands in the summary: the worst first, then the newest."""
+    """The sort key of a group in the summary: the worst first, then the newest."""
 
     quiet: int
-    """1 if no alert of it is active."""
+    """This is 1 if the group has no active alert."""
     mildness: int
     age_ns: int
     id: str
 
     def __str__(self) -> str:
-        """As clients see it, who give it back as it is."""
+        """Return the opaque cursor that clients send back."""
         return f"{self.quiet}.{-self.mildness}.{-self.age_ns}.{self.id}"
 
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """Which groups of the summary to show: so many, behind a place, each with so many of its alerts."""
+    """Selects ``limit`` groups of the summary after a cursor, each with its worst ``alerts``."""
 
     limit: int
     after: GroupPlace | None = None
@@ -84,7 +84,7 @@ class Page:
 
 @dataclass(frozen=True, slots=True)
 class LabelsAsked:
-    """Which labels to count: so many whose value has a part, of all names or of one."""
+    """Selects up to ``limit`` labels whose value contains ``part``, of one name or of all."""
 
     part: str
     name: str
@@ -92,7 +92,7 @@ class LabelsAsked:
 
 
 class AlertReader(Protocol):
-    """Listings as JSON in portions that are worked out as they are asked for, each within milliseconds."""
+    """Writes listings as JSON. Each portion is computed on demand, within milliseconds."""
 
     @property
     def is_loaded(self) -> bool:
@@ -110,7 +110,7 @@ class AlertReader(Protocol):
         ...
 
     async def tag(self, wanted: AlertFilter, *, in_groups: bool) -> str:
-        """Another text when the list of alerts, or of groups, says something else."""
+        """Return a text that changes whenever the list of alerts, or of groups, changes."""
         ...
 
     def alerts_state(self) -> object:
@@ -118,13 +118,13 @@ class AlertReader(Protocol):
         ...
 
     def note_announced(self, since_us: int) -> None:
-        """Hear that clients are told of what has changed up to this monotonic time."""
+        """Record that live clients have been sent the changes up to this monotonic time."""
         ...
 
     async def summary(
         self, wanted: AlertFilter, page: Page, query: str | None = None, *, is_live: bool = False
     ) -> bytes:
-        """The groups in short, as JSON. An answer to the same ``query`` may be given again while it is true."""
+        """Return the summary of groups as JSON. An answer to the same ``query`` may be reused while it is valid."""
         ...
 
     async def labels(self, wanted: AlertFilter, asked: LabelsAsked) -> bytes:
@@ -136,24 +136,24 @@ class AlertReader(Protocol):
         ...
 
     async def count(self) -> None:
-        """Be ready to be asked for metrics."""
+        """Count the alerts for the next scrape of the metrics."""
         ...
 
 
 class SilenceStore(Protocol):
-    """The silences."""
+    """Holds the silences."""
 
     @property
     def version(self) -> int:
-        """Grows with every change."""
+        """This number grows with every change."""
         ...
 
     def steady_until_ns(self) -> int:
-        """When the next one begins or ends by itself."""
+        """Return the time at which the next silence becomes active or expires."""
         ...
 
     def list(self) -> Iterable[Silence]:
-        """All of them, in the order they came."""
+        """Return all silences in the order of their arrival."""
         ...
 
     def get(self, silence_id: str) -> Silence | None: ...
@@ -167,13 +167,13 @@ class SilenceStore(Protocol):
         ...
 
     def settled(self) -> Awaitable[None] | None:
-        """Something to wait for until all changes so far are on disk; None if they are."""
+        """Return an awaitable that ends when all changes so far are on disk, or None if they are."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class ClusterStatus:
-    """``name`` is None without clustering; ``peers`` are (name, address), this node included."""
+    """The state of the cluster. ``name`` is None without one; ``peers`` are (name, address), with this node."""
 
     name: str | None
     status: Literal["ready", "settling", "disabled"]
@@ -182,21 +182,21 @@ class ClusterStatus:
 
 @dataclass(frozen=True, slots=True)
 class IntegrationStatus:
-    """One integration of a receiver, and how sending through it goes. Times are nanoseconds since 1970."""
+    """One integration of a receiver, and the state of its deliveries. Times are nanoseconds since 1970."""
 
     name: str
-    """``webhook``, ``email`` …"""
+    """The name is the kind of integration, such as ``webhook`` or ``email``."""
     index: int
-    """Among those of the receiver with this name."""
+    """The index counts the receiver's integrations of the same kind."""
     send_resolved: bool
     attempted_at_ns: int | None = None
-    """When the last attempt began; None if there was none."""
+    """The last attempt began at this time. It is None if there was no attempt."""
     took_ns: int | None = None
-    """None while there is no answer."""
+    """The last attempt took this long. It is None until the attempt has ended."""
     error: str = ""
-    """Why the last attempt failed; empty if it did not."""
+    """The last attempt failed with this error. It is empty if the attempt succeeded."""
     next_at_ns: int | None = None
-    """When it is tried again after a failure, if that is known."""
+    """The next retry is due at this time, if that is known."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -214,7 +214,7 @@ class RouteStatus:
 
 
 class StatusReader(Protocol):
-    """What the status page and the receiver list show."""
+    """Provides what the status page and the list of receivers show."""
 
     @property
     def uptime(self) -> Time:
@@ -228,11 +228,11 @@ class StatusReader(Protocol):
     def cluster(self) -> ClusterStatus: ...
 
     def receivers(self) -> Sequence[tuple[str, Labels]]:
-        """(name, labels) of every configured receiver in the order of the configuration."""
+        """Return the name and labels of every receiver, in the order of the configuration."""
         ...
 
     def integrations(self, receiver: str) -> Iterable[IntegrationStatus]:
-        """Those of a configured receiver, in their order."""
+        """Return the integrations of a configured receiver, in their order."""
         ...
 
     def routes(self, labels: Labels) -> RouteStatus:
@@ -245,11 +245,11 @@ class StatusReader(Protocol):
 
 
 Explain: TypeAlias = Callable[[Sequence[Matcher], int], Awaitable[tuple[int, Sequence[object]]]]
-"""How many alerts the matchers fit, and what is to be said of so many of them, each a JSON object."""
+"""The function returns how many alerts match, and the JSON explanations of up to a limit of them."""
 
 
 class HistoryReader(Protocol):
-    """What happened, and was kept."""
+    """Answers queries to the history."""
 
     async def answer(self, question: HistoryQuery, /) -> bytes:
         """A page of entries as JSON. Raises NoHistory and TooMuch."""
@@ -271,7 +271,7 @@ class Ports:
 
 @dataclass(frozen=True, slots=True)
 class BuildInfo:
-    """What the status API and ``build_info`` say about the program."""
+    """The facts about the program that the status API and ``build_info`` show."""
 
     version: str
     revision: str = ""
@@ -279,7 +279,7 @@ class BuildInfo:
     build_user: str = ""
     build_date: str = ""
     runtime: str = ""
-    """The runtime and its version, where the reference shows its Go version."""
+    """The runtime and its version stand where Alertmanager shows its Go version."""
     tags: str = "unknown"
     os: str = "linux"
     arch: str = "amd64"

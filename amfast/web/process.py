@@ -1,4 +1,4 @@
-"""What the system says of this process, under the names that all Prometheus clients use."""
+"""Reports the metrics of this process, under the names that all Prometheus clients use."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from amfast.model.metric import Family, single
 
 _PROC: Final = Path("/proc")
 _UNLIMITED: Final = 2**64 - 1
-"""What the other clients show where there is no limit."""
+"""Other Prometheus clients show this value where there is no limit."""
 # Fields of /proc/self/stat behind the name of the program, which may hold spaces (proc(5)).
 _USER, _SYSTEM, _START, _VIRTUAL, _RESIDENT = 11, 12, 19, 20, 21
 
 
 class Process:
-    """This process. Where the system has no ``/proc``, nothing is known of it."""
+    """Reads the metrics of this process from ``/proc``. A system without it has none."""
 
     def __init__(self) -> None:
         self._ticks = os.sysconf("SC_CLK_TCK")
         self.started_ns = 0
-        """When it was started, as wall time."""
+        """The process was started at this wall time."""
         with contextlib.suppress(OSError):
             lines = (_PROC / "stat").read_text().splitlines()
             booted_s = next(int(line.split()[1]) for line in lines if line.startswith("btime "))
@@ -67,7 +67,7 @@ def _own() -> list[str]:
 
 
 def _traffic() -> Iterator[Family]:
-    """Of all processes that share this one's network: the system counts no others apart."""
+    """Yield the traffic of the whole network namespace, because the system does not count it by process."""
     lines = [line.split() for line in (_PROC / "self/net/netstat").read_text().splitlines()]
     names, values = (line for line in lines if line[0] == "IpExt:")
     counted = dict(zip(names, values, strict=True))

@@ -1,8 +1,7 @@
-"""What comes in on a connection: bytes in, whole requests and refusals out.
+"""Parses the bytes of a connection into whole requests and refusals.
 
-The parser is llhttp through ``httptools``. A head that it has parsed before is not parsed again: see
-:mod:`amfast._ext.http.request_heads`. The body behind such a head lands where the handler looks at it,
-without a copy.
+The parser is llhttp, through ``httptools``. A head that it has parsed before is not parsed again
+(:mod:`amfast._ext.http.request_heads`), and the body after such a head reaches the handler without a copy.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from amfast.web.message import Handler, Request, Response, Target, parse_target,
 from amfast.web.server_context import ServerContext
 
 _FRAMING_RATIO: Final = 16
-"""Bytes of chunk framing tolerated for each byte of body."""
+"""Each byte of a body may come with this many bytes of chunk framing."""
 _BIG_BODY: Final = Response(
     413,
     b"413 Request Entity Too Large: a body has at most %d MiB" % (bounds.BODY_BYTES_MAX >> 20),
@@ -30,11 +29,11 @@ _ROOM_BYTES_MIN: Final = 4096
 
 
 Known: TypeAlias = tuple[str, Target, list[tuple[bytes, bytes]], dict[bool, Handler]]
-"""What a remembered head means: method, target, headers, and who answers by whether there is a body."""
+"""A known head stands for a method, a target, headers, and the handlers for requests with and without a body."""
 
 
 class RequestReader(asyncio.BufferedProtocol):
-    """The half of a connection that reads. The other half is called with every request and refusal."""
+    """The reading half of a connection. Its subclass gets every request and refusal, and writes the responses."""
 
     __slots__ = (
         "_answers",
@@ -75,25 +74,25 @@ class RequestReader(asyncio.BufferedProtocol):
         self._headers: list[tuple[bytes, bytes]] = []
         self._body: bytes | bytearray = b""
         self._body_framing = b""
-        """How the body after an offer to upgrade is framed, as header lines; empty for every other request."""
+        """After an offer to upgrade, these header lines frame the body. They are empty for every other request."""
         self._begin_message()
         self._io.in_message = False
 
-    # The other half
+    # Methods of the writing half
 
     def _take(self, item: Request | Response) -> None:
-        """Deal with a request, or with the answer that refuses one; the body is the handler's only until then."""
+        """Handle a request or send a refusal. The memory of the body is valid only during this call."""
         raise NotImplementedError
 
     def _refuse(self, response: Response) -> None:
-        """Answer in turn with an error, hear nothing more, and end."""
+        """Send an error after the pending responses, ignore further input, and close."""
         raise NotImplementedError
 
     def _owe_continue(self) -> None:
-        """Say that the body may come."""
+        """Send ``100 Continue`` after the pending responses."""
         raise NotImplementedError
 
-    # Heads that are known
+    # Known heads
 
     def on_partial_body(self, meaning: Known, start: int, end: int, whole: int) -> None:
         self._begin_message()
@@ -141,9 +140,9 @@ class RequestReader(asyncio.BufferedProtocol):
             self._context.take_back(buffer.data)
 
     def _learn(self, pad: bytearray, start: int, end: int) -> int:
-        """Have the head at ``start`` parsed by itself and remember what it meant; where to go on.
+        """Parse the head at ``start`` on its own and remember its meaning. Returns the position to continue at.
 
-        It is remembered only if llhttp found its end just where we did, and just the number that we saw in it.
+        The head is remembered only if llhttp agrees on where it ends and on its ``Content-Length``.
         """
         heads = self._context.heads
         pieces = heads.cut(pad, start, end)
@@ -163,7 +162,7 @@ class RequestReader(asyncio.BufferedProtocol):
                 self._io.last_head = heads.learn(before, after, known)
         return head_end
 
-    # Everything else
+    # Unknown heads
 
     def on_unknown(self, pad: bytearray, start: int, end: int) -> int:
         if not self._io.in_message:
@@ -192,9 +191,9 @@ class RequestReader(asyncio.BufferedProtocol):
             data = rest
 
     def _pass_over_upgrade(self) -> None:
-        """Nothing is upgraded here: read on as HTTP/1.1 with a new parser.
+        """Decline an upgrade, and continue as HTTP/1.1 with a new parser.
 
-        The old one stopped before the body, if there is one, so the new one is told how that is framed.
+        The old parser has stopped before the body, so the new one is first fed a head with the same framing.
         """
         self._parser = httptools.HttpRequestParser(self)
         if self._body_framing and not self._io.ignores_input:
@@ -202,7 +201,7 @@ class RequestReader(asyncio.BufferedProtocol):
             self._parser.feed_data(b"POST / HTTP/1.1\r\n" + self._body_framing + b"\r\n")
             self._replaying = False
 
-    # What the parser calls
+    # Callbacks of the parser
 
     def on_message_begin(self) -> None:
         if self._io.ignores_input or self._replaying:
@@ -216,7 +215,7 @@ class RequestReader(asyncio.BufferedProtocol):
 
     def on_header(self, name: bytes, value: bytes) -> None:
         if self._headers_done or self._io.ignores_input or self._replaying:
-            return  # a trailer, or nothing counts any more
+            return  # The header is a trailer, or input is being ignored.
         if len(self._headers) >= bounds.HEADER_COUNT_MAX:
             self._refuse(refusal(431))
             return
@@ -292,7 +291,7 @@ class RequestReader(asyncio.BufferedProtocol):
         self._io.ignores_input = not self._keep_alive
         self._take(request)
 
-    # What is held
+    # State and memory of a request
 
     def _begin_message(self) -> None:
         self._io.in_message = True
@@ -320,7 +319,7 @@ class RequestReader(asyncio.BufferedProtocol):
             self._owe_continue()
 
     def _hold(self, body_bytes: int) -> bool:
-        """Count what came of a body, and refuse what is too much; whether it may be kept."""
+        """Count received bytes of a body and refuse the request above the limits. Returns whether they may be kept."""
         self._body_bytes += body_bytes
         self._held_bytes += body_bytes
         self._context.bodies_bytes += body_bytes
@@ -336,7 +335,7 @@ class RequestReader(asyncio.BufferedProtocol):
 
 
 class BodyBuffer:
-    """A body of known size on its way into a buffer."""
+    """Collects a body of known size."""
 
     __slots__ = ("data", "end", "is_lent", "known", "start", "whole")
 
@@ -346,13 +345,13 @@ class BodyBuffer:
         self.known = known
         self.data = data
         self.start = start
-        """Where the body begins, where what is there of it ends, and where the whole of it will."""
+        """In ``data``, the body begins at ``start``, is received up to ``end``, and is complete at ``whole``."""
         self.end = end
         self.whole = whole
         self.is_lent = is_lent
 
     def room(self) -> memoryview:
-        """Where the next bytes of it go. The buffer grows with what came, not with what was announced.
+        """Return the place for the next bytes. The buffer grows with what was received, not with what was announced.
 
         Thousands of connections may have announced a body and sent a byte of it.
         """

@@ -1,4 +1,4 @@
-"""Paths outside version 2 of the API: which handler, which redirect, which error.
+"""Finds the handler, redirect or error for paths outside version 2 of the API.
 
 See docs/alertmanager/api.md, Paths outside the API.
 """
@@ -29,7 +29,7 @@ class Route(NamedTuple):
     pattern: str
     handler: Handler
     label: str
-    """What the metrics call it."""
+    """The metrics name the route by this label."""
 
 
 class Match(NamedTuple):
@@ -139,8 +139,8 @@ def clean_path(path: str) -> str:
 
 
 def redirect(status: int, location: str, method: str) -> Response:
-    """Send the client elsewhere, with a page for people when it asked for one."""
-    location = quote(location, safe=_LOCATION_SAFE)  # an unescaped path may hold line ends
+    """Return a redirect, with a short HTML page for the methods that expect one."""
+    location = quote(location, safe=_LOCATION_SAFE)  # An unescaped path may contain line breaks.
     headers: tuple[tuple[str, str], ...] = (("Location", location),)
     if method not in ("GET", "HEAD"):
         return Response(status, b"", headers)

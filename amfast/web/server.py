@@ -1,4 +1,4 @@
-"""The HTTP server: listen, watch over the connections, and drain at the end."""
+"""The HTTP server, which listens, enforces the timeouts of its connections, and drains them at the end."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ class Server:
     def __init__(
         self, handler: Handler, *, clock: Clock, log: logging.Logger, settings: Settings | None = None
     ) -> None:
-        """``settings`` are those of protection, if there are any; passwords are the handler's business."""
+        """``settings`` are those of ``--web.config.file``, if any. Passwords are checked by the handler."""
         self._context = ServerContext(handler, clock, log, settings)
         self._clock = clock
         self._log = log
         self.has_tls = settings is not None and settings.has_tls
         self.addresses: list[str] = []
-        """Where it listens, as one says it."""
+        """The server listens on these addresses, which are formatted for the log."""
         self._listeners: list[asyncio.Server | TlsListener] = []
         self._check_timer: Timer | None = None
         self._all_closed: asyncio.Event | None = None
@@ -104,7 +104,7 @@ class Server:
         self._check_timer = self._clock.call_later(CHECK_INTERVAL_S, self._check)
 
     def _drain(self) -> None:
-        """Close what became idle and look again shortly, until no connection is left."""
+        """Close idle connections, and repeat that shortly until none is left."""
         now_us = self._clock.monotonic_us()
         for connection in tuple(self._context.connections):
             attempt(connection.drain)

@@ -1,4 +1,4 @@
-"""What the connections of one server have in common."""
+"""The state that the connections of one server share."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from amfast.web.settings import Settings
 
 
 class Open(Protocol):
-    """A connection, as the server deals with it."""
+    """A connection as the server sees it."""
 
     def check(self, now_us: int) -> None:
-        """Look whether the peer takes too long over what it is doing."""
+        """Enforce the timeouts."""
 
     def drain(self) -> None:
-        """Close when the request under way is answered, at once without one."""
+        """Close after the current response, or at once if there is none."""
 
     def abort(self) -> None:
         """Close at once."""
 
 
 class ServerContext(ServerShared):
-    """The handler and the clock, and what all connections hold together."""
+    """Holds the handler, the clock and the open connections, and counts the memory of their bodies."""
 
     __slots__ = ("answer_heads", "bodies_bytes", "clock", "connections", "handler", "log", "settings")
 

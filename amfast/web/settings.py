@@ -1,4 +1,4 @@
-"""What the file of ``--web.config.file`` says at the moment."""
+"""Keeps the current settings of ``--web.config.file``."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ _WHAT: Final = "the file of --web.config.file"
 
 
 class Settings:
-    """The settings in force. The file and those that it names are read again whenever somebody asks.
+    """The settings in force. The file and the files that it names are read again at each check.
 
-    While they are of no use, what was in force stays so: who wanted protection is never without, and a slip of the
-    pen does not turn alerts away.
+    While they are invalid, the previous settings stay in force. So a typo neither removes protection nor turns alerts
+    away.
     """
 
     def __init__(self, path: str, log: logging.Logger) -> None:
-        """Raises AmfastError, with a line for each thing that is wrong."""
+        """Read the settings. Raises AmfastError, with a line for each mistake."""
         self._path = Path(path)
         self._log = log
         self._complaint = ""
         self._certificates: RenewedContext | None = None
         self.version = 0
-        """Another one whenever something else is in force."""
+        """This number changes whenever other settings come into force."""
         self._data = read_bytes(path, _WHAT)
         self.config = self._parse(self._data)
         self.tls = self.config.tls
@@ -43,7 +43,7 @@ class Settings:
         return self._certificates is not None
 
     def look(self) -> None:
-        """Take over what has changed."""
+        """Read the files again, and apply what has changed."""
         try:
             data = read_bytes(self._path, _WHAT)
             if data != self._data:
@@ -58,14 +58,14 @@ class Settings:
             self._complaint = ""
 
     def context(self) -> ssl.SSLContext:
-        """For the next connection."""
+        """Return the TLS context for the next connection."""
         self.look()
         if self._certificates is None:
             raise RuntimeError("this server does not speak TLS")
         return self._certificates.last
 
     def takes(self, connection: ssl.SSLObject) -> bool:
-        """Whether the certificate of a client has one of the names that are let in, if there are any."""
+        """Return whether a client's certificate has one of the allowed names, if any are configured."""
         allowed = self.tls.client_allowed_sans
         return allowed is None or not subject_names(connection).isdisjoint(allowed)
 

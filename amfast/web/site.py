@@ -1,4 +1,4 @@
-"""The whole of what is served, put together from its parts; the only module that knows them all."""
+"""Puts together everything that the server serves. No other module knows all handlers."""
 
 from __future__ import annotations
 
@@ -33,7 +33,10 @@ from amfast.web.v2 import API_PATH, V2, is_endless, is_summary
 
 @dataclass(frozen=True, slots=True)
 class SiteOptions:
-    """``route_prefix`` is ``/`` or begins with a slash and ends without; no ``timeout_ns`` means none."""
+    """The options of the site. ``route_prefix`` begins with a slash, and ends without one unless it is ``/``.
+
+    Without ``timeout_ns``, requests have no time limit.
+    """
 
     build: BuildInfo
     route_prefix: str = "/"
@@ -45,9 +48,9 @@ class SiteOptions:
 
 
 class Site:
-    """Answers every request; :meth:`handle` is the handler of the server.
+    """Answers every request. :meth:`handle` is the handler of the server.
 
-    ``stopwatch_ns`` measures how long that takes: the clock of an event loop may stand still meanwhile.
+    ``stopwatch_ns`` measures durations, because the clock of an event loop may stand still during a callback.
     """
 
     def __init__(
@@ -104,7 +107,7 @@ class Site:
         return answer(request)
 
     def _find(self, request: Request) -> Handler:
-        """Who answers all requests that have this one's head, and a body or none as it has."""
+        """Return the handler for all requests that have the same head and likewise have or lack a body."""
         if (refuse := self._origin_check.refusing(request)) is not None:
             return refuse
         raw_path = request.target.raw_path
@@ -128,7 +131,7 @@ class Site:
         yield from self._http.metrics()
 
     def _redirected(self, request: Request) -> Response | None:
-        """Where the multiplexer in front sends a path that is not clean, or the API's without its slash.
+        """Redirect an unclean path, or the API's path without its slash, as Go's multiplexer does.
 
         Go escapes the escapes of such a path once more.
         """

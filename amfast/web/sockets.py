@@ -1,4 +1,4 @@
-"""The sockets on which the server listens: bound to an address, or handed over by systemd."""
+"""Opens the sockets on which the server listens, or takes them over from systemd."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from amfast.model.errors import AmfastError
 
 _PORT_MAX: Final = 65_535
 BACKLOG: Final = 1024
-"""Connections that may wait to be accepted."""
+"""This many connections may wait to be accepted."""
 _KEEP_ALIVE: Final = {"TCP_KEEPIDLE": 60, "TCP_KEEPINTVL": 15, "TCP_KEEPCNT": 9}
-"""Seconds of silence before the system asks whether the other side is still there, seconds between, and how often."""
+"""TCP probes an idle connection after 60 s, and then every 15 s."""
 _FIRST_INHERITED: Final = 3
-"""``SD_LISTEN_FDS_START`` of sd_listen_fds(3)."""
+"""This is ``SD_LISTEN_FDS_START`` of sd_listen_fds(3)."""
 _INTERNET: Final = (socket.AF_INET, socket.AF_INET6)
 _VSOCK: Final = "vsock://"
 _NOT_THERE: Final = frozenset((errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT))
-"""What binding says on a machine without addresses of the family."""
+"""Binding fails with these errors on a machine that has no addresses of the family."""
 
 
 def split_address(text: str) -> tuple[str | None, int]:
-    """``host:port`` taken apart; without a host (``:9093``) None, which stands for every address of the machine.
+    """Split ``host:port``. Without a host, as in ``:9093``, the host is None and stands for every address.
 
     An IPv6 address stands in brackets. Raises AmfastError.
     """
@@ -68,17 +68,17 @@ async def bound(address: str) -> list[socket.socket]:
 
 
 async def _look_up(host: str | None, port: int) -> list[Any]:
-    """The addresses as :func:`socket.getaddrinfo` gives them; a thread is asked for names only."""
+    """Return the addresses from :func:`socket.getaddrinfo`. Only names are resolved in a thread."""
     with suppress(socket.gaierror):
         flags = socket.AI_PASSIVE | socket.AI_NUMERICHOST
-        # Bytes, because Python raises UnicodeError for a text that is not a valid name.
+        # The host is passed as bytes, because Python raises UnicodeError for a text that is not a valid name.
         number = host.encode("ascii", "replace") if host else None
         return socket.getaddrinfo(number, port, type=socket.SOCK_STREAM, flags=flags)
     loop = asyncio.get_running_loop()
     return await loop.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE)
 
 
-def _bound(family: int, where: Any) -> socket.socket:  # noqa: ANN401 - as the family has it
+def _bound(family: int, where: Any) -> socket.socket:  # noqa: ANN401 - it depends on the family
     sock = socket.socket(family, socket.SOCK_STREAM)
     try:
         if family in _INTERNET:
@@ -93,7 +93,7 @@ def _bound(family: int, where: Any) -> socket.socket:  # noqa: ANN401 - as the f
 
 
 def keep_alive(sock: socket.socket) -> None:
-    """Have the connections of a socket end when the other side has gone without a word."""
+    """Enable TCP keep-alive for the connections of a socket, so that they end when a peer vanishes."""
     if sock.family in _INTERNET:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         for name, value in _KEEP_ALIVE.items():
@@ -102,7 +102,7 @@ def keep_alive(sock: socket.socket) -> None:
 
 
 def inherited(environment: MutableMapping[str, str]) -> list[socket.socket]:
-    """The sockets that systemd has opened for this process (sd_listen_fds(3)), which nobody inherits from us.
+    """Return the sockets that systemd has opened (sd_listen_fds(3)). Child processes do not inherit them.
 
     Raises AmfastError when there are none, or one is of another kind.
     """
@@ -126,25 +126,25 @@ def inherited(environment: MutableMapping[str, str]) -> list[socket.socket]:
 
 
 def port_of(sock: socket.socket) -> int:
-    """Its port, 0 for a socket that has none."""
+    """Return the port of a socket, or 0 if it has none."""
     where = sock.getsockname()
     return int(where[1]) if isinstance(where, tuple) else 0
 
 
 def name_of(sock: socket.socket) -> str:
-    """Where it listens: host and port, or a file."""
+    """Return the address of a socket, as host and port or as a file name."""
     where = sock.getsockname()
     return format_address(where) if isinstance(where, tuple) else os.fsdecode(where)
 
 
 def format_address(where: tuple[Any, ...]) -> str:
-    """Host and port of an address, as one writes them."""
+    """Format an address as ``host:port``."""
     host = str(where[0]).partition("%")[0]
     return f"[{host}]:{where[1]}" if ":" in host else f"{host}:{where[1]}"
 
 
 def why(error: OSError) -> str:
-    """What stands against listening, and what to do."""
+    """Explain why listening failed, and what to do about it."""
     if error.errno == errno.EADDRINUSE:
         return "the port is in use by another program; stop it or choose another port"
     if error.errno == errno.EADDRNOTAVAIL:

@@ -1,4 +1,4 @@
-"""An answer that is sent in parts, each made when the client has taken most of those before it."""
+"""Streams a response in parts, each of which is made when the client has read most of the earlier ones."""
 
 from __future__ import annotations
 
@@ -12,59 +12,59 @@ from amfast.runtime.clock import Clock, Timer
 from amfast.web.message import Response
 
 _RESET: Final = struct.pack("ii", 1, 0)
-"""To linger for no time is to be reset."""
+"""With a linger time of zero, closing a socket resets the connection."""
 SENT_BYTES: Final = 64 * 1024
-"""Less waits for more: each write is a call to the system, and packets of their own."""
+"""Parts are collected up to this size, because each write costs a system call and its own packets."""
 
 
 class Feed:
-    """Parts that come when something happens, until the server or the client goes.
+    """Supplies parts as events happen, until the server or the client ends the stream.
 
-    ``closed`` is called when no more are wanted.
+    ``closed`` is called when the stream has ended.
     """
 
     def __init__(self, first: bytes, closed: Callable[[Feed], None]) -> None:
         self._waiting = [first]
         self._closed = closed
         self._has_ended = False
-        self._has_news = asyncio.Event()
+        self._has_more = asyncio.Event()
 
     def __iter__(self) -> Feed:
         return self
 
     def __next__(self) -> bytes:
-        """What came since; nothing if there is nothing yet."""
+        """Return the parts that were added since the last call, which may be none."""
         if self._has_ended:
             raise StopIteration
         taken = b"".join(self._waiting)
         self._waiting.clear()
-        self._has_news.clear()
+        self._has_more.clear()
         return taken
 
     def put(self, part: bytes) -> None:
-        """Add a part. A client that does not read gets each only once, when it reads on."""
+        """Add a part. A client that is not reading gets each distinct part only once."""
         if part not in self._waiting:
             self._waiting.append(part)
-        self._has_news.set()
+        self._has_more.set()
 
     def end(self) -> None:
-        """Let this be all, so that the answer has an end."""
+        """End the feed, so that the response can finish."""
         self._has_ended = True
-        self._has_news.set()
+        self._has_more.set()
 
     async def wait(self) -> None:
         """Return when there is another part, or the feed has ended."""
-        await self._has_news.wait()
+        await self._has_more.wait()
 
     def close(self) -> None:
         self._closed(self)
 
 
 class Stream:
-    """Sends the parts of one answer; between two of them the event loop does what else there is.
+    """Sends the parts of one response, with pauses between them.
 
-    ``done`` is called once all is handed over to the transport. When a part cannot be made, or the answer takes too
-    long, the connection is cut: an answer that lacks its end must not look whole.
+    ``done`` is called once the transport has all of it. If making a part fails or the response takes too long, the
+    connection is reset, so that a truncated response does not look complete.
     """
 
     def __init__(
@@ -91,7 +91,7 @@ class Stream:
         self._held_bytes = 0
 
     def start(self, head: bytes, clock: Clock) -> None:
-        """Send the head and the first part. Raises whatever the making of the first part raises."""
+        """Begin to send. The first part is made at once, so that its error reaches the caller before any output."""
         part = next(self._parts, None)
         if self._response.seconds_left is not None:
             self._timer = clock.call_later(self._response.seconds_left, lambda: cut(self._transport))
@@ -107,7 +107,7 @@ class Stream:
         self._is_writable.set()
 
     def drain(self) -> None:
-        """Come to an end, if there would be none otherwise."""
+        """End a response that would otherwise go on for ever."""
         if isinstance(self._parts, Feed):
             self._parts.end()
 
@@ -164,7 +164,7 @@ class Stream:
 
 
 def cut(transport: asyncio.Transport) -> None:
-    """End a connection so that its client notices: to HTTP/1.0 an orderly end is the end of the answer."""
+    """Reset a connection, because an HTTP/1.0 client would take an orderly close for the end of the response."""
     sock = transport.get_extra_info("socket")
     if sock is not None and not transport.is_closing():
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _RESET)
@@ -172,7 +172,7 @@ def cut(transport: asyncio.Transport) -> None:
 
 
 def close_parts(parts: Iterator[bytes]) -> None:
-    """Tell a generator, or whatever else can be closed, that no more of it is wanted."""
+    """Close a generator, or any other source of parts that can be closed."""
     close = getattr(parts, "close", None)
     if close is not None:
         close()

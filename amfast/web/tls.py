@@ -1,4 +1,4 @@
-"""Connections over TLS: each is accepted with the certificates of that moment."""
+"""Accepts TLS connections, each with the certificates that are current at that moment."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from amfast.web.sockets import BACKLOG, format_address
 
 HANDSHAKE_TIMEOUT_S: Final = 10.0
 _ACCEPTED_MAX: Final = 64
-"""Connections taken at once, before others have their turn."""
+"""One callback accepts at most this many connections, so that other work can run."""
 _PAUSE_S: Final = 1.0
-"""Until the next try, when there are too many open files."""
+"""When there are too many open files, accepting is retried after this time."""
 _HANDSHAKE: Final = b"\x16"
-"""With this begins what a client of TLS says."""
+"""A TLS client's first byte is this record type."""
 _NOT_TLS: Final = b"HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"
 _WRONG_NAME: Final = TlsError("this node", "the peer's certificate has none of client_allowed_sans")
 
@@ -38,12 +38,12 @@ class TlsListener:
         self._is_open = True
 
     async def start_serving(self) -> None:
-        """Begin."""
+        """Begin to accept connections."""
         self._socket.listen(BACKLOG)
         self._go_on()
 
     def close(self) -> None:
-        """Accept nothing more, and let go who has not shown yet what it wants."""
+        """Stop accepting, and close the connections that have not finished their handshake."""
         if self._is_open:
             self._is_open = False
             asyncio.get_running_loop().remove_reader(self._socket)
@@ -72,8 +72,8 @@ class TlsListener:
             self._greeted.add(task)
             task.add_done_callback(self._greeted.discard)
 
-    async def _greet(self, accepted: socket.socket, address: Any) -> None:  # noqa: ANN401 - as the family has it
-        """Shake hands. What becomes of the connection then is its own business."""
+    async def _greet(self, accepted: socket.socket, address: Any) -> None:  # noqa: ANN401 - it depends on the family
+        """Perform the handshake, after which the connection manages itself."""
         loop = asyncio.get_running_loop()
         is_handed_over = False
         connection = TlsConnection(self, accepted, address)
@@ -91,32 +91,32 @@ class TlsListener:
             elif first:
                 accepted.send(_NOT_TLS)
         except ssl.SSLError as error:
-            self.tell(refusal_of(error), address)
+            self.log_refusal(refusal_of(error), address)
         except OSError:
-            pass  # it has gone, or takes too long
+            pass  # The client has gone, or takes too long.
         finally:
             if not is_handed_over:
                 accepted.close()
                 connection.abandon()
 
     def takes(self, connection: ssl.SSLObject) -> bool:
-        """Whether the certificate of a client has one of the names that are let in, if there are any."""
+        """Return whether a client's certificate has one of the allowed names, if any are configured."""
         return self._settings.takes(connection)
 
-    def tell(self, refusal: TlsError, address: Any) -> None:  # noqa: ANN401 - as the family has it
-        """Have the log say who was refused."""
+    def log_refusal(self, refusal: TlsError, address: Any) -> None:  # noqa: ANN401 - it depends on the family
+        """Log a refused handshake."""
         has_port = isinstance(address, tuple)
         where = format_address(address) if has_port else "a local process"
         self._refusals.accepted(refusal, str(address[0]) if has_port else "", where)
 
     @property
     def context(self) -> ServerContext:
-        """What its connections have in common."""
+        """The state that the listener's connections share."""
         return self._context
 
 
 class _Gone(asyncio.Transport):
-    """Stands for a transport that has been closed, for an answer that is still under way."""
+    """Replaces a closed transport while a response is still being made."""
 
     def __init__(self) -> None:
         super().__init__({})
@@ -131,10 +131,10 @@ class _Gone(asyncio.Transport):
         return 0
 
     def write(self, data: bytes | bytearray | memoryview) -> None:
-        """Nobody reads it."""
+        """Discard the data."""
 
     def abort(self) -> None:
-        """It is over already."""
+        """Do nothing, because the connection is closed already."""
 
 
 _GONE: Final = _Gone()
@@ -156,31 +156,31 @@ class TlsConnection(Connection):
         self._is_made = True
         super().connection_made(transport)
         if not self._listener.takes(transport.get_extra_info("ssl_object")):
-            self._listener.tell(_WRONG_NAME, self._address)
+            self._listener.log_refusal(_WRONG_NAME, self._address)
             self._io.ignores_input = True
             self.abort()
 
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
-        # uvloop's transport refers back to us for ever, and holds a buffer of 256 KiB.
+        # uvloop's transport refers back to this object for ever, and holds a buffer of 256 KiB.
         self._transport = _GONE
 
     def abandon(self) -> None:
-        """Hear that the handshake has failed, after which nobody calls :meth:`connection_lost`."""
+        """Clean up after a failed handshake, after which nobody calls :meth:`connection_lost`."""
         if not self._is_made:
             self._io.close()
-            del self._parser  # it refers back to us
+            del self._parser  # The parser refers back to this object.
 
     def _end(self) -> None:
-        """Close without waiting for the last word of the other side, which may not listen until it asks again."""
+        """Close without waiting for the peer's close_notify, as it may not read until its next request."""
         super()._end()
         if not self._refused:
-            with suppress(OSError):  # it is closed already
+            with suppress(OSError):  # The socket may be closed already.
                 self._accepted.shutdown(socket.SHUT_RD)
 
 
 async def _first_byte(sock: socket.socket) -> bytes:
-    """What the other side begins with, which stays there to be read; nothing if it has gone."""
+    """Peek at the peer's first byte. Returns an empty value if the peer has gone."""
     loop = asyncio.get_running_loop()
     while True:
         with suppress(BlockingIOError):

@@ -1,4 +1,4 @@
-"""Spans of requests, while a configuration wants traces."""
+"""Wraps requests in spans while tracing is configured."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ _SERVER_ERROR: Final = 500
 
 
 def traced(handler: Handler, tracing: Tracing) -> Handler:
-    """The handler, in a span while there is a tracer; it then always answers by a task, in which the span stands."""
+    """Wrap a handler in a span while there is a tracer. It then always runs in a task, which holds the span."""
 
     async def in_span(request: Request) -> Response:
-        said: dict[str, Attribute] = {
+        attributes: dict[str, Attribute] = {
             "http.request.method": request.method,
             "url.path": request.target.raw_path,
             "url.scheme": "http",
@@ -25,9 +25,9 @@ def traced(handler: Handler, tracing: Tracing) -> Handler:
         caller = {name.decode("latin-1"): value.decode("latin-1") for name, value in request.headers}
         for attribute, header in (("server.address", "host"), ("user_agent.original", "user-agent")):
             if header in caller:
-                said[attribute] = caller[header]
+                attributes[attribute] = caller[header]
         name = f"{request.method} {request.target.raw_path}"
-        with tracing.span(name, said, kind="server", caller=caller) as span:
+        with tracing.span(name, attributes, kind="server", caller=caller) as span:
             result = handler(request)
             response = result if isinstance(result, Response) else await result
             span.set("http.response.status_code", response.status)
@@ -36,7 +36,7 @@ def traced(handler: Handler, tracing: Tracing) -> Handler:
             return response
 
     def with_own_body(request: Request) -> Awaitable[Response]:
-        request.body = bytes(request.body)  # where it landed the next one lands
+        request.body = bytes(request.body)  # The next read overwrites the buffer.
         return in_span(request)
 
     return Traced(handler, tracing, with_own_body)

@@ -1,4 +1,4 @@
-"""Which texts count as a URI or a UUID: the two formats that the API checks.
+"""Checks the two string formats of the API: URI and UUID.
 
 A generator URL is taken when Go's ``url.ParseRequestURI`` takes it, which is not what RFC 3986 says.
 """
@@ -22,7 +22,7 @@ _BRACED_LENGTH, _URN = 38, "urn:uuid:"
 
 
 def is_uuid(text: str) -> bool:
-    """A UUID with or without hyphens, in any two characters such as braces, or as a URN."""
+    """Return whether a text is a UUID: with or without hyphens, between any two characters, or as a URN."""
     if len(text) == _BRACED_LENGTH:
         return _UUID.fullmatch(text[1:-1]) is not None
     if text[: len(_URN)].lower() == _URN:
@@ -31,7 +31,7 @@ def is_uuid(text: str) -> bool:
 
 
 def is_request_uri(text: str) -> bool:
-    """An absolute URI, or a path that starts with a slash."""
+    """Return whether a text is an absolute URI, or a path that starts with a slash."""
     text = text.partition("#")[0]
     if text == "*":
         return True
@@ -41,7 +41,7 @@ def is_request_uri(text: str) -> bool:
     rest = text[scheme.end() :] if scheme else text
     rest = rest.partition("?")[0]
     if not rest.startswith("/"):
-        return scheme is not None  # mailto:somebody
+        return scheme is not None  # An example is mailto:somebody.
     if scheme and rest.startswith("//"):
         authority, slash, path = rest[2:].partition("/")
         return _is_authority(authority) and _BROKEN_ESCAPE.search(slash + path) is None

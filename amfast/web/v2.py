@@ -1,4 +1,4 @@
-"""Version 2 of the API: paths to operations, and everything that is the same for all of them."""
+"""Maps the paths of API version 2 to operations, and does what all operations have in common."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ class V2:
         }
 
     def find(self, request: Request, raw_path: str) -> Operation:
-        """Who answers requests with this one's head, and a body or none as it has.
+        """Return the operation for all requests that have the same head and likewise have or lack a body.
 
         ``raw_path`` is the path as it was sent, without the prefix.
         """
@@ -106,17 +106,17 @@ class V2:
 
 
 def is_endless(raw_path: str) -> bool:
-    """Whether answers to a GET of this path go on until somebody leaves, which no limit may be set to."""
+    """Return whether a GET of this path streams until one side leaves, so that no limit may apply."""
     return raw_path.rstrip("/") == EVENTS_PATH
 
 
 def is_summary(raw_path: str) -> bool:
-    """Whether all who ask for this path at one time mostly get the same answer, which is made once."""
+    """Return whether concurrent requests for this path mostly share one response."""
     return raw_path.rstrip("/") == _SUMMARY_PATH
 
 
 def _refusing(refused: RequestRefused) -> Operation:
-    refused.__traceback__ = None  # it holds on to the request
+    refused.__traceback__ = None  # The traceback would keep the request alive.
     return lambda _request: refused.response()
 
 
@@ -136,7 +136,7 @@ async def _finish(awaitable: Awaitable[Response], headers: Headers) -> Response:
 
 
 def _escaped(raw_path: str) -> str:
-    """The path in the one spelling that Go gives an escaped path that is not escaped as it would do it."""
+    """Return the path as Go re-escapes a path whose escapes are not the ones that Go would choose."""
     decoded = unquote(raw_path, errors="surrogateescape")
     if _is_valid_encoding(raw_path):
         return raw_path

@@ -55,7 +55,7 @@ def test_a_node_tells_systemd_that_it_is_up_that_it_lives_and_that_it_ends(tmp_p
 def test_an_abstract_address_is_one(tmp_path: Path) -> None:
     name = f"amfast-{tmp_path.name}-{os.getpid()}"
     with listening("\0" + name) as heard:
-        Systemd({"NOTIFY_SOCKET": "@" + name}).tell("READY=1")
+        Systemd({"NOTIFY_SOCKET": "@" + name}).notify("READY=1")
         assert heard.recv(100) == b"READY=1"
 
 
@@ -63,9 +63,9 @@ def test_an_abstract_address_is_one(tmp_path: Path) -> None:
     "environment", [{}, {"WATCHDOG_USEC": "1000", "WATCHDOG_PID": "1"}, {"WATCHDOG_USEC": "soon"}]
 )
 def test_who_is_not_watched_shows_no_life(environment: dict[str, str]) -> None:
-    asyncio.run(Systemd(environment).show_life())
+    asyncio.run(Systemd(environment).feed_watchdog())
 
 
 def test_nobody_there_is_a_warning_and_no_end(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
-    Systemd({"NOTIFY_SOCKET": str(tmp_path / "gone")}).tell("READY=1")
+    Systemd({"NOTIFY_SOCKET": str(tmp_path / "gone")}).notify("READY=1")
     assert "Cannot tell systemd" in caplog.text

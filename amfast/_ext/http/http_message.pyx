@@ -3,8 +3,6 @@
 
 
 cdef class RequestFields:
-    """See the stub."""
-
     def __init__(self, method, target, headers, body=b"", bint keep_alive=True, bint is_http10=False,
                  dict answers=None):
         self.method = method
@@ -17,8 +15,6 @@ cdef class RequestFields:
 
 
 cdef class ResponseFields:
-    """See the stub."""
-
     def __init__(self, int status, body=b"", headers=(), bint close=False, on_sent=None, parts=None):
         self.status = status
         self.body = body

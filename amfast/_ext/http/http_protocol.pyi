@@ -11,13 +11,10 @@ from amfast._ext.http.request_heads import Head, Heads
 
 @disjoint_base
 class ServerShared:
-    """What the connections of a server have in common.
-
-    That is the buffer into which they read one after the other, the heads that they know, and who answers.
-    """
+    """Holds the read buffer, the known heads and the handler that all connections of a server share."""
 
     draining: bool
-    """No request more is taken on any connection."""
+    """No connection takes another request."""
 
     def __init__(
         self,
@@ -35,12 +32,12 @@ class ServerShared:
     def heads(self) -> Heads: ...
     @property
     def pad(self) -> bytearray:
-        """Where the next bytes land, on whichever connection; all is looked at before anything else is read."""
+        """Every connection reads into this buffer, and handles its bytes before the next read."""
 
     @property
     def pads_lent(self) -> int: ...
     def lend_pad(self) -> bytearray | None:
-        """The pad with all that is on it, for a while; None when too many are lent."""
+        """Hand out the pad with its content until :meth:`take_back`. Returns None if too many are lent."""
 
     def take_back(self, pad: bytearray) -> None: ...
 

@@ -1,4 +1,4 @@
-"""What stands between a request and whoever answers it, and mostly has nothing to do."""
+"""Wrappers of handlers that run for every request, and mostly have nothing to do."""
 
 from collections.abc import Callable
 from typing import Any, final

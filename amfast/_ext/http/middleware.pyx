@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""What stands between a request and whoever answers it, and mostly has nothing to do."""
+"""Wrappers of handlers that run for every request, and mostly have nothing to do."""
 
 cimport cython
 
@@ -8,8 +8,6 @@ from amfast._ext.http.http_message cimport ResponseFields
 
 @cython.final
 cdef class Traced:
-    """See the stub."""
-
     cdef object _handler
     cdef object _tracing
     cdef object _in_span
@@ -25,8 +23,6 @@ cdef class Traced:
 
 @cython.final
 cdef class WithHeaders:
-    """See the stub."""
-
     cdef object _handler
     cdef tuple _headers
     cdef object _recover

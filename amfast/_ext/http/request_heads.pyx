@@ -17,7 +17,7 @@ cdef enum:
 
 @cython.final
 cdef class Head:
-    """See the stub."""
+    """A request head that was parsed before, with its meaning."""
 
 
 cdef struct Cut:
@@ -88,8 +88,6 @@ cdef bytes key_of(const char* data, const Cut* cut):
 
 @cython.final
 cdef class Heads:
-    """See the stub."""
-
     def __init__(self, Py_ssize_t heads_max):
         self._young = {}
         self._old = {}

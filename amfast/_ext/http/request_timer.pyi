@@ -1,4 +1,4 @@
-"""How long whoever answers takes."""
+"""Measures the duration of handlers and other calls, and reads the monotonic clock."""
 
 from collections.abc import Callable
 from typing import Any, final

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""How long whoever answers takes, and the clock that does not jump."""
+"""Measures the duration of handlers and other calls, and reads the monotonic clock."""
 
 cimport cython
 from posix.time cimport CLOCK_MONOTONIC, clock_gettime, timespec
@@ -10,8 +10,6 @@ from amfast._ext.containers.histogram cimport Histogram
 
 @cython.final
 cdef class Meter:
-    """See the stub."""
-
     cdef object _handler
     cdef object _now_ns
     cdef object _otherwise
@@ -39,8 +37,6 @@ cdef class Meter:
 
 @cython.final
 cdef class Timed:
-    """See the stub."""
-
     cdef object _function
     cdef object _now_ns
     cdef Histogram _times

@@ -28,8 +28,6 @@ cdef enum:
 
 @cython.final
 cdef class AlertStates:
-    """See the stub."""
-
     def __cinit__(self, Places places not None, rank_of):
         self.places = places
         self.table = places.table
@@ -41,7 +39,6 @@ cdef class AlertStates:
         free(self.by_place)
 
     def look(self, Listing listing not None):
-        """See the stub."""
         cdef uint32_t end
         if self.listing is not listing:
             if len(self.spots) > PORTION_EFFORT // SPOT_EFFORT:
@@ -221,8 +218,6 @@ cdef class AlertStates:
 
 @cython.final
 cdef class Passing:
-    """See the stub."""
-
     def __dealloc__(self):
         free(self.by_row)
 

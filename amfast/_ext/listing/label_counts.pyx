@@ -29,8 +29,6 @@ cdef struct Name:
 @cython.final
 @cython.no_gc_clear  # the pairs are let go with it
 cdef class LabelCounts:
-    """See the stub."""
-
     cdef Listing listing
     cdef Table table
     cdef Members group  # whose alerts are counted; None for all
@@ -103,7 +101,6 @@ cdef class LabelCounts:
         return NOTHING
 
     def count_labels(self):
-        """See the stub."""
         cdef Row* row
         cdef Label* label
         cdef Pair* pair
@@ -123,7 +120,6 @@ cdef class LabelCounts:
         return self._is_done()
 
     def names_found(self):
-        """See the stub."""
         cdef uint32_t i
         return [
             (self.table.pool.name_texts[i], self.names[i].alerts, self.names[i].values)
@@ -132,7 +128,6 @@ cdef class LabelCounts:
         ]
 
     def labels_with(self, TextSearch part not None, str name, uint32_t most):
-        """See the stub."""
         cdef Pool pool = self.table.pool
         cdef bytes wanted = name.encode("utf-8", "surrogatepass")
         cdef uint32_t number = pool.find_name(<const uint8_t*><const char*>wanted, len(wanted)) if name else NOTHING
@@ -172,7 +167,6 @@ cdef class LabelCounts:
         return self.labels[one].alerts > self.labels[other].alerts
 
     def count_by_silence(self):
-        """See the stub."""
         cdef uint32_t id
         cdef Row* row
         self._begin()

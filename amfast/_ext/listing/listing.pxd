@@ -37,7 +37,7 @@ cdef class Listing:
     cdef uint64_t rows_reused
     cdef size_t portion_bytes  # that are enough for this one
     cdef uint32_t effort  # that went into the portion so far
-    cdef uint32_t counted_to, heard, muted
+    cdef uint32_t counted_to, unmuted, muted
     cdef uint64_t touched  # so that no compiler leaves the touching out
     cdef bint has_begun, has_item
     cdef readonly bint is_looking

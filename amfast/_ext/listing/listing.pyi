@@ -85,10 +85,10 @@ class Listing:
         """The next portion of the list of groups; it may be empty before the end."""
 
     def count(self) -> tuple[int, int] | None:
-        """How many alerts that are in groups and not over are heard, and how many are muted.
+        """Count the firing alerts in groups that are not muted, and those that are.
 
-        None when only some were counted; it is to be called again.
+        Returns None after a step that has not finished; the caller then calls again.
         """
 
     def count_in(self, group: Members) -> tuple[int, int] | None:
-        """The same of one group. Only for a listing that nothing else is asked of."""
+        """Count as :meth:`count` does, in one group. The listing must not be used for anything else."""

@@ -56,7 +56,6 @@ cdef inline uint32_t bring_text_near(Pair* pair) noexcept nogil:
 
 
 def ask_rules_again(Table table not None, rows):
-    """See the stub."""
     cdef uint32_t id
     for id in rows:
         if id < table.rows_size:
@@ -513,12 +512,12 @@ cdef class Listing:
                 return None
             self.counted_to += 1
             self.effort += 1
-        return self.heard, self.muted
+        return self.unmuted, self.muted
 
     def count_in(self, Members group not None):
         self._refresh()
         if self.counted_to == 0:
-            self.heard = self.muted = 0
+            self.unmuted = self.muted = 0
         while self.counted_to < group.size:
             if self.effort >= PORTION_EFFORT:
                 return None
@@ -527,7 +526,7 @@ cdef class Listing:
             self.counted_to += 1
             self.effort += 1
         self.counted_to = 0
-        return self.heard, self.muted
+        return self.unmuted, self.muted
 
     cdef bint _count(self, uint32_t id) except -1:
         """Count an alert; false where it is yet to be found out what mutes it."""
@@ -538,7 +537,7 @@ cdef class Listing:
             if status[2]:
                 self.muted += 1
             else:
-                self.heard += 1
+                self.unmuted += 1
         return True
 
     cdef bint _is_active(self, uint32_t id) noexcept:

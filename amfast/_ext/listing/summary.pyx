@@ -29,7 +29,7 @@ from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home,
 from amfast._ext.alerts.table cimport Form, Row, StoredAlert, Table, notes_of
 
 cdef enum:
-    HEARD = 1 << 16  # more than any rank: an active alert tells more than a muted one, however bad that is
+    UNMUTED = 1 << 16  # more than any rank: an active alert tells more than a muted one, however bad that is
     GROUP_EFFORT = 25  # of all that is done for one, in rows
     ROW_EFFORT = 2
     ROWS_AN_EFFORT = 8  # that are counted
@@ -163,8 +163,6 @@ cdef bytes json_of(Pool pool, const uint32_t* pairs, uint32_t size):
 
 @cython.final
 cdef class Summary:
-    """See the stub."""
-
     cdef Listing listing
     cdef Table table
     cdef AlertStates states
@@ -201,7 +199,6 @@ cdef class Summary:
         sections_free(&self.by_group)
 
     def begin(self):
-        """See the stub."""
         cdef Listing listing = self.listing
         listing._refresh()
         self.states.begin_step(listing)
@@ -326,7 +323,6 @@ cdef class Summary:
         return True
 
     def of_group(self, Members group not None):
-        """See the stub."""
         cdef Tally* tally = self._tally_of(group)
         cdef Found* found
         if tally == NULL:
@@ -342,7 +338,6 @@ cdef class Summary:
         )
 
     def compare(self, Members group not None):
-        """See the stub."""
         cdef uint32_t id
         cdef int32_t weight
         cdef int mutes, state
@@ -370,7 +365,7 @@ cdef class Summary:
                 continue
             weight = self.states.ranks[self.states.severity_of(id)]
             if state == ACTIVE and not is_muted:
-                weight += HEARD
+                weight += UNMUTED
             row = &self.table.rows[id]
             form = &self.table.forms[row.said]
             self.labels.narrow(row.labels, row.labels_size)
@@ -402,7 +397,6 @@ cdef class Summary:
         return not is_before(&other.starts, &one.starts) and one.fingerprint < other.fingerprint
 
     def total(self, int severity):
-        """See the stub."""
         return tuple([self.totals[severity * STATES + state] for state in range(STATES)])
 
     cdef inline int _state(self, int mutes) noexcept:

@@ -29,8 +29,6 @@ cdef inline bytes encoded(str text):
 
 @cython.final
 cdef class TextSearch:
-    """See the stub."""
-
     def __cinit__(self, str text):
         cdef list lower = [encoded(char) for char in text.lower()]
         cdef list upper = [encoded(char.upper()) for char in text.lower()]

@@ -12,7 +12,7 @@ from amfast._ext.listing.listing cimport ACTIVE, PORTION_BYTES, PORTION_EFFORT, 
 from amfast._ext.alerts.table cimport Row, Table
 
 cdef enum:
-    HEARD = 1 << 16  # more than any rank: an active alert comes before all muted ones, however bad those are
+    UNMUTED = 1 << 16  # more than any rank: an active alert comes before all muted ones, however bad those are
     ROW_EFFORT = 3
 
 cdef struct Kept:
@@ -38,8 +38,6 @@ cdef int by_order(const void* one, const void* other) noexcept nogil:
 @cython.final
 @cython.no_gc_clear  # the rows are let go with it
 cdef class WorstAlerts:
-    """See the stub."""
-
     cdef Listing listing
     cdef AlertStates states
     cdef Table table
@@ -82,7 +80,6 @@ cdef class WorstAlerts:
         return 0
 
     def look(self):
-        """See the stub."""
         cdef Listing listing = self.listing
         cdef uint32_t id
         self._begin()
@@ -106,7 +103,6 @@ cdef class WorstAlerts:
 
     @property
     def silences(self):
-        """See the stub."""
         in_force = self.listing.mutes.active(tuple(self.matching))
         return {silence: self.matching[silence] for silence in in_force}
 
@@ -124,7 +120,7 @@ cdef class WorstAlerts:
     cdef int _keep(self, uint32_t id, bint is_heard) except -1:
         cdef Row* row = &self.table.rows[id]
         cdef Kept* kept = &self.kept[self.size]
-        kept.weight = self.states.ranks[self.states.severity_of(id)] + (HEARD if is_heard else 0)
+        kept.weight = self.states.ranks[self.states.severity_of(id)] + (UNMUTED if is_heard else 0)
         kept.row, kept.fingerprint, kept.starts = id, row.fingerprint, row.starts
         if self.was_cut and by_order(kept, &self.kept[self.most - 1]) > 0:
             return 0
@@ -148,7 +144,6 @@ cdef class WorstAlerts:
             self.table.let_go(id)
 
     def portion(self):
-        """See the stub."""
         cdef Listing listing = self.listing
         cdef uint32_t id
         if self.written_to == self.size:

@@ -5,28 +5,26 @@ from amfast._ext.alerts.grouping import Places
 
 @final
 class Changes:
-    """Looks through a table again and again for alerts that came to fire or ended since it last looked.
+    """Scans a table repeatedly for alerts that began to fire or were resolved since the last scan.
 
-    Nothing is noted when an alert comes in; what begins and ends between two looks is not seen. A
-    table has one at most.
+    Posting an alert records nothing, so an alert that begins and ends between two scans is not seen. A table has at
+    most one scanner.
     """
 
     def __init__(self, places: Places) -> None: ...
-    def has_news(self, now_ns: int) -> bool:
-        """Whether a look may find something: something was posted, and not only again, or an end has come."""
+    def has_changes(self, now_ns: int) -> bool:
+        """Return whether a scan may find something: an alert has changed, or its end has come."""
 
     def take(
         self, now_ns: int, identify: Callable[[Any], int], size: int
     ) -> tuple[bool, int, bytes, bytes, bytes, bytes, bytes]:
-        """Whether all rows have been looked at, so that the next call begins anew; then what was found.
+        """Continue the scan until it has about ``size`` bytes of text.
 
-        First when the earliest of it happened, in nanoseconds since 1970; ``now_ns`` if nothing did.
-
-        Then a line for each alert that came to fire: its JSON, and the id and the receiver of each group that it is in.
-        ``identify`` gives the id of :class:`Members` as a number, and is asked once for each group. The rest are
-        numbers of 64 bits with a sign: the hashes of their label sets, and since when they fire; the hashes of those
-        that ended, and when they did.
+        The result begins with whether the scan is complete, and the time of the earliest change or else ``now_ns``.
+        Then comes a line for each alert that began to fire: its JSON, and the id and receiver of each of its groups.
+        ``identify`` returns the id of :class:`Members` as a number, and is called once for each group. The rest are
+        signed 64-bit numbers: the hashes and starts of those alerts, and the hashes and ends of the resolved ones.
         """
 
     def begin_anew(self) -> None:
-        """Take everything that fires for news."""
+        """Have the next scan report all firing alerts."""

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""What alerts came to fire and which ended, for whoever keeps a history: found by looking, so that nobody has to tell."""
+"""Finds the alerts that began to fire or were resolved, by a scan, so that the history costs posting nothing."""
 
 cimport cython
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
@@ -28,12 +28,10 @@ cdef inline int64_t near_ns(Instant* time) noexcept nogil:
 
 @cython.final
 cdef class Changes:
-    """See the stub."""
-
     cdef Table table
     cdef Places places
     cdef uint32_t at
-    cdef Text said, began, since, ended, ended_at
+    cdef Text details, began, since, ended, ended_at
     cdef Instant looked  # when the last look at all rows began
     cdef Instant next_end  # the first of those that fired then; unset if none ends
     cdef uint64_t turns, seen_turns  # of the table: when this look began, and the last whole one
@@ -47,14 +45,13 @@ cdef class Changes:
         self._free_texts()
 
     cdef void _free_texts(self) noexcept:
-        free_text(&self.said)
+        free_text(&self.details)
         free_text(&self.began)
         free_text(&self.since)
         free_text(&self.ended)
         free_text(&self.ended_at)
 
-    def has_news(self, now_ns):
-        """See the stub."""
+    def has_changes(self, now_ns):
         cdef Instant now = instant_of(now_ns, 0)
         return (
             not self.has_seen
@@ -65,21 +62,20 @@ cdef class Changes:
         )
 
     def take(self, now_ns, identify, size_t size):
-        """See the stub."""
         cdef Instant now = instant_of(now_ns, 0)
         cdef Table table = self.table
         cdef uint32_t id
         cdef Row* row
         cdef Instant first = now
-        cdef Instant* heard
+        cdef Instant* changed
         cdef bint fires
         cdef int ended = 0
-        self.said.size = self.began.size = self.since.size = self.ended.size = self.ended_at.size = 0
+        self.details.size = self.began.size = self.since.size = self.ended.size = self.ended_at.size = 0
         if self.at == 0:
             self.turns = table.turns
             self.looked = now
             self.next_end = Instant(ZERO_S, 0, 0)
-        while self.at < table.rows_size and self.said.size < size and ended < ENDED_MAX:
+        while self.at < table.rows_size and self.details.size < size and ended < ENDED_MAX:
             id = self.at
             self.at += 1
             row = &table.rows[id]
@@ -93,9 +89,9 @@ cdef class Changes:
                 continue
             table.states[id] ^= NOTED
             ended += not fires
-            heard = &row.updated if fires or is_before(&row.ends, &row.updated) else &row.ends
-            if is_before(heard, &first):
-                first = heard[0]
+            changed = &row.updated if fires or is_before(&row.ends, &row.updated) else &row.ends
+            if is_before(changed, &first):
+                first = changed[0]
             self._write(id, fires, identify)
         is_done = self.at >= table.rows_size
         if is_done:
@@ -105,7 +101,7 @@ cdef class Changes:
         found = (
             is_done,
             near_ns(&first),
-            bytes_of(&self.said),
+            bytes_of(&self.details),
             bytes_of(&self.began),
             bytes_of(&self.since),
             bytes_of(&self.ended),
@@ -116,7 +112,6 @@ cdef class Changes:
         return found
 
     def begin_anew(self):
-        """See the stub."""
         cdef uint32_t id
         for id in range(self.table.rows_size):
             self.table.states[id] &= ~<int>NOTED
@@ -130,7 +125,7 @@ cdef class Changes:
             self._write_alert(id)
             if row.place != NOTHING:
                 self._write_groups(row.place, identify)
-            write_text(&self.said, "\n", 1)
+            write_text(&self.details, "\n", 1)
             write_number(&self.began, hash)
             write_number(&self.since, near_ns(&row.starts))
         else:
@@ -147,15 +142,15 @@ cdef class Changes:
             start[0] = c"\t"
             put_hex(start + 1, group.id)
             start[GROUP_BYTES - 1] = c" "
-            write_text(&self.said, <const char*>start, GROUP_BYTES)
-            put_text(&self.said, group.receiver)
+            write_text(&self.details, <const char*>start, GROUP_BYTES)
+            put_text(&self.details, group.receiver)
         return 0
 
     cdef int _write_alert(self, uint32_t id) except -1:
         cdef Pool pool = self.table.pool
         cdef Row* row = &self.table.rows[id]
         cdef Form* form = &self.table.forms[row.said]
-        cdef Text* text = &self.said
+        cdef Text* text = &self.details
         cdef size_t room = FRAME_BYTES + 2 * WORD_BYTES + row.labels_size + form.notes_size
         cdef uint32_t i
         cdef Pair* url

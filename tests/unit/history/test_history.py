@@ -121,7 +121,7 @@ def test_a_silence_has_one_entry_for_all_alerts_that_it_muted_whatever_others_di
         event_format.add(at_ns, Silenced(by, labels))
     exhaust(event_format.silenced())
     hashes = [alert_hash(labels) for labels in alerts]
-    found = {json.loads(f"{{{row.said[1:]}}}")["by"]["silence"]: row for row in event_format.rows()}
+    found = {json.loads(f"{{{row.details[1:]}}}")["by"]["silence"]: row for row in event_format.rows()}
     assert {name: set(row.alerts) for name, row in found.items()} == {
         "a": {hashes[0], hashes[2], hashes[3]},
         "b": {hashes[0], hashes[1], hashes[2]},
