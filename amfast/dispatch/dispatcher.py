@@ -14,7 +14,7 @@ from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.destination import Destination, Destinations
 from amfast.dispatch.flush import Flush, FlushPipeline, RenderLabels
-from amfast.dispatch.flush_timers import TASKS_AT_ONCE, Entry, FlushTimers
+from amfast.dispatch.flush_timers import Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
@@ -28,6 +28,7 @@ from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.runtime.clock import Clock
+from amfast.runtime.gate import FEW
 from amfast.runtime.slices import completed, emptying, in_turns, portions
 
 ANSWER_S = 1.0
@@ -264,7 +265,7 @@ class Dispatcher:
                 while flushing:
                     await asyncio.wait([next(reversed(flushing.values()))])
         # The latest go first. Otherwise they would move up in the queues of circuit breakers and begin attempts.
-        while latest := list(islice(reversed(flushing.items()), TASKS_AT_ONCE)):
+        while latest := list(islice(reversed(flushing.items()), FEW)):
             for group, _ in latest:
                 group.cut_off()
             await asyncio.wait([task for _, task in latest])

@@ -13,10 +13,9 @@ from typing import Final, Protocol
 
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.gate import FEW
 from amfast.runtime.tasks import attempt
 
-TASKS_AT_ONCE: Final = 10
-"""This many flushes are started or cancelled together. Their tasks do the work, so a pause would not notice it."""
 _RETRY_US: Final = 10_000_000
 """A call that has failed is made again after this time."""
 _BUSY: Final = -(1 << 62)
@@ -72,7 +71,8 @@ class FlushTimers:
     def _call_due(self) -> None:
         heap, now_us = self._heap, self._clock.monotonic_us()
         self._timer_us = _BUSY  # What is put meanwhile sets no timer.
-        for _ in range(TASKS_AT_ONCE):
+        # The work is done by the tasks that the calls start or cancel, so their number is limited and not the time.
+        for _ in range(FEW):
             if not heap or heap[0][0] > now_us + TIMER_RESOLUTION_US:
                 self._timer = None
                 if heap:

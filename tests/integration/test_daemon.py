@@ -26,11 +26,13 @@ LONGEST_S = 180.0
 """No daemon of these tests runs as long."""
 
 
-def daemon(folder: Path, *flags: str, config: str = CONFIG) -> subprocess.Popen[str]:
+def daemon(
+    folder: Path, *flags: str, config: str = CONFIG, program: tuple[str, ...] = ("-m", "amfast")
+) -> subprocess.Popen[str]:
     (folder / "alertmanager.yml").write_text(config)
     command = [
         sys.executable,
-        *("-m", "amfast"),
+        *program,
         f"--config.file={folder / 'alertmanager.yml'}",
         f"--storage.path={folder / 'data'}",
         "--web.listen-address=127.0.0.1:0",
@@ -276,6 +278,42 @@ def test_a_notification_says_what_templates_make_of_it(tmp_path: Path) -> None:
         headers = {"Content-Type": "application/json"}
         urlopen(Request(f"http://{address}/api/v2/alerts", body, headers), timeout=PATIENCE_S).close()
         assert sink.wait_for(1) == [("/hook/A", b'{"own":1,"text":"Alert [FIRING:1]  (X a)"}\n')]
+    finally:
+        process.terminate()
+        process.communicate(timeout=PATIENCE_S)
+        sink.close()
+
+
+WITH_UNKNOWN_STAGE = """
+import sys
+from amfast.__main__ import main
+from amfast.notify import stages
+
+class OnlyFirst(stages.Stage):
+    span_name, reason = "notify.OnlyFirst.Exec", "not_first"
+
+    async def __call__(self, flush, alerts):
+        return alerts.first(1)
+
+stages.STAGES.append(OnlyFirst)
+sys.exit(main())
+"""
+
+
+def test_an_unknown_stage_runs_in_the_daemon(tmp_path: Path) -> None:
+    sink = PostSink()
+    config = f"route: {{receiver: r, group_wait: 0s}}\nreceivers: [{{name: r, webhook_configs: [url: '{sink.url}']}}]"
+    process = daemon(tmp_path, "--cluster.listen-address=", config=config, program=("-c", WITH_UNKNOWN_STAGE))
+    assert process.stderr is not None
+    try:
+        address = _lines_up_to(process.stderr, "Listening on").rpartition("address=")[2].strip()
+        body = json.dumps([{"labels": {"alertname": name}} for name in "ABC"]).encode()
+        headers = {"Content-Type": "application/json"}
+        urlopen(Request(f"http://{address}/api/v2/alerts", body, headers), timeout=PATIENCE_S).close()
+        ((_, notified),) = sink.wait_for(1)
+        assert [one["labels"] for one in json.loads(notified)["alerts"]] == [{"alertname": "A"}]
+        with urlopen(f"http://{address}/metrics", timeout=PATIENCE_S) as answer:
+            assert b'alertmanager_notifications_suppressed_total{reason="not_first"} 2' in answer.read()
     finally:
         process.terminate()
         process.communicate(timeout=PATIENCE_S)

@@ -94,16 +94,6 @@ MAY_HAVE_OWN_PAUSES = (
     "sim/",  # The simulator implements a Clock.
 )
 NOT_YET_CONVERTED = (
-    "_ext/deadlines.pyx",
-    "_ext/flush_timers.pyx",
-    "_ext/group.pyx",
-    "_ext/pipeline.pyx",
-    "daemon/coordinator.py",
-    "dispatch/",
-    "explain/",
-    "notify/",
-    "receivers/email.py",
-    "receivers/smtp.py",
     "_ext/matching/",
     "matching/",
     "mute/",

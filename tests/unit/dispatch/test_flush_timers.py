@@ -11,7 +11,8 @@ from functools import partial
 import pytest
 
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
-from amfast.dispatch.flush_timers import TASKS_AT_ONCE, FlushTimers
+from amfast.dispatch.flush_timers import FlushTimers
+from amfast.runtime.gate import FEW
 from tests.support.virtual import VirtualClock, most_in_a_turn, run_virtual
 
 SEED = 36
@@ -50,7 +51,7 @@ def test_many_that_are_due_together_have_turns() -> None:
     async def main(clock: VirtualClock) -> None:
         flush_timers = FlushTimers(clock)
         called: list[int] = []
-        for number in range(3 * TASKS_AT_ONCE):
+        for number in range(3 * FEW):
             flush_timers.put(
                 clock.monotonic_us() + 1_000_000, Due(lambda number=number: called.append(number))
             )
@@ -59,7 +60,7 @@ def test_many_that_are_due_together_have_turns() -> None:
         for _ in range(20):
             seen.add(len(called))
             await asyncio.sleep(0)
-        assert {TASKS_AT_ONCE, 2 * TASKS_AT_ONCE} <= seen
+        assert {FEW, 2 * FEW} <= seen
         assert called == sorted(called)
 
     run_virtual(main)
@@ -70,10 +71,10 @@ def test_no_more_are_called_while_the_work_of_those_before_waits(monkeypatch: py
         monkeypatch.setattr(clock, "pause", partial(clock.sleep, 1))
         flush_timers = FlushTimers(clock)
         called_s: list[float] = []
-        for _ in range(2 * TASKS_AT_ONCE):
+        for _ in range(2 * FEW):
             flush_timers.put(clock.us_at(1), Due(lambda: called_s.append(clock.elapsed_s)))
         await clock.sleep(5)
-        assert called_s == [1] * TASKS_AT_ONCE + [2] * TASKS_AT_ONCE
+        assert called_s == [1] * FEW + [2] * FEW
 
     run_virtual(main)
 
@@ -145,7 +146,7 @@ def test_thousands_of_cancelled_timers_are_let_go_some_at_a_turn() -> None:
             flush_timers.put(clock.us_at(1), due)
             due.due_us = None
         del due
-        assert await most_in_a_turn(gone, clock.sleep(2)) <= TASKS_AT_ONCE
+        assert await most_in_a_turn(gone, clock.sleep(2)) <= FEW
         assert len(gone) == 5000
 
     run_virtual(main)

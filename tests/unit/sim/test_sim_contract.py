@@ -235,12 +235,12 @@ def test_a_task_that_fails_while_nobody_looks_is_noticed():
 
 
 def test_a_broken_dedup_is_noticed(monkeypatch):
-    right = delivery.Delivery._news
-
-    def wrong(one, flush, alerts):
-        return right(one, flush.replace(repeat_interval_ns=-1), alerts)
-
-    monkeypatch.setattr(delivery.Delivery, "_news", wrong)
+    right = delivery.reason_to_notify
+    monkeypatch.setattr(
+        delivery,
+        "reason_to_notify",
+        lambda *given, **named: right(*given, **named | {"repeat_interval_ns": -1}),
+    )
     assert "allowed are 0" in found("calm", 101)
 
 
@@ -257,13 +257,13 @@ def test_a_log_that_is_not_gossiped_is_noticed(monkeypatch):
 
 
 def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
-    right = delivery.Delivery._news
+    right = delivery.reason_to_notify
 
-    def wrong(one, flush, alerts):
-        news = right(one, flush, alerts)
-        return None if news is None or news.reason == "new alerts added" else news
+    def wrong(*given, **named):
+        reason = right(*given, **named)
+        return None if reason == "new alerts added" else reason
 
-    monkeypatch.setattr(delivery.Delivery, "_news", wrong)
+    monkeypatch.setattr(delivery, "reason_to_notify", wrong)
     assert "was not told that" in found("calm", 101)
 
 
@@ -274,7 +274,7 @@ def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
 
 
 def test_an_end_that_nobody_tells_as_the_alert_was_muted_is_noticed(monkeypatch):
-    monkeypatch.setattr(delivery.Delivery, "withhold", lambda _delivery, _flush, _alerts: None)
+    monkeypatch.setattr(NotificationLog, "keep_pending", lambda *_: None)
     quick = Promises(2, 5, 30, 3600, 3, answer_s=2, evaluation_s=15)
     texts = [text for seed in (3, 5, 7) for text in run("calm", seed, promises=quick).violation_texts]
     assert re.search("was not told that .* is over", " ".join(texts))
