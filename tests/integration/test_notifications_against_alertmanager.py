@@ -1,0 +1,101 @@
+"""Random scenarios at Alertmanager and at a warm amfast node: every request to a webhook is compared byte for byte.
+
+Debian's 0.25 is the partner unless ``AMFAST_ALERTMANAGER`` names another binary. ``AMFAST_SEEDS="7 8 9"`` runs other
+seeds. Where the two differ on purpose, ``tests/support/scenario_model.py`` says which requests only one of them makes.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+
+from tests.support.scenario_model import Attempt, predicted
+from tests.support.scenario_player import Record, play_on_amfast, play_on_go
+from tests.support.scenarios import Scenario, scenarios
+from tests.support.started import program
+
+SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "32").split()]
+SCENARIOS = 64
+ROUNDS = 32
+NEWER_FIELDS = re.compile(r'"notification_reason":"[a-z ]+",|"routeLabels":\{\},')
+"""Alertmanager 0.25 does not write these."""
+
+
+class Difference(NamedTuple):
+    scenario: str
+    can_split: bool
+    report: str
+
+
+def as_of_0_25(record: Record) -> Record:
+    return {
+        name: [[one._replace(body=NEWER_FIELDS.sub("", one.body)) for one in attempts] for attempts in rounds]
+        for name, rounds in record.items()
+    }
+
+
+def only_in(one: list[Attempt], other: list[Attempt]) -> Counter[Attempt]:
+    return Counter(one) - Counter(other)
+
+
+def first_difference(scenario: Scenario, *records: Record) -> Difference | None:
+    """The first step after which the nodes differ otherwise than their models do."""
+    rounds = zip(*(record[scenario.name] for record in records), strict=True)
+    for number, (go, ours, go_model, our_model) in enumerate(rounds):
+        parts = {
+            "Alertmanager": (only_in(go, ours), only_in(go_model, our_model)),
+            "amfast": (only_in(ours, go), only_in(our_model, go_model)),
+        }
+        if any(found != intended for found, intended in parts.values()):
+            lines = [f"scenario {scenario.name}"]
+            for at, step in enumerate(scenario.steps[: number + 1]):
+                lines.append(f"  {at:2} {step.change}, first answer {step.first_status}")
+            for who, (found, intended) in parts.items():
+                for heading, attempts in ((f"only {who} sent", found), (f"only {who} should send", intended)):
+                    lines.append(f"  {heading}: {attempts.total()}")
+                    lines += [
+                        f"    {one.status} {one.path} {one.body.strip()}" for one in attempts.elements()
+                    ]
+            return Difference(scenario.name, scenario.steps[number].can_split, "\n".join(lines))
+    return None
+
+
+def differences(played: list[Scenario], folder: Path, *, is_old: bool) -> list[Difference]:
+    """Play the scenarios on two new nodes."""
+    go_model, our_model = (
+        {one.name: predicted(one, is_amfast=is_amfast, collects=is_old) for one in played}
+        for is_amfast in (False, True)
+    )
+    with ThreadPoolExecutor() as threads:
+        playing = threads.submit(play_on_go, folder / "go", played, go_model, is_old=is_old)
+        ours = play_on_amfast(folder / "amfast", played, our_model, is_old=is_old)
+        go = playing.result()
+    assert sum(len(attempts) for rounds in go.values() for attempts in rounds) > SCENARIOS * ROUNDS / 4
+    if is_old:
+        ours, go_model, our_model = map(as_of_0_25, (ours, go_model, our_model))
+    return [found for one in played if (found := first_difference(one, go, ours, go_model, our_model))]
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_warm_node_notifies_as_alertmanager_does_but_for_the_documented_differences(
+    seed: int, tmp_path: Path
+) -> None:
+    version = subprocess.run([program(), "--version"], capture_output=True, text=True, check=True)
+    is_old = "version 0.25" in version.stdout + version.stderr
+    played = scenarios(seed, SCENARIOS, ROUNDS, is_old=is_old)
+    found = differences(played, tmp_path / "first", is_old=is_old)
+    if found and all(one.can_split for one in found):
+        # A step seldom falls into a flush of its own group, and not twice in the same scenario.
+        suspects = {one.scenario for one in found}
+        again = differences(played, tmp_path / "second", is_old=is_old)
+        found = [one for one in again if one.scenario in suspects or not one.can_split]
+    if found:
+        shortest = "\n\n".join(sorted((one.report for one in found), key=len)[:3])
+        pytest.fail(f"AMFAST_SEEDS={seed}: {len(found)} of the scenarios differ\n\n{shortest}", pytrace=False)

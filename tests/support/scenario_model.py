@@ -1,0 +1,182 @@
+"""What Alertmanager and amfast should notify in a scenario, to say exactly where they differ on purpose.
+
+Both share all of this model but the two places that ask for ``is_amfast``. These are the first two entries under
+"Notifications" in docs/differences.md.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from dataclasses import dataclass
+from typing import Final, NamedTuple
+
+from tests.support.scenarios import (
+    Change,
+    Labels,
+    Post,
+    Reload,
+    Route,
+    Scenario,
+    State,
+    Webhook,
+    identity,
+    stored,
+)
+
+GENERATOR_URL: Final = "http://prometheus.example/graph?a=1&b=2"
+
+
+class Attempt(NamedTuple):
+    """A request to a webhook, and how it was answered."""
+
+    path: str
+    body: str
+    status: int
+
+
+@dataclass
+class _Entry:
+    """What the notification log has for one group and one webhook."""
+
+    firing: frozenset = frozenset()
+    resolved: frozenset = frozenset()
+    pending: frozenset = frozenset()
+    """Alerts that were notified as firing and were muted afterwards."""
+
+
+def predicted(scenario: Scenario, *, is_amfast: bool, collects: bool) -> list[list[Attempt]]:
+    """The attempts that each step causes, without those that an outage refuses.
+
+    ``collects`` says that resolved alerts are collected before a reload, which otherwise puts them into groups again.
+    """
+    node, rounds = _Node(is_amfast, collects), []
+    for change, first_status, _ in scenario.steps:
+        statuses = {first_status, 200}
+        rounds.append([Attempt(*one, status) for one in node.settle(change) for status in statuses])
+    return rounds
+
+
+class _Node:
+    def __init__(self, is_amfast: bool, collects: bool) -> None:
+        self._is_amfast, self._collects = is_amfast, collects
+        self._state = State()
+        self._groups: dict[tuple[Route, tuple], set[frozenset]] = defaultdict(set)
+        self._log: dict[tuple[str, str], _Entry] = defaultdict(_Entry)
+
+    def settle(self, change: Change) -> list[tuple[str, str]]:
+        """Make the change and flush all groups; returns the path and the body of each notification."""
+        self._state = state = self._state.after(change)
+        joining = {identity(change.labels)} if isinstance(change, Post) else set()
+        if isinstance(change, Reload):
+            kept = map(identity, state.firing()) if self._collects else state.alerts
+            joining = set(kept).union(*self._groups.values())
+            self._groups.clear()
+        for alert in joining:
+            for route in state.routes:
+                if (group := route.group_of(dict(alert))) is not None:
+                    self._groups[route, group].add(alert)
+        return [
+            one
+            for (route, group), alerts in self._groups.items()
+            for one in self._flush(route, group, alerts)
+        ]
+
+    def _flush(self, route: Route, group: tuple, alerts: set[frozenset]) -> list[tuple[str, str]]:
+        state, notifications, has_failed = self._state, [], False
+        muted = frozenset(one for one in alerts if route.is_muted or state.is_muted(dict(one)))
+        over = frozenset(one for one in alerts if state.alerts[one].is_resolved)
+        firing, resolved = frozenset(alerts - over - muted), over - muted
+        pending: set[frozenset] = set()
+        for path, webhook in zip(route.paths(), route.webhooks, strict=True):
+            entry = self._log[path, _group_key(route, group)]
+            if self._is_amfast and webhook.send_resolved:
+                # An alert that was notified and ends while it is muted stays until its resolution is notified.
+                entry.pending = (entry.pending & alerts) | (entry.firing & muted)
+            if reason := self._reason(entry, webhook, firing, resolved):
+                sent = [state.alerts[one] for one in (firing | resolved if webhook.send_resolved else firing)]
+                if sent and path == state.outage:
+                    has_failed = True
+                    continue
+                if sent:
+                    notifications.append((path, _body(route, group, webhook, sent, reason)))
+                entry.firing, entry.resolved = firing, resolved
+                entry.pending -= firing | resolved
+            pending |= entry.pending
+        if not has_failed:
+            alerts -= over - pending
+        return notifications
+
+    def _reason(self, entry: _Entry, webhook: Webhook, firing: frozenset, resolved: frozenset) -> str | None:
+        if not firing <= entry.firing:
+            return "new alerts added" if entry.firing else "first notification"
+        if firing:
+            return (
+                "some alerts resolved" if webhook.send_resolved and not resolved <= entry.resolved else None
+            )
+        if self._is_amfast and webhook.send_resolved:
+            # A group is notified as resolved only if one of its resolved alerts was notified as firing.
+            return "all alerts resolved" if resolved & (entry.firing | entry.pending) else None
+        return "all alerts resolved" if resolved and entry.firing else None
+
+
+def _group_key(route: Route, group: tuple) -> str:
+    labels = ", ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in group)
+    return f"{{}}/{{{','.join(map(repr, sorted(route.matchers)))}}}:{{{labels}}}"
+
+
+def _body(route: Route, group: tuple, webhook: Webhook, posts: list[Post], reason: str) -> str:
+    alerts = [_alert(post) for post in sorted(posts, key=_order)][: webhook.max_alerts or None]
+    message = {
+        "receiver": route.receiver,
+        "status": "firing" if any(alert["status"] == "firing" for alert in alerts) else "resolved",
+        "alerts": alerts,
+        "notification_reason": reason,
+        "groupLabels": dict(group),
+        "commonLabels": _common([alert["labels"] for alert in alerts]),
+        "commonAnnotations": _common([alert["annotations"] for alert in alerts]),
+        "routeLabels": {},
+        "externalURL": "http://am.example/base",
+        "version": "4",
+        "groupKey": _group_key(route, group),
+        "truncatedAlerts": len(posts) - len(alerts),
+    }
+    text = json.dumps(message, ensure_ascii=False, separators=(",", ":"))
+    return text.translate({ord(one): f"\\u{ord(one):04x}" for one in "<>&\u2028"}) + "\n"
+
+
+def _alert(post: Post) -> dict:
+    return {
+        "status": "resolved" if post.is_resolved else "firing",
+        "labels": stored(post.labels),
+        "annotations": dict(sorted(post.annotations.items())),
+        "startsAt": post.starts_at,
+        "endsAt": post.ends_at if post.is_resolved else "0001-01-01T00:00:00Z",
+        "generatorURL": GENERATOR_URL,
+        "fingerprint": _fingerprint(stored(post.labels)),
+    }
+
+
+def _order(post: Post) -> tuple:
+    """Alerts are sorted by their job, then by the number of their labels, then by the labels."""
+    labels = stored(post.labels)
+    return (
+        "job" not in labels,
+        labels.get("job"),
+        len(labels),
+        [labels.get(name, "") for name in sorted(post.labels)],
+    )
+
+
+def _common(all_pairs: list[Labels]) -> Labels:
+    first = all_pairs[0]
+    return {
+        name: value for name, value in first.items() if all(one.get(name, "") == value for one in all_pairs)
+    }
+
+
+def _fingerprint(labels: Labels) -> str:
+    value = 0xCBF29CE484222325  # FNV-1a
+    for byte in b"".join(text.encode() + b"\xff" for pair in labels.items() for text in pair):
+        value = (value ^ byte) * 0x100000001B3 % 2**64
+    return f"{value:016x}"
