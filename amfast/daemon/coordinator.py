@@ -33,6 +33,7 @@ from amfast.notify.attempts import Known, carried_over
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import Stage
+from amfast.notify.traced import TracedPipeline
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
@@ -291,6 +292,7 @@ class Coordinator:
         used = {route.options.receiver for route in root.walk()}
         pipelines: dict[str, FlushPipeline] = {}
         pause = self._parts.context.clock.pause
+        pipeline = Pipeline if config.tracing is None else TracedPipeline
         count = 0
         for receiver in config.receivers:
             if receiver.name not in used:
@@ -308,7 +310,7 @@ class Coordinator:
                 self._parts.log.warning("A text of a receiver can never be rendered", extra={"attrs": attrs})
             count += len(integrations)
             attempts = [its_attempts for _, its_attempts in known[receiver.name]]
-            pipelines[receiver.name] = Pipeline(stages, integrations, self._parts.context, attempts)
+            pipelines[receiver.name] = pipeline(stages, integrations, self._parts.context, attempts)
         if without := used - pipelines.keys():
             raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(without))}")
         return pipelines, count

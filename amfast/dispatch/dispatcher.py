@@ -28,7 +28,7 @@ from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.runtime.clock import Clock
-from amfast.runtime.gate import FEW
+from amfast.runtime.gate import FEW, MANY
 from amfast.runtime.slices import completed, emptying, in_turns, portions
 
 ANSWER_S = 1.0
@@ -72,7 +72,8 @@ class Dispatcher:
         flush_clock = flush_clock or clock
         self._context = GroupContext(
             flush_clock,
-            FlushTimers(flush_clock),
+            FlushTimers(flush_clock, MANY),
+            FlushTimers(flush_clock, FEW),
             log,
             cluster_wait_s,
             take_collision,
@@ -258,7 +259,10 @@ class Dispatcher:
             for group in groups:
                 group.halt(is_reload=is_reload)
             await self._clock.pause()
-        self._cancelled.append(timers.clear())  # Flushes may have set timers meanwhile.
+        self._cancelled += (
+            timers.clear(),
+            self._context.deadlines.clear(),
+        )  # Flushes may have set timers meanwhile.
         flushing = self._context.flushing
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_S):

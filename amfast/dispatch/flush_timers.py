@@ -13,7 +13,6 @@ from typing import Final, Protocol
 
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.runtime.clock import Clock, Timer
-from amfast.runtime.gate import FEW
 from amfast.runtime.tasks import attempt
 
 _RETRY_US: Final = 10_000_000
@@ -36,10 +35,15 @@ Entry = tuple[int, int, Due]
 
 
 class FlushTimers:
-    """Calls what is due, in the order of the times."""
+    """Calls what is due, in the order of the times.
 
-    def __init__(self, clock: Clock) -> None:
+    At most ``at_once`` are called together. Their number is limited and not their time, because the work is done by
+    the tasks that they start or cancel.
+    """
+
+    def __init__(self, clock: Clock, at_once: int) -> None:
         self._clock = clock
+        self._at_once = at_once
         self._heap: list[Entry] = []
         self._numbers = count()
         self._timer: Timer | asyncio.Task[None] | None = None
@@ -71,8 +75,7 @@ class FlushTimers:
     def _call_due(self) -> None:
         heap, now_us = self._heap, self._clock.monotonic_us()
         self._timer_us = _BUSY  # What is put meanwhile sets no timer.
-        # The work is done by the tasks that the calls start or cancel, so their number is limited and not the time.
-        for _ in range(FEW):
+        for _ in range(self._at_once):
             if not heap or heap[0][0] > now_us + TIMER_RESOLUTION_US:
                 self._timer = None
                 if heap:

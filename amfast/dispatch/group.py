@@ -42,6 +42,8 @@ class GroupContext:
 
     clock: Clock
     flush_timers: FlushTimers
+    deadlines: FlushTimers
+    """Cancels fewer flushes together than the other starts, as a cancelled one cannot pause."""
     log: logging.Logger
     cluster_wait_s: Callable[[], float]
     take_collision: Callable[[str], bool]
@@ -295,7 +297,7 @@ class Group:
         now_us = context.clock.monotonic_us()
         # No deadline comes before the next tick, so only a flush that is still under way now needs a timer for it.
         if self._running is not None and self._running.due_us is None:
-            context.flush_timers.put(self._running.deadline_us, self._running)
+            context.deadlines.put(self._running.deadline_us, self._running)
         if postponement_s := self.postponement_s(context.take_collision):
             self._phase_us = now_us + int(postponement_s * 1e6)
             context.flush_timers.put(self._phase_us, self)

@@ -16,7 +16,6 @@ from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
 from amfast.notify.retries import Due, Retries
-from amfast.runtime.tracing import Attribute
 
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
 """Gives a flush, and those of its alerts that pass the stages, as they are now."""
@@ -38,7 +37,6 @@ class Delivery:
         be older than what the peers have notified meanwhile.
         """
         context, key = self._context, self._key(flush)
-        await context.clock.pause()
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
             await context.clock.sleep(stagger_s)
@@ -94,13 +92,7 @@ class Delivery:
             self.keep_pending(flush, alerts)
         if not alerts and not self.has_muted_resolution(flush):
             return None
-        with self._context.tracing.span(
-            "notify.DedupStage.Exec", _attributes(flush, alerts), stays=True
-        ) as span:
-            due = self._compare(key, flush, alerts)
-            if due is not None:
-                span.event("notify.DedupStage.Exec nflog needs update")
-        return due
+        return self._compare(key, flush, alerts)
 
     def _compare(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
         nflog, restored = self._context.nflog, self._context.restored
@@ -148,22 +140,22 @@ class Delivery:
                 flush.now_ns,
                 kept,
             )
-            retries = Retries(integration, context, self.breaker, self.attempts, flush, due, notification)
-            if not await retries.run():
+            if not await self._attempt(flush, due, notification):
                 return False
             self._record(flush, due, notification)
-        with context.tracing.span("notify.SetNotifiesStage.Exec", _attributes(flush, due.alerts)) as span:
-            span.set("alerting.alerts.firing.count", len(due.firing))
-            span.set("alerting.alerts.resolved.count", len(due.resolved))
-            context.nflog.record(
-                due.key,
-                due.firing,
-                due.resolved,
-                flush.repeat_interval_ns,
-                with_texts(data, kept) if data or kept else b"",
-                is_on_time=(context.clock.monotonic_us() - due_us) * 1000 < COLLISION_NS,
-            )
+        self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us)
         return True
+
+    def _attempt(self, flush: Flush, due: Due, notification: Notification) -> Awaitable[bool]:
+        return Retries(
+            self.integration, self._context, self.breaker, self.attempts, flush, due, notification
+        ).run()
+
+    def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int) -> None:
+        is_on_time = (self._context.clock.monotonic_us() - due_us) * 1000 < COLLISION_NS
+        self._context.nflog.record(
+            due.key, due.firing, due.resolved, flush.repeat_interval_ns, receiver_data, is_on_time=is_on_time
+        )
 
     def _record(self, flush: Flush, due: Due, notification: Notification) -> None:
         """Report a delivered notification to the event recorder and the history."""
@@ -190,10 +182,6 @@ class Delivery:
             recording.keep(
                 Delivered(group, integration.kind, integration.index, due.reason, due.firing, resolved)
             )
-
-
-def _attributes(flush: Flush, alerts: Alerts) -> dict[str, Attribute]:
-    return {"alerting.group.key": flush.group_key, "alerting.alerts.count": len(alerts)}
 
 
 def _without_new(alerts: Alerts, hashes: frozenset[int], entry: EntryFields | None) -> Alerts:

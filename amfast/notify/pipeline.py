@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Sequence
 
 from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.flush_alerts import Alerts
@@ -12,7 +12,6 @@ from amfast.notify.attempts import Attempts
 from amfast.notify.delivery import Delivery
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.stages import Stage
-from amfast.runtime.tracing import Attribute
 
 
 class Pipeline:
@@ -27,11 +26,12 @@ class Pipeline:
         integrations: Sequence[Integration],
         context: DeliveryContext,
         attempts: Sequence[Attempts] = (),
+        delivery: type[Delivery] = Delivery,
     ) -> None:
         self.stages = stages
         self.context = context
         self.deliveries = tuple(
-            Delivery(integration, context, its_attempts)
+            delivery(integration, context, its_attempts)
             for integration, its_attempts in zip(
                 integrations, attempts or [Attempts() for _ in integrations], strict=True
             )
@@ -44,24 +44,20 @@ class Pipeline:
         if (wait := context.cluster_settled()) is not None:
             await wait()  # The position among the peers means nothing before the cluster has settled.
             flush, alerts = await flush.group.renew(flush, alerts)
-        group: dict[str, Attribute] = {
-            "alerting.aggregation_group.key": flush.group_key,
-            "alerting.alerts.count": len(alerts),
-        }
-        routing: dict[str, Attribute] = {
-            "alerting.notify.receiver.name": flush.receiver,
-            "alerting.alerts.count": len(alerts),
-        }
-        # A flush begins its own trace, whichever request has made the group.
-        with (
-            context.tracing.span("dispatch.AggregationGroup.flush", group, caller={}) as span,
-            context.tracing.span("notify.RoutingStage.Exec", routing),
-        ):
-            try:
-                return await self._deliver(*await self._run_stages(flush, alerts, is_counted=True))
-            except NotifyError:
-                span.fail("notification failed")
-                raise
+        flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
+        deliveries = self.deliveries
+        if not deliveries or not (alerts or any(one.has_muted_resolution(flush) for one in deliveries)):
+            return frozenset[int]().union(*[delivery.keep_pending(flush, alerts) for delivery in deliveries])
+        if (
+            wait_s := context.cluster_wait_s()
+        ):  # The peers that come before this node get their time to notify.
+            waited_s = (context.clock.monotonic_us() - flush.began_us) / 1e6 if flush.began_us else 0.0
+            await context.clock.sleep(max(wait_s - waited_s, 0.0))
+        if len(deliveries) == 1:
+            return await deliveries[0].deliver(flush, alerts, self._renew, wait_s * STAGGER)
+        # No integration waits for another, and a failure is raised only when all have ended.
+        delivering = [self._deliver_in_task(one, flush, alerts, wait_s * STAGGER) for one in deliveries]
+        return _combined(await asyncio.gather(*delivering, return_exceptions=True))
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         """The first time after a flush at which another one may notify although no alert has changed; None for never.
@@ -79,18 +75,9 @@ class Pipeline:
             count = len(passed)
             if not count:
                 break
-            attributes: dict[str, Attribute] = {
-                "alerting.group.key": flush.group_key,
-                "alerting.alerts.count": count,
-            }
-            with context.tracing.span(stage.span_name, attributes, stays=True) as span:
-                passed = await stage(flush, passed)
-                if dropped := count - len(passed):
-                    span.set("alerting.alerts.muted.count", dropped)
-                    span.set("alerting.alerts.filtered.count", len(passed))
-                    span.set("alerting.suppressed.reason", stage.reason)
-                    if is_counted:
-                        context.counts.suppressed[stage.reason] += dropped
+            passed = await self._run_stage(stage, flush, passed)
+            if is_counted and len(passed) < count:
+                context.counts.suppressed[stage.reason] += count - len(passed)
         if not self.deliveries:
             return flush, passed
         if len(passed) < len(alerts):
@@ -109,23 +96,14 @@ class Pipeline:
             flush.group.flush_by(cold_start.until_us)
         return flush, passed
 
-    async def _deliver(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """Wait for the peers that come before this node, and then deliver to each integration."""
-        deliveries, clock = self.deliveries, self.context.clock
-        if not deliveries or not (
-            alerts or any(delivery.has_muted_resolution(flush) for delivery in deliveries)
-        ):
-            return frozenset[int]().union(*[delivery.keep_pending(flush, alerts) for delivery in deliveries])
-        if wait_s := self.context.cluster_wait_s():
-            waited_s = (clock.monotonic_us() - flush.began_us) / 1e6 if flush.began_us else 0.0
-            await clock.sleep(max(wait_s - waited_s, 0.0))
-        delivering = [
-            delivery.deliver(flush, alerts, self._renew, wait_s * STAGGER) for delivery in deliveries
-        ]
-        if len(delivering) == 1:
-            return await delivering[0]
-        # No integration waits for another, and a failure is raised only when all have ended.
-        return _combined(await asyncio.gather(*delivering, return_exceptions=True))
+    def _run_stage(self, stage: Stage, flush: Flush, alerts: Alerts) -> Awaitable[Alerts]:
+        return stage(flush, alerts)
+
+    async def _deliver_in_task(
+        self, delivery: Delivery, flush: Flush, alerts: Alerts, stagger_s: float
+    ) -> frozenset[int]:
+        await self.context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
+        return await delivery.deliver(flush, alerts, self._renew, stagger_s)
 
     async def _renew(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         """The flush as it would reach the deliveries if it began now. Its muted alerts are not counted twice."""

@@ -15,7 +15,6 @@ from amfast.notify.attempts import Attempt, Attempts
 from amfast.notify.circuit_breaker import CircuitBreaker
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.pending_resolved import Key
-from amfast.runtime.tracing import Attribute
 
 FIRST_BACKOFF_S: Final = 0.5
 BACKOFF_GROWTH: Final = 1.5
@@ -69,23 +68,8 @@ class Retries:
 
         Raises NotifyError for an error that a retry cannot mend.
         """
-        flush, kind = self._flush, self._integration.kind
-        attributes: dict[str, Attribute] = {
-            "alerting.group.name": flush.receiver,
-            "alerting.integration.name": kind,
-            "alerting.label.values": (kind,),
-            "alerting.alerts.count": len(self._notification.alerts),
-        }
-        with self._context.tracing.span("notify.RetryStage.Exec", attributes, stays=True) as span:
-            try:
-                return await self._retry()
-            except NotifyError as error:
-                span.fail(str(error))
-                raise
-
-    async def _retry(self) -> bool:
         due, nflog = self._due, self._context.nflog
-        if partial := nflog.partial_of(due.key, self._flush, self._notification.alerts):
+        if nflog.partial and (partial := nflog.partial_of(due.key, self._flush, self._notification.alerts)):
             self._notification.done.update(
                 partial.recipients
             )  # An earlier flush has reached these recipients.
@@ -127,27 +111,19 @@ class Retries:
         self._counts.requests += 1
         self._attempts.begin(self._flush.group_key, attempt, began_us, notification.alerts)
         self._breaker.begin()
-        attributes: dict[str, Attribute] = {
-            "alerting.notify.integration.name": self._integration.kind,
-            "alerting.alerts.count": len(notification.alerts),
-        }
         is_delivered = False
-        with context.tracing.span("notify.Integration.Notify", attributes, kind="client") as span:
-            try:
-                await self._integration.notify(notification)
-                is_delivered, attempt.error = True, ""
-            except NotifyError as error:
-                span.set("alerting.notify.error.recoverable", error.retry)
-                span.fail(str(error))
-                # The traceback and the causes may refer to the error, and only the cycle collector would free them.
-                error.__cause__ = error.__context__ = None
-                return error.with_traceback(None)
-            finally:
-                self._counts.failed_requests += not is_delivered
-                self._breaker.end(is_delivered=is_delivered)
-                attempt.took_us = context.clock.monotonic_us() - began_us
-                self._counts.latency.observe(attempt.took_us / 1e6)
-            span.set("alerting.notify.error.recoverable", value=False)
+        try:
+            await self._integration.notify(notification)
+            is_delivered, attempt.error = True, ""
+        except NotifyError as error:
+            # The traceback and the causes may refer to the error, and only the cycle collector would free them.
+            error.__cause__ = error.__context__ = None
+            return error.with_traceback(None)
+        finally:
+            self._counts.failed_requests += not is_delivered
+            self._breaker.end(is_delivered=is_delivered)
+            attempt.took_us = context.clock.monotonic_us() - began_us
+            self._counts.latency.observe(attempt.took_us / 1e6)
         return None
 
     async def _back_off(self, error: NotifyError) -> None:

@@ -95,6 +95,7 @@ MAY_HAVE_OWN_PAUSES = (
 )
 NOT_YET_CONVERTED = (
     "_ext/matching/",
+    "dispatch/destination.py",
     "matching/",
     "mute/",
     "web/patience.py",

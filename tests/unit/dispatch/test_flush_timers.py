@@ -27,7 +27,7 @@ class Due:
 def test_timers_are_kept_in_the_order_of_their_times_and_cancelled_ones_are_not() -> None:
     async def main(clock: VirtualClock) -> None:
         rng = random.Random(SEED)
-        flush_timers = FlushTimers(clock)
+        flush_timers = FlushTimers(clock, FEW)
         kept: list[tuple[int, int]] = []
         expected = []
         for number in range(500):
@@ -49,7 +49,7 @@ def test_timers_are_kept_in_the_order_of_their_times_and_cancelled_ones_are_not(
 
 def test_many_that_are_due_together_have_turns() -> None:
     async def main(clock: VirtualClock) -> None:
-        flush_timers = FlushTimers(clock)
+        flush_timers = FlushTimers(clock, FEW)
         called: list[int] = []
         for number in range(3 * FEW):
             flush_timers.put(
@@ -69,7 +69,7 @@ def test_many_that_are_due_together_have_turns() -> None:
 def test_no_more_are_called_while_the_work_of_those_before_waits(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
         monkeypatch.setattr(clock, "pause", partial(clock.sleep, 1))
-        flush_timers = FlushTimers(clock)
+        flush_timers = FlushTimers(clock, FEW)
         called_s: list[float] = []
         for _ in range(2 * FEW):
             flush_timers.put(clock.us_at(1), Due(lambda: called_s.append(clock.elapsed_s)))
@@ -81,7 +81,7 @@ def test_no_more_are_called_while_the_work_of_those_before_waits(monkeypatch: py
 
 def test_each_is_called_on_time_however_soon_after_another() -> None:
     async def main(clock: VirtualClock) -> None:
-        flush_timers = FlushTimers(clock)
+        flush_timers = FlushTimers(clock, FEW)
         called_s: list[float] = []
         for due_s in (0.1, 0.105, 0.11, 0.199, 0.3):
             flush_timers.put(clock.us_at(due_s), Due(lambda: called_s.append(clock.elapsed_s)))
@@ -103,7 +103,7 @@ def test_there_is_one_timer_however_often_due_comes_before_all_others(
             return timers[-1]
 
         monkeypatch.setattr(clock, "call_later", noted)
-        flush_timers = FlushTimers(clock)
+        flush_timers = FlushTimers(clock, FEW)
         for due_s in range(100, 0, -1):
             flush_timers.put(clock.us_at(due_s), Due(lambda: None))
         assert [timer.cancelled() for timer in timers] == [True] * 99 + [False]
@@ -116,7 +116,7 @@ def test_there_is_one_timer_however_often_due_comes_before_all_others(
 def test_who_fails_is_called_again_later_and_holds_up_nobody() -> None:
     async def main(clock: VirtualClock) -> None:
         asyncio.get_running_loop().set_exception_handler(lambda _loop, context: heard.append(context))
-        flush_timers = FlushTimers(clock)
+        flush_timers = FlushTimers(clock, FEW)
         called: list[tuple[str, float]] = []
         heard: list[object] = []
 
@@ -139,7 +139,7 @@ def test_thousands_of_cancelled_timers_are_let_go_some_at_a_turn() -> None:
     """Each may be the last to refer to a group that has ended."""
 
     async def main(clock: VirtualClock) -> None:
-        flush_timers, gone = FlushTimers(clock), []
+        flush_timers, gone = FlushTimers(clock, FEW), []
         for number in range(5000):
             due = Due(lambda: None)
             weakref.finalize(due, gone.append, number)

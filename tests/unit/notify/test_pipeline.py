@@ -24,6 +24,7 @@ from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import Muters, build_stages
+from amfast.notify.traced import TracedPipeline
 from amfast.tracing.tracer import OtelTracer
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
@@ -529,6 +530,7 @@ def test_a_traced_flush_keeps_back_tells_and_fails_as_any_other() -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("refused", retry=False), NotifyError("busy", retry=True)]
         node = Node(clock, webhook)
+        node.pipeline = TracedPipeline(node.pipeline.stages, [webhook], node.context)
         tracer = node.context.tracing.tracer = OtelTracer(exporter, 1.0)
         node.muted = {"2"}
         await node.flush(alert(i="2"))
