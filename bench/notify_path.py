@@ -87,6 +87,8 @@ class Result:
     """For each of them."""
     late_s: list[float]
     """How late those of the measured interval came."""
+    first_late_s: float
+    """The median of how late the first notification of a group came."""
     memory_mib: float
     lost: int
     """Groups that nothing came of."""
@@ -94,7 +96,8 @@ class Result:
     def line(self) -> str:
         late = statistics.quantiles(self.late_s, n=100) if len(self.late_s) > 1 else [0.0] * 99
         return (
-            f"| {self.kind} | {self.notifications:,} | {self.cpu_us:.0f} µs | {late[49] * 1e3:.1f} ms "
+            f"| {self.kind} | {self.notifications:,} | {self.cpu_us:.0f} µs | {self.first_late_s * 1e3:.1f} ms "
+            f"| {late[49] * 1e3:.1f} ms "
             f"| {late[98] * 1e3:.1f} ms | {max(self.late_s, default=0.0) * 1e3:.1f} ms | {self.memory_mib:.0f} MiB "
             f"| {self.lost} |"
         )
@@ -139,8 +142,17 @@ async def run(kind: str, groups: int, interval_s: int) -> Result:
         for at_s in times
         if start_s <= at_s < start_s + interval_s
     ]
+    first_late_s = statistics.median(
+        times[0] - posted_s[number] - _WAIT_S for number, times in arrivals.at_s.items()
+    )
     return Result(
-        kind, count, spent_ns / 1e3 / max(count, 1), late_s, memory_mib, groups - len(arrivals.at_s)
+        kind,
+        count,
+        spent_ns / 1e3 / max(count, 1),
+        late_s,
+        first_late_s,
+        memory_mib,
+        groups - len(arrivals.at_s),
     )
 
 
@@ -162,8 +174,10 @@ async def main(groups: int, interval_s: int) -> None:
     """Print a row for each server."""
     os.sched_setaffinity(0, {SENDER_CORE})
     print(f"{groups:,} groups, each flushed every {interval_s} s")
-    print("| | notifications | CPU each | late, median | p99 | most | memory | groups lost |")
-    print("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
+    print(
+        "| | notifications | CPU each | first late, median | others late, median | p99 | most | memory | groups lost |"
+    )
+    print("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
     for kind in kinds():
         print(f"{time.strftime('%H:%M:%S')} {kind}", file=sys.stderr, flush=True)
         print((await run(kind, groups, interval_s)).line(), flush=True)

@@ -14,7 +14,7 @@ from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.destination import Destination, Destinations
 from amfast.dispatch.flush import Flush, FlushPipeline, RenderLabels
-from amfast.dispatch.flush_timers import Entry, FlushTimers
+from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
@@ -58,6 +58,7 @@ class Dispatcher:
         collided_us: Callable[[], int] = lambda: 0,
         on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None,
         flush_clock: Clock | None = None,
+        spacing_us: int = SPACING_US,
         destinations: Destinations | None = None,
     ) -> None:
         self._root = root
@@ -73,6 +74,7 @@ class Dispatcher:
         self._context = GroupContext(
             flush_clock,
             FlushTimers(flush_clock, MANY),
+            FlushTimers(flush_clock, MANY, spacing_us),
             FlushTimers(flush_clock, FEW),
             log,
             cluster_wait_s,
@@ -253,17 +255,15 @@ class Dispatcher:
         """
         self._is_running = False
         await self._late.stop()
-        timers = self._context.flush_timers
-        self._cancelled.append(timers.clear())
+        context = self._context
+        timers = context.flush_timers, context.interval_timers, context.deadlines
+        self._cancelled += [one.clear() for one in timers]
         for groups in portions(self._groups):
             for group in groups:
                 group.halt(is_reload=is_reload)
             await self._clock.pause()
-        self._cancelled += (
-            timers.clear(),
-            self._context.deadlines.clear(),
-        )  # Flushes may have set timers meanwhile.
-        flushing = self._context.flushing
+        self._cancelled += [one.clear() for one in timers]  # Flushes may have set timers meanwhile.
+        flushing = context.flushing
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_S):
                 while flushing:

@@ -15,6 +15,11 @@ from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.tasks import attempt
 
+SPACING_US: Final = 100_000
+"""Flushes after a group's first are made together if they are due within this time of one another.
+
+A processor that wakes for each flush must refill its caches each time, which costs more than the flush itself.
+"""
 _RETRY_US: Final = 10_000_000
 """A call that has failed is made again after this time."""
 _BUSY: Final = -(1 << 62)
@@ -38,12 +43,15 @@ class FlushTimers:
     """Calls what is due, in the order of the times.
 
     At most ``at_once`` are called together. Their number is limited and not their time, because the work is done by
-    the tasks that they start or cancel.
+    the tasks that they start or cancel. Calls that become due within ``spacing_us`` of the last ones wait for the end
+    of that time.
     """
 
-    def __init__(self, clock: Clock, at_once: int) -> None:
+    def __init__(self, clock: Clock, at_once: int, spacing_us: int = 0) -> None:
         self._clock = clock
         self._at_once = at_once
+        self._spacing_us = spacing_us
+        self._not_before_us = 0
         self._heap: list[Entry] = []
         self._numbers = count()
         self._timer: Timer | asyncio.Task[None] | None = None
@@ -54,7 +62,7 @@ class FlushTimers:
         """Have ``due`` called once, at a monotonic time."""
         due.due_us = due_us
         heappush(self._heap, (due_us, next(self._numbers), due))
-        if self._timer is None or due_us < self._timer_us:
+        if self._timer is None or max(due_us, self._not_before_us) < self._timer_us:
             self._set_timer()
 
     def clear(self) -> list[Entry]:
@@ -67,7 +75,7 @@ class FlushTimers:
     def _set_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        self._timer_us = self._heap[0][0]
+        self._timer_us = max(self._heap[0][0], self._not_before_us)
         self._timer = self._clock.call_later(
             (self._timer_us - self._clock.monotonic_us()) / 1e6, self._call_due
         )
@@ -82,7 +90,10 @@ class FlushTimers:
                     self._set_timer()
                 return
             due_us, _, due = heappop(heap)
-            if due.due_us == due_us and not attempt(due.tick) and due.due_us == due_us:
+            if due.due_us != due_us:
+                continue
+            self._not_before_us = now_us + self._spacing_us
+            if not attempt(due.tick) and due.due_us == due_us:
                 self.put(now_us + _RETRY_US, due)
         self._timer = asyncio.get_running_loop().create_task(self._go_on())
 

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast.dispatch.flush import STAGGER, Flush, FlushedGroup, FlushPipeline, RenderLabels
-from amfast.dispatch.flush_timers import FlushTimers
+from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import take_snapshot
@@ -28,7 +28,7 @@ from amfast.model.notification import NotifyError
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, in_turns
 
-LATE_MAX_US: Final = 100_000
+LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
 is repeated."""
 _IN_STEP_US: Final = -500_000, 2_000_000
@@ -42,8 +42,11 @@ class GroupContext:
 
     clock: Clock
     flush_timers: FlushTimers
+    """Starts flushes on time. A first notification waits for these."""
+    interval_timers: FlushTimers
+    """Starts the flushes that follow at each ``group_interval``, several together."""
     deadlines: FlushTimers
-    """Cancels fewer flushes together than the other starts, as a cancelled one cannot pause."""
+    """Cancels fewer flushes together than the others start, as a cancelled one cannot pause."""
     log: logging.Logger
     cluster_wait_s: Callable[[], float]
     take_collision: Callable[[str], bool]
@@ -302,7 +305,7 @@ class Group:
             self._phase_us = now_us + int(postponement_s * 1e6)
             context.flush_timers.put(self._phase_us, self)
             return
-        context.flush_timers.put(self.due_after(max(now_us, due_us)), self)
+        context.interval_timers.put(self.due_after(max(now_us, due_us)), self)
         if self._running is None:
             self._begin_flush(now_us, due_us)
         else:

@@ -126,6 +126,7 @@ class _Node:
             log=log,
             cluster_wait_s=lambda: 0.0,
             not_before_us=0,
+            spacing_us=0,
             render_labels=_render_nothing,
             on_flushed=self._skipping.on_flushed,
         )

@@ -136,14 +136,15 @@ def test_children_inherit_what_they_do_not_say() -> None:
     assert page.options.repeat_interval_ns == 4 * 3600 * SECOND_NS
 
 
-def test_a_group_that_is_due_just_after_another_is_flushed_on_time() -> None:
+def test_first_flushes_are_on_time_and_later_ones_that_are_due_close_together_are_made_together() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
-        put(alert(team="t", i="1"))
-        await clock.sleep(0.005)
-        put(alert(team="u", i="2"))
-        await clock.sleep(6)
-        assert recorder.ended == recorder.times == [5, 5.005]
+        for team in "tuv":
+            put(alert(team=team, i="1"))
+            await clock.sleep(0.005)
+        await clock.sleep(26)
+        assert recorder.ended == [5, 5.005, 5.01, 25, 25.1, 25.1]
+        assert recorder.times == [5, 5.005, 5.01, 25, 25.005, 25.01], "each decides for the time it was due"
         await dispatcher.stop()
 
     run_virtual(main)

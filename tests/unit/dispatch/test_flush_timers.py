@@ -79,14 +79,19 @@ def test_no_more_are_called_while_the_work_of_those_before_waits(monkeypatch: py
     run_virtual(main)
 
 
-def test_each_is_called_on_time_however_soon_after_another() -> None:
+@pytest.mark.parametrize(
+    ("spacing_us", "expected_s"), [(0, [0.1, 0.105, 0.11, 0.199, 0.3]), (100_000, [0.1, 0.2, 0.2, 0.2, 0.3])]
+)
+def test_calls_that_are_due_soon_after_another_wait_for_the_spacing_and_no_longer(
+    spacing_us: int, expected_s: list[float]
+) -> None:
     async def main(clock: VirtualClock) -> None:
-        flush_timers = FlushTimers(clock, FEW)
+        flush_timers = FlushTimers(clock, FEW, spacing_us)
         called_s: list[float] = []
         for due_s in (0.1, 0.105, 0.11, 0.199, 0.3):
             flush_timers.put(clock.us_at(due_s), Due(lambda: called_s.append(clock.elapsed_s)))
         await clock.sleep(1)
-        assert called_s == [0.1, 0.105, 0.11, 0.199, 0.3]
+        assert called_s == expected_s
 
     run_virtual(main)
 
