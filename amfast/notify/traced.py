@@ -1,0 +1,120 @@
+"""Wraps the steps of a pipeline in tracing spans, which have the names of Alertmanager's stages.
+
+Each wrapper calls the step that it wraps and decides nothing, so the same code runs with and without tracing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from amfast.dispatch.flush import Flush
+from amfast.model.flush_alerts import Alerts
+from amfast.model.notification import Integration, Notification, NotifyError
+from amfast.notify.attempts import Attempts
+from amfast.notify.delivery import Delivery
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.pending_resolved import Key
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.retries import Due
+from amfast.notify.stages import Stage
+from amfast.runtime.tracing import Attribute, Tracing
+
+
+class TracedPipeline(Pipeline):
+    """A pipeline with a span for each flush and each stage."""
+
+    def __init__(
+        self,
+        stages: Sequence[Stage],
+        integrations: Sequence[Integration],
+        context: DeliveryContext,
+        attempts: Sequence[Attempts] = (),
+    ) -> None:
+        traced = [_TracedIntegration(integration, context.tracing) for integration in integrations]
+        super().__init__(stages, traced, context, attempts, _TracedDelivery)
+
+    async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        tracing, count = self.context.tracing, {"alerting.alerts.count": len(alerts)}
+        group: dict[str, Attribute] = {"alerting.aggregation_group.key": flush.group_key, **count}
+        routing: dict[str, Attribute] = {"alerting.notify.receiver.name": flush.receiver, **count}
+        # A flush begins its own trace, whichever request has made the group.
+        with (
+            tracing.span("dispatch.AggregationGroup.flush", group, caller={}) as span,
+            tracing.span("notify.RoutingStage.Exec", routing),
+        ):
+            try:
+                return await super().__call__(flush, alerts)
+            except NotifyError:
+                span.fail("notification failed")
+                raise
+
+    async def _run_stage(self, stage: Stage, flush: Flush, alerts: Alerts) -> Alerts:
+        with self.context.tracing.span(stage.span_name, _attributes(flush, alerts), stays=True) as span:
+            passed = await super()._run_stage(stage, flush, alerts)
+            if len(passed) < len(alerts):
+                span.set("alerting.alerts.muted.count", len(alerts) - len(passed))
+                span.set("alerting.alerts.filtered.count", len(passed))
+                span.set("alerting.suppressed.reason", stage.reason)
+            return passed
+
+
+class _TracedDelivery(Delivery):
+    """A delivery with a span for deduplication, for the attempts, and for writing the notification log."""
+
+    def _compare(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
+        with self._context.tracing.span(
+            "notify.DedupStage.Exec", _attributes(flush, alerts), stays=True
+        ) as span:
+            due = super()._compare(key, flush, alerts)
+            if due is not None:
+                span.event("notify.DedupStage.Exec nflog needs update")
+            return due
+
+    async def _attempt(self, flush: Flush, due: Due, notification: Notification) -> bool:
+        attributes: dict[str, Attribute] = {
+            "alerting.group.name": flush.receiver,
+            "alerting.integration.name": self.integration.kind,
+            "alerting.label.values": (self.integration.kind,),
+            "alerting.alerts.count": len(notification.alerts),
+        }
+        with self._context.tracing.span("notify.RetryStage.Exec", attributes, stays=True) as span:
+            try:
+                return await super()._attempt(flush, due, notification)
+            except NotifyError as error:
+                span.fail(str(error))
+                raise
+
+    def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int) -> None:
+        with self._context.tracing.span(
+            "notify.SetNotifiesStage.Exec", _attributes(flush, due.alerts)
+        ) as span:
+            span.set("alerting.alerts.firing.count", len(due.firing))
+            span.set("alerting.alerts.resolved.count", len(due.resolved))
+            super()._write_log(flush, due, receiver_data, due_us)
+
+
+class _TracedIntegration:
+    """An integration with a span for each attempt."""
+
+    def __init__(self, integration: Integration, tracing: Tracing) -> None:
+        self.kind, self.index = integration.kind, integration.index
+        self.send_resolved = integration.send_resolved
+        self._integration, self._tracing = integration, tracing
+
+    async def notify(self, notification: Notification) -> None:
+        attributes: dict[str, Attribute] = {
+            "alerting.notify.integration.name": self.kind,
+            "alerting.alerts.count": len(notification.alerts),
+        }
+        with self._tracing.span("notify.Integration.Notify", attributes, kind="client") as span:
+            try:
+                await self._integration.notify(notification)
+            except NotifyError as error:
+                span.set("alerting.notify.error.recoverable", error.retry)
+                span.fail(str(error))
+                raise
+            span.set("alerting.notify.error.recoverable", value=False)
+
+
+def _attributes(flush: Flush, alerts: Alerts) -> dict[str, Attribute]:
+    return {"alerting.group.key": flush.group_key, "alerting.alerts.count": len(alerts)}
