@@ -68,5 +68,5 @@ def test_a_page_can_be_followed_after_the_readme(begun: Shell, page: Path) -> No
 
 
 def test_what_the_page_about_the_tool_shows_without_output_can_be_typed(begun: Shell) -> None:
-    """For the rest there is tests/unit/tool/test_tool_page.py, which knows what each command prints."""
+    """For the rest there is tests/unit/tool/test_page.py, which knows what each command prints."""
     begun.run("".join(block.text for block in blocks(TOOL) if block.language == "sh"))

@@ -5,7 +5,7 @@ import (
 	html "html/template"
 )
 
-// values are what templates print. tests/unit/template/test_template_html.py has the same ones.
+// values are what templates print. tests/unit/template/test_html.py has the same ones.
 func values() map[string]any {
 	return map[string]any{
 		"A":     "<b onclick=\"x('y')\">&amp; a+b</b>\u2028",
