@@ -82,16 +82,17 @@ class Stepping(WallClock):
         return super().now_ns(loop) + self.steps * 1_000_000
 
 
-@pytest.mark.parametrize("readings", range(8))
+@pytest.mark.parametrize("readings", range(12))
 def test_a_silence_that_ends_during_a_flush_mutes_all_its_alerts_or_none_and_none_for_good(readings):
-    with Nodes(CONFIG) as nodes:
-        wall = nodes.nodes[0].wall = Stepping()
+    nodes = Nodes(CONFIG)
+    wall = nodes.nodes[0].wall = Stepping()
+    with nodes:
         nodes.until(WARM_S)
-        nodes.silence("alertname=Down", for_s=130.0005 + readings / 1000)
+        nodes.silence("alertname=Down", for_s=10.0005 + readings / 1000)
         nodes.post(*({"alertname": "Down", "host": str(number)} for number in range(5)))
-        nodes.until(329.999)
+        nodes.until(209.999)
         wall.is_stepping = True
-        nodes.until(330.5)
+        nodes.until(210.5)
         wall.is_stepping = False
         nodes.until(600)
         assert [len(one.firing) for one in nodes.told] == [5]
