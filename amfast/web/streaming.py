@@ -13,7 +13,7 @@ from amfast.web.message import Response
 
 _RESET: Final = struct.pack("ii", 1, 0)
 """With a linger time of zero, closing a socket resets the connection."""
-SENT_BYTES: Final = 64 * 1024
+SENT_BYTES: Final = 256 * 1024
 """Parts are collected up to this size, because each write costs a system call and its own packets."""
 
 
