@@ -38,7 +38,7 @@ from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import RunInThread, in_turns
+from amfast.runtime.slices import RunInThread, in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.template import data as seen
 from amfast.template.rendering import Renderer, brief
@@ -258,7 +258,7 @@ class Coordinator:
             await self._leaving[-1].let_go()
             self._leaving.pop()
         if before is not None and before is not new:
-            await in_turns(before.inhibitor.let_go(), parts.clock)
+            await in_steps(before.inhibitor.let_go(), parts.clock.pause)
         await dispatcher.record_all()
         if timers:
             dispatcher.resume(timers)

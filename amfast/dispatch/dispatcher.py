@@ -29,7 +29,7 @@ from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
-from amfast.runtime.slices import completed, emptying, in_turns, portions
+from amfast.runtime.slices import completed, emptying, in_steps, portions
 
 ANSWER_S = 1.0
 """At a reload or a stop, attempts that are under way get this long to be answered."""
@@ -245,7 +245,7 @@ class Dispatcher:
             if (predecessor := before.get(group.identity)) is not None:
                 group.succeed(predecessor, at_once=is_rerouted)
             await self._clock.pause()
-        await in_turns(emptying(before), self._clock)
+        await in_steps(emptying(before), self._clock.pause)
 
     async def halt(self, *, is_reload: bool = False) -> None:
         """Flush no more. Attempts get a moment to be answered; then their flushes are cut off, to be made again.

@@ -26,7 +26,7 @@ from amfast.model.group_name import GroupName, id_of
 from amfast.model.labels import Labels, labels_order
 from amfast.model.notification import NotifyError
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import STEP_ITEMS, in_turns
+from amfast.runtime.slices import STEP_ITEMS, in_steps
 
 LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
@@ -396,10 +396,14 @@ class Group:
         recording = context.recording
         info = self._info_with_route if recording.record else self.info if recording.keep else None
         with_texts = has_receivers or recording.record is not None
-        snapshot = await in_turns(take_snapshot(self.members, now_ns, with_texts=with_texts), context.clock)
+        snapshot = await in_steps(
+            take_snapshot(self.members, now_ns, with_texts=with_texts), context.clock.pause
+        )
         flush = self.flush_at(now_ns, deadline_us, self, info)
         if has_receivers and self.route.options.labels_are_templates:
-            labels, errors = await in_turns(context.render_labels(flush, snapshot.alerts()), context.clock)
+            labels, errors = await in_steps(
+                context.render_labels(flush, snapshot.alerts()), context.clock.pause
+            )
             flush = flush._replace(route_labels=labels)
             for error in errors:
                 self._log(logging.ERROR, "A route label is left out", err=error)

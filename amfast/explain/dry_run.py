@@ -23,7 +23,7 @@ from amfast.notify.metrics import Counts
 from amfast.notify.nflog import LogKey
 from amfast.notify.pipeline import Pipeline
 from amfast.runtime.clock import Clock, Timer
-from amfast.runtime.slices import in_turns
+from amfast.runtime.slices import in_steps
 from amfast.runtime.tracing import Tracing
 
 _NO_LOG: Final = logging.getLogger("amfast.dry_run")
@@ -149,8 +149,8 @@ class DryRun:
         for integration in self._integrations:
             integration.notification = None
         if self._alerts is None:
-            snapshot, self._held = await in_turns(
-                take_held_snapshot(self._group.members, self._now_ns), self._clock
+            snapshot, self._held = await in_steps(
+                take_held_snapshot(self._group.members, self._now_ns), self._clock.pause
             )
             self._alerts = self._left = snapshot.alerts()
         alerts, group = under_way() or self._left, DetachedGroup()

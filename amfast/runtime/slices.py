@@ -101,11 +101,6 @@ async def in_steps(work: Generator[None, None, T], pause: Callable[[], Awaitable
         await pause()
 
 
-async def in_turns(work: Generator[None, None, T], clock: Clock) -> T:
-    """Run the work with the pauses of a clock."""
-    return await in_steps(work, clock.pause)
-
-
 def batches(items: Sequence[T], size: int = STEP_ITEMS) -> Iterator[Sequence[T]]:
     """Yield slices of a sequence, one for each step."""
     return (items[start : start + size] for start in range(0, len(items), size))

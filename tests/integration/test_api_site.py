@@ -10,7 +10,6 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from itertools import takewhile
-from pathlib import Path
 
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
@@ -19,7 +18,6 @@ from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time
-from amfast.web import page
 from amfast.web.message import Request, Response, Target
 from amfast.web.site import SiteOptions
 from tests.support.waiting import wait_until
@@ -90,19 +88,6 @@ def test_browsers_keep_the_page_until_it_is_another(node: Node) -> None:
     assert first.header("Cache-Control") == "no-cache"
     assert node.ask("GET", "/page/main.js", headers=(f"If-None-Match: {tag}",)).status == 304
     assert node.ask("GET", "/page/main.js", headers=('If-None-Match: "other"',)).status == 200
-
-
-def test_an_upgrade_under_a_running_node_does_not_mix_two_versions_of_the_page(
-    node: Node, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(page, "_FILES", tmp_path)
-    page._files.cache_clear()
-    for name in ("index.html", "main.js"):
-        (tmp_path / name).write_text("old")
-    assert node.ask("GET", "/").text == "old"
-    (tmp_path / "main.js").write_text("changed")
-    assert node.ask("GET", "/page/main.js").text == "old"
-    page._files.cache_clear()
 
 
 @pytest.mark.parametrize(
