@@ -12,6 +12,7 @@ import os
 import time
 from collections import defaultdict
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any, Final
@@ -20,7 +21,18 @@ from tests.e2e.api import call, matcher, silence
 from tests.support.recording_server import Neighbourhood, RecordingServer, Reply
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
 from tests.support.scenario_model import GENERATOR_URL, Attempt
-from tests.support.scenarios import Expire, Matcher, Matchers, Outage, Post, Reload, Scenario, Silence, Step
+from tests.support.scenarios import (
+    Change,
+    Expire,
+    Matcher,
+    Matchers,
+    Outage,
+    Post,
+    Reload,
+    Scenario,
+    Silence,
+    Step,
+)
 from tests.support.started import program
 from tests.support.waiting import wait_until
 
@@ -32,6 +44,8 @@ _QUIET_BEATS: Final = 4
 _PATIENT_BEATS: Final = 24
 """How long an attempt that the model predicts is waited for. That is several times the pause before a retry."""
 _MOMENT_S: Final = 0.25
+_AT_ONCE: Final = 16
+"""Requests for silences. amfast confirms each when it is on disk, and writes those together that come together."""
 _COLLECTING: Final = ("--alerts.gc-interval=150ms",)
 """For amfast when the partner is 0.25. A reload puts resolved alerts into their groups again, and 0.25 drops them,
 because its reloads are muted. With this flag amfast has none. 0.25 itself may hang if it collects during a reload."""
@@ -106,7 +120,7 @@ class _Player:
         self._node, self._receivers, self._mutes_reloads = node, receivers, mutes_reloads
         self._silence_ids: dict[tuple[str, int], str] = {}
         self._planned_ends: dict[tuple[str, str], str] = {}
-        self._last_moment_s = 0.0
+        self._moments_s = [0.0]
 
     def play(self, scenarios: Sequence[Scenario], predicted: Record) -> Record:
         record: Record = {scenario.name: [] for scenario in scenarios}
@@ -121,7 +135,7 @@ class _Player:
 
     def _settle(self, counts: dict[str, int]) -> None:
         receivers = self._receivers
-        wait_until(lambda: time.time() > self._last_moment_s)
+        wait_until(lambda: time.time() > max(self._moments_s))
         receivers.quiet_beats = 0
 
         def is_settled() -> bool:
@@ -134,23 +148,23 @@ class _Player:
 
     def _take(self, steps: dict[str, Step]) -> None:
         self._receivers.first_status = {name: step.first_status for name, step in steps.items()}
-        alerts, reloads = [], []
-        for name, step in steps.items():
-            match change := step.change:
-                case Post():
-                    alerts.append((name, change))
-                case Silence():
-                    self._silence_ids[name, change.number] = self._silence(change.matchers, change.is_pending)
-                case Expire():
-                    self._expire(self._silence_ids[name, change.number], change.times_out)
-                case Outage():
-                    self._receivers.outages[name] = change.path
-                case Reload():
-                    reloads.append(change)
-        if alerts:
-            self._ok("POST", "alerts", [self._alert(name, post) for name, post in alerts])
-        if reloads:
+        changes = {name: step.change for name, step in steps.items()}
+        with ThreadPoolExecutor(_AT_ONCE) as threads:
+            list(threads.map(self._change, changes, changes.values()))
+        if alerts := [self._alert(name, one) for name, one in changes.items() if isinstance(one, Post)]:
+            self._ok("POST", "alerts", alerts)
+        if reloads := [one for one in changes.values() if isinstance(one, Reload)]:
             self._reload(reloads)
+
+    def _change(self, name: str, change: Change) -> None:
+        """Make a change that needs a request of its own, or none."""
+        match change:
+            case Silence():
+                self._silence_ids[name, change.number] = self._silence(change.matchers, change.is_pending)
+            case Expire():
+                self._expire(self._silence_ids[name, change.number], change.times_out)
+            case Outage():
+                self._receivers.outages[name] = change.path
 
     def _ok(self, method: str, path: str, body: object = None) -> Any:
         status, text = call(method, f"{self._node.url}/api/v2/{path}", body)
@@ -159,8 +173,8 @@ class _Player:
 
     def _in_a_moment(self) -> str:
         """A time for which the round waits. Its last digit is no zero, so that a node writes it as it is."""
-        self._last_moment_s = time.time() + _MOMENT_S
-        moment = dt.datetime.fromtimestamp(self._last_moment_s - 0.01, dt.UTC)
+        moment = dt.datetime.now(dt.UTC) + dt.timedelta(seconds=_MOMENT_S)
+        self._moments_s.append(moment.timestamp() + 0.001)
         return moment.strftime("%Y-%m-%dT%H:%M:%S.%f")[:-4] + "1Z"
 
     def _alert(self, name: str, post: Post) -> dict[str, Any]:
@@ -201,9 +215,8 @@ class _Player:
             status, text = call("POST", f"{self._node.url}/api/v2/silences", body)
             if status == 200:
                 return
-            assert time.time() > self._last_moment_s - 0.02, (
-                text
-            )  # the request came after the end that it names
+            is_too_late = dt.datetime.now(dt.UTC) > dt.datetime.fromisoformat(body["endsAt"])
+            assert is_too_late, text
         self._ok("DELETE", f"silence/{silence_id}")
 
     def _reload(self, reloads: list[Reload]) -> None:
