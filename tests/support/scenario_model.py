@@ -1,7 +1,7 @@
 """What Alertmanager and amfast should notify in a scenario, to say exactly where they differ on purpose.
 
-Both share all of this model but the two places that ask for ``is_amfast``. These are the first two entries under
-"Notifications" in docs/differences.md.
+Both share all of this model but the three places that ask for ``is_amfast``. They concern resolved alerts that are
+muted or were never notified (docs/differences.md, Notifications).
 """
 
 from __future__ import annotations
@@ -93,7 +93,9 @@ class _Node:
             if self._is_amfast and webhook.send_resolved:
                 # An alert that was notified and ends while it is muted stays until its resolution is notified.
                 entry.pending = (entry.pending & alerts) | (entry.firing & muted)
-            if reason := self._reason(entry, webhook, firing, resolved):
+            # Without send_resolved, a muted resolution clears the entry too, so that the alert can page again.
+            counted = over if self._is_amfast and not webhook.send_resolved else resolved
+            if reason := self._reason(entry, webhook, firing, counted):
                 sent = [state.alerts[one] for one in (firing | resolved if webhook.send_resolved else firing)]
                 if sent and path == state.outage:
                     has_failed = True
@@ -114,7 +116,7 @@ class _Node:
             return (
                 "some alerts resolved" if webhook.send_resolved and not resolved <= entry.resolved else None
             )
-        if self._is_amfast and webhook.send_resolved:
+        if self._is_amfast:
             # A group is notified as resolved only if one of its resolved alerts was notified as firing.
             return "all alerts resolved" if resolved & (entry.firing | entry.pending) else None
         return "all alerts resolved" if resolved and entry.firing else None
