@@ -182,8 +182,8 @@ class App:
         await self._server.start()
         for address in self._server.addresses:
             log.info("Listening on", extra={"attrs": {"address": address}})
-            said = "TLS is enabled." if self._server.has_tls else "TLS is disabled."
-            log.info(said, extra={"attrs": {"http2": False, "address": address}})
+            message = "TLS is enabled." if self._server.has_tls else "TLS is disabled."
+            log.info(message, extra={"attrs": {"http2": False, "address": address}})
         self._is_up = True
         self._upkeep.begin(self._tasks, options, self._coordinator, self._web_settings)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
@@ -201,7 +201,7 @@ class App:
 
     @property
     def store(self) -> AlertStore:
-        """Takes posted alerts."""
+        """The store that takes posted alerts."""
         return self._store
 
     @property
@@ -411,7 +411,7 @@ class App:
         self._slices.finish()
         if self._coordinator is not None:
             await self._coordinator.halt()
-        has_saved, *_ = await asyncio.gather(self._save(), self._leave(), self._stop_telling())
+        has_saved, *_ = await asyncio.gather(self._save(), self._leave(), self._stop_reporting())
         if not has_saved:
             log.error("The disk hangs; what it does not take before this process is killed is lost")
         else:
@@ -434,8 +434,8 @@ class App:
             await self._peer.leave(LEAVE_TIMEOUT_S)
             await self._peer.close()
 
-    async def _stop_telling(self) -> None:
-        """Send what is left of events and traces."""
+    async def _stop_reporting(self) -> None:
+        """Send the remaining events and traces, and close the HTTP clients."""
         stopping = [self._traces.stop()]
         if self._recorder is not None:
             self._record(Stopped())

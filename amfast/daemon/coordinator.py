@@ -62,7 +62,7 @@ class Parts:
     """Makes the stages that every flush passes, for a configuration and its inhibition rules."""
     context: DeliveryContext
     clock: Clock
-    """For all but flushes, which have that of the context."""
+    """The clock for everything except flushes, which use the clock of ``context``."""
     http: HttpClient
     mail: MailClient
     trace: Callable[[TracingConfig | None], Awaitable[None]]
@@ -73,7 +73,7 @@ class Parts:
     not_before_us: int
     """The monotonic time of the first flush (``--dispatch.start-delay``)."""
     run: RunInThread = _at_once
-    """Reads a configuration and files its matchers, which takes long if they are large."""
+    """Runs in a thread what takes long for a large configuration: reading it and indexing its matchers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,11 +98,11 @@ class Coordinator:
         self._parts = parts
         self._in_force: Prepared | None = None
         self.resolve_timeout_ns = 0
-        """The value in force. Every posted alert without an end needs it."""
+        """The ``resolve_timeout`` in force. Every posted alert without an end needs it."""
         self._lock = asyncio.Lock()
         self._tasks = Tasks(parts.clock)
         self._late = WorkQueue(parts.clock)
-        """Finds out of large alerts whether they inhibit others."""
+        """Finds out whether alerts with large labels inhibit others."""
         self._is_halted = False
         self._leaving: list[Dispatcher] = []
         """Halted dispatchers whose groups the present one has not taken over yet, the latest last."""
@@ -198,7 +198,10 @@ class Coordinator:
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
 
     def _file_matchers(self, config: Config) -> tuple[Route, Destinations, Inhibitor]:
-        """Build what finds the matchers of a configuration, in a thread as there may be mebibytes of them."""
+        """Build the routes and the indexes of matchers.
+
+        This runs in a thread, as there may be mebibytes of matchers.
+        """
         root = build_routes(config.route)
         inhibitor = Inhibitor(config.inhibit_rules, self._parts.clock, StoredAlert.tell_again, self._late.add)
         return root, Destinations(root), inhibitor

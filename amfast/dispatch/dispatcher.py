@@ -1,4 +1,4 @@
-"""The dispatcher: which groups the alerts of a place belong to, and when all groups are there."""
+"""The dispatcher: it puts alerts into their groups, and starts and stops the groups of one configuration."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ class Dispatcher:
         self._clock = clock
         self._groups = GroupList()
         self._cancelled: list[list[Entry]] = []
-        """The cancelled timers, until there is time to free them."""
+        """The cancelled timers, kept until there is time to free them."""
         self._group_routes: dict[Route, GroupRoute] = {}
         flush_clock = flush_clock or clock
         self._context = GroupContext(
@@ -101,11 +101,11 @@ class Dispatcher:
         return self._groups.get(route, route.group_values(labels))
 
     def pipeline_of(self, route: Route) -> FlushPipeline:
-        """Where the groups of a route are flushed to."""
+        """The pipeline to which the groups of a route are flushed."""
         return self._pipelines[route.options.receiver]
 
     def begin(self) -> None:
-        """Take over the places: whatever is reported from now on comes here."""
+        """Take over the places, so that alerts are grouped by this dispatcher's routes from now on."""
         kinds = self._destinations.kinds
         self._places.begin(kinds.names, kinds.tested, kinds.of, kinds.prefilter)
 
@@ -119,7 +119,7 @@ class Dispatcher:
         self.loaded.set()
 
     def place(self, unplaced: Sequence[StoredAlert]) -> None:
-        """Find the groups of alerts that differ, in what routing looks at, from all before; put them into these."""
+        """Put alerts into their groups. They differ from all earlier ones in the labels that routing reads."""
         for stored in unplaced:
             if self._places.join(stored):
                 continue
@@ -157,7 +157,7 @@ class Dispatcher:
             self._record_groups(record, make_alert(*stored.fields()), to.routes)
 
     async def routed(self) -> None:
-        """Return when those alerts have their groups, too, for which that takes long."""
+        """Return when all alerts have their groups, including those that need a long search."""
         await self._late.done()
 
     def _group_route(self, route: Route) -> GroupRoute:
@@ -196,14 +196,14 @@ class Dispatcher:
                 await self._clock.pause()
 
     def members_in_order(self) -> Generator[None, None, list[Members]]:
-        """The members of all groups, by the labels of the group, then its receiver; in steps.
+        """The members of all groups, sorted in steps by the labels of the group and then by its receiver.
 
-        Some may have ended.
+        Some of the groups may have ended.
         """
         return self._groups.members_in_order()
 
     def sorted_members(self) -> list[Members]:
-        """Those that have not ended, at once."""
+        """The members of the groups that have not ended, sorted without a pause."""
         return [members for members in completed(self.members_in_order()) if not members.is_closed]
 
     def groups(self) -> Iterator[Group]:
@@ -211,20 +211,20 @@ class Dispatcher:
         return iter(self._groups)
 
     def members_by_key(self) -> Iterator[tuple[str, Members]]:
-        """The members of each group that is here now, after what the log calls it; it may have ended meanwhile."""
+        """The key and the members of each present group. A group may end while the caller iterates."""
         for group in self._groups:
             if not group.members.is_closed:
                 yield group.key, group.members
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
-        """What each group is called, and the wall time in ns of its next flush."""
+        """The name of each group, and the wall time in ns of its next flush."""
         shift_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
         for group in self._groups:
             if (due_us := group.next_due_us()) is not None:
                 yield group.identity, shift_ns + due_us * 1000
 
     def resume(self, timers: Mapping[GroupName, int]) -> None:
-        """Have groups that wait no flush yet flush at these times, as :meth:`timers` gave them before a restart."""
+        """Give groups that have no timer yet the flush times that :meth:`timers` gave before a restart."""
         shift_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
         for group in self._groups:
             due_ns = timers.get(group.identity)
@@ -232,9 +232,9 @@ class Dispatcher:
                 group.resume((due_ns - shift_ns) // 1000)
 
     async def succeed(self, old: Dispatcher) -> None:
-        """Before :meth:`run`: have the groups go on where those of another configuration, which is halted, stopped.
+        """Before :meth:`run`: have the groups go on where those of a halted dispatcher stopped.
 
-        Where alerts may go other ways now, the groups look at once for such that they did not have.
+        If alerts may be routed differently now, the groups flush at once, as they may have gained alerts.
         """
         is_rerouted = self._root.ways() != old._root.ways()
         before: LargeDict[GroupName, Group] = LargeDict()

@@ -1,4 +1,4 @@
-"""What the list of groups says of the groups of a route besides their alerts."""
+"""What the API's list of groups shows of a group besides its alerts."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock
 
 LABELS_SHOWN_US = 5_000_000
-"""For how long the labels of a route are shown as they were rendered for one of the lists."""
+"""Route labels that were rendered for a list are reused for this long."""
 
 
 class GroupDetails:
@@ -29,11 +29,11 @@ class GroupDetails:
         self._shown_since_us = 0
 
     def name_of(self, values: tuple[str, ...]) -> GroupName:
-        """What the history knows the group of these values by."""
+        """The name under which the history knows the group with these values."""
         return self._route.name, values
 
     def __call__(self, members: Members) -> bytes | Generator[None, None, bytes]:
-        """The end of a group in JSON, or the steps in which it is worked out."""
+        """The last part of a group's JSON, or a generator that computes it in steps."""
         labels = self._route.group_labels(members.values)
         if self._route.options.labels_are_templates:
             return self._in_steps(members, labels)
@@ -52,7 +52,7 @@ class GroupDetails:
         return encode(shown)[1:].encode("utf-8", "replace")
 
     def _rendered(self, members: Members, labels: Labels) -> Generator[None, None, Labels]:
-        """The labels of the route over the alerts of this moment, or shortly before."""
+        """The route labels, rendered over the alerts of this moment or of shortly before."""
         now_us = self._clock.monotonic_us()
         if now_us - self._shown_since_us >= LABELS_SHOWN_US:
             self._shown, self._shown_since_us = {}, now_us

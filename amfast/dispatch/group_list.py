@@ -1,4 +1,4 @@
-"""The groups that there are."""
+"""The collection of a dispatcher's groups."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ from amfast.runtime.slices import emptying
 
 
 class GroupList:
-    """Groups by their routes, and the values by which a route tells its groups apart.
+    """Holds groups by their route and by the values of their group labels.
 
-    They know the list, and not the dispatcher: cleared, it lets a configuration of before go at once, and not when
-    somebody looks for circles of references.
+    Groups refer to this list and not to the dispatcher. So clearing it frees an old configuration at once,
+    without waiting for the cycle collector.
     """
 
     def __init__(self) -> None:
         self._by_route: dict[Route, LargeDict[tuple[str, ...], Group]] = {}
         self._slots: list[Group | None] = []
-        """A group stays in its slot, so that nobody needs a copy to go through them while others come and go."""
+        """A group stays in its slot, so that callers can iterate without a copy while groups come and go."""
         self._free_slots = array("I")
         self._order = GroupOrder()
 
@@ -32,7 +32,7 @@ class GroupList:
         return len(self._slots) - len(self._free_slots)
 
     def __iter__(self) -> Iterator[Group]:
-        """Each that is here now, unless it has ended when its turn comes; and perhaps some that come meanwhile."""
+        """Yield each present group unless it has ended before its turn. Groups added meanwhile may be included."""
         return filter(None, islice(self._slots, len(self._slots)))
 
     def get(self, route: Route, values: tuple[str, ...]) -> Group | None:
@@ -53,7 +53,7 @@ class GroupList:
         self._order.add(group)
 
     def forget(self, group: Group) -> None:
-        """Let a group go that has ended."""
+        """Remove a group that has ended."""
         if self.get(group.route, group.values) is group:
             groups = self._by_route[group.route]
             groups.pop(group.values)
@@ -64,7 +64,7 @@ class GroupList:
             self._order.forget()
 
     def clear(self) -> Iterator[None]:
-        """Let all go. What this returns gives memory back, a slice at each step."""
+        """Remove all groups. The iterator that this returns frees their memory, a slice at each step."""
         steps = [*map(emptying, self._by_route.values()), self._order.emptying(), emptying(self._slots)]
         self._by_route, self._slots, self._free_slots, self._order = {}, [], array("I"), GroupOrder()
         return chain.from_iterable(steps)

@@ -1,4 +1,4 @@
-"""The order in which groups are listed. It is looked after when somebody asks, in steps."""
+"""The order in which groups are listed. It is brought up to date in steps when a list is asked for."""
 
 from __future__ import annotations
 
@@ -15,36 +15,36 @@ from amfast.dispatch.group import Group
 from amfast.runtime.slices import STEP_ITEMS, batches, emptying, portions
 
 MERGED_SHARE: Final = 50
-"""If one of so many groups is new, it is quicker to go through all than to find the place of each."""
+"""If one in this many groups is new, merging all of them is quicker than inserting each."""
 WEEDED: Final = 4
-"""For each group that ends, so many that were never listed are looked at, and dropped if they have ended."""
+"""For each group that ends, this many that were never listed are checked, and dropped if they have ended."""
 
 _IS_OVER: Final = object()
 _Place = tuple[tuple[object, str], int]
-"""What decides, and a number for groups that agree in it."""
+"""A group's sort key, and a number that orders groups with equal keys."""
 _Placed = tuple[_Place, Members]
 
 
 class GroupOrder:
-    """Members of groups by the labels of the group, then by its receiver."""
+    """Sorts the members of groups by the labels of the group, then by its receiver."""
 
     def __init__(self) -> None:
         self._places: list[_Place] = []
         self._members: list[Members] = []
-        """In the same order. Those of groups that have ended stay for a while."""
+        """The members in the order of ``_places``. Those of ended groups stay for a while."""
         self._new: deque[Group] = deque()
         self._came = self._sorted = self._gone = 0
         self._work: Iterator[None] = iter(())
 
     def add(self, group: Group) -> None:
-        """Hear of a group that has come to be."""
+        """Note a new group."""
         self._new.append(group)
         self._came += 1
 
     def forget(self) -> None:
-        """Hear that a group has ended."""
+        """Note that a group has ended."""
         self._gone += 1
-        for _ in range(min(WEEDED, len(self._new))):  # perhaps nobody ever asks for a list
+        for _ in range(min(WEEDED, len(self._new))):  # Perhaps nobody ever asks for a list.
             if self._new[0].members.is_closed:
                 self._new.popleft()
                 self._gone -= 1
@@ -52,10 +52,10 @@ class GroupOrder:
                 self._new.rotate(-1)
 
     def members(self) -> Generator[None, None, list[Members]]:
-        """Those of all groups that are here now, some that have ended, and perhaps some that come later."""
+        """The sorted members of all present groups. Some ended groups and some later ones may be among them."""
         wanted = self._came
         while self._sorted < wanted or self._has_many_gone():
-            if next(self._work, _IS_OVER) is _IS_OVER:  # others may have begun it
+            if next(self._work, _IS_OVER) is _IS_OVER:  # Another request may have begun to sort.
                 self._work = self._sort()
             else:
                 yield
@@ -64,13 +64,13 @@ class GroupOrder:
         for some in batches(members):
             if copy:
                 yield
-            if members is not self._members or len(members) != size:  # somebody else has put in new ones
+            if members is not self._members or len(members) != size:  # Another request has added groups.
                 return large_list(self._members)
             copy += some
         return copy
 
     def emptying(self) -> Iterator[None]:
-        """Let go of all, when other groups are listed. A list that is still being made comes to its end."""
+        """Release all groups in steps, when others replace them. A list that is being made is still finished."""
         leaving = self._places, self._members
         self._places, self._members = [], []
         for some in (self._new, *leaving):
@@ -104,7 +104,7 @@ class GroupOrder:
             if runs:
                 yield
             runs.append(_taking(sorted(some, reverse=True)))
-        runs.append(zip(*leaving, strict=False))  # one may already be let go of
+        runs.append(zip(*leaving, strict=False))  # One of the two may be emptied already.
         places: list[_Place] = large_list(())
         members: list[Members] = large_list(())
         for number, (place, its) in enumerate((yield from _merged(runs)), 1):
@@ -119,7 +119,7 @@ class GroupOrder:
 
 
 def _merged(runs: list[Iterator[_Placed]]) -> Generator[None, None, Iterator[_Placed]]:
-    """All in order. To find the first of a thousand runs takes several steps."""
+    """Merge sorted runs. To find the first item of a thousand runs takes several steps."""
     begun: list[Iterator[_Placed]] = []
     for some in portions(runs):
         if begun:
@@ -134,6 +134,6 @@ def _placed(group: Group, number: int) -> _Placed:
 
 
 def _taking(run: list[_Placed]) -> Iterator[_Placed]:
-    """From the end, and keeping none: all runs are over at nearly the same time."""
+    """Pop a run from its end. Otherwise all runs would be freed at nearly the same time."""
     while run:
         yield run.pop()

@@ -182,8 +182,8 @@ class DryRun:
         return alert_hash in (self._hashes or ())
 
 
-def _without(alerts: Alerts, is_left_out: Callable[[int], bool]) -> Alerts:
-    return alerts.without([position for position, one in enumerate(alerts.hashes) if is_left_out(one)])
+def _without(alerts: Alerts, is_omitted: Callable[[int], bool]) -> Alerts:
+    return alerts.without([position for position, one in enumerate(alerts.hashes) if is_omitted(one)])
 
 
 def key_of(group_key: str, receiver: str, integration: Integration) -> LogKey:

@@ -9,7 +9,7 @@ from amfast.model.timestamp import Time, format_ms
 
 
 def as_json(about: ex.Explanation) -> dict[str, object]:
-    """One alert."""
+    """The JSON of one alert's explanation."""
     return {
         "endsAt": _time(about.ends_at_ns),
         "fingerprint": about.fingerprint,

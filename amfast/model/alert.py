@@ -1,4 +1,4 @@
-"""The alert: what a sender said about one label set, and until when it holds."""
+"""The alert: what a sender has reported about one label set, and until when it holds."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Alert:
 
     @property
     def ends_at_ns(self) -> int:
-        """When it ends; without an end, later than any."""
+        """When the alert ends; ``NEVER_NS`` if it has no end."""
         return NEVER_NS if self.ends_at.is_zero else self.ends_at.ns
 
     def resolved_at(self, now_ns: int) -> bool:
@@ -55,7 +55,7 @@ def make_alert(
     timeout: bool,
     seen_at_ns: int | None = None,
 ) -> Alert:
-    """An alert of what the table of alerts keeps; times are nanoseconds and an offset in seconds.
+    """Build an alert from the fields in the table of alerts; times are nanoseconds and an offset in seconds.
 
     With ``seen_at_ns`` it is the alert as a flush at that time sees it: without a known end while it fires.
     """

@@ -25,9 +25,9 @@ _UNITS: Final = {
     "s": _SECOND,
     "ms": _MS,
 }
-"""Largest first, the order a duration has to keep."""
+"""The units, largest first, which is the order that a duration has to keep."""
 _WHOLE_ONLY: Final = ("y", "w")
-"""Printed only when nothing is left over: ``90d``, not ``12w6d``."""
+"""These units are printed only when nothing is left over: ``90d``, not ``12w6d``."""
 
 _GO_UNITS: Final = {
     "ns": 1, "us": _US, "\u00b5s": _US, "\u03bcs": _US, "ms": _MS, "s": _SECOND, "m": _MINUTE, "h": _HOUR,
@@ -38,7 +38,7 @@ _GO_PART = re.compile(r"([0-9]*)(?:(\.)([0-9]*))?([^0-9.]+)")
 
 
 _REMEMBERED: Final = 256
-"""Durations of which the value is remembered: a configuration says few of them very often."""
+"""This many parsed durations are cached, because a configuration repeats a few of them very often."""
 
 
 class DurationError(ValueError):

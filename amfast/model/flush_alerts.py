@@ -15,7 +15,7 @@ class AlertsJson(Protocol):
     """The JSON of the alerts in a webhook message (docs/alertmanager/notify.md, Webhook), written some at a time."""
 
     def go_on(self, most: int, /) -> bool:
-        """Write about so many bytes more; True when all is written."""
+        """Write about ``most`` more bytes; True when all is written."""
         ...
 
     @property
@@ -25,7 +25,7 @@ class AlertsJson(Protocol):
 
     @property
     def common_labels(self) -> bytes:
-        """A JSON object of the labels that all of them have; an absent one is as good as an empty one."""
+        """A JSON object of the labels that all alerts have; an absent label equals an empty one."""
         ...
 
     @property
@@ -35,14 +35,16 @@ class AlertsJson(Protocol):
 Moment = tuple[int, int]
 """Nanoseconds since 1970, and the offset in seconds with which it was written."""
 Make = Callable[[dict[str, str], dict[str, str], Moment, Moment | None, str, int], T]
-"""Is given labels, annotations, start, end (None while it fires), URL and fingerprint of an alert."""
+"""Builds an object from an alert's labels, annotations, start, end (None while it fires), URL and
+fingerprint.
+"""
 
 
 class AlertsMade(Protocol[T]):
     """Makes an object of each alert, some at a time."""
 
     def go_on(self, most: int, /) -> bool:
-        """Make as many more as have about so many labels and annotations; True when all are made."""
+        """Make the objects of alerts with about ``most`` labels and annotations in all; True when all are made."""
         ...
 
     @property
@@ -50,7 +52,7 @@ class AlertsMade(Protocol[T]):
 
     @property
     def common_labels(self) -> dict[str, str]:
-        """The labels that all of them have; an absent one is as good as an empty one."""
+        """The labels that all alerts have; an absent label equals an empty one."""
         ...
 
     @property
@@ -122,5 +124,5 @@ class Alerts(Protocol):
     def made(self, make: Make[T], /) -> AlertsMade[T]: ...
 
     def common(self) -> tuple[Labels, Labels]:
-        """The labels and the annotations that all of them have; an absent one is as good as an empty one."""
+        """The labels and the annotations that all alerts have; an absent one equals an empty one."""
         ...

@@ -1,8 +1,7 @@
-"""Time intervals: sets of minutes told by time of day, weekday, day of month, month and year in some zone.
+"""Time intervals: sets of minutes given by time of day, weekday, day of month, month and year in some zone.
 
-What is absent does not restrict; what is there but empty lets nothing through.
-
-See docs/alertmanager/configuration.md, Time intervals.
+A part that is absent does not restrict; one that is there but empty matches no time. See
+docs/alertmanager/configuration.md, Time intervals.
 """
 
 from __future__ import annotations
@@ -34,7 +33,7 @@ class Location:
     _zone: dt.tzinfo | None
 
     def at(self, ns: int) -> dt.datetime:
-        """What calendars and clocks there show at a moment, in nanoseconds since 1970, without the fraction."""
+        """The date and time in this zone at a moment, in nanoseconds since 1970, without the fraction."""
         return dt.datetime.fromtimestamp(ns // NS, self._zone)
 
 
@@ -59,7 +58,7 @@ UTC: Final = Location("UTC", dt.UTC)
 
 @dataclass(frozen=True, slots=True)
 class Range:
-    """``first`` to ``last``, both included."""
+    """The numbers from ``first`` to ``last``, both included."""
 
     first: int
     last: int
@@ -75,13 +74,13 @@ class TimeInterval:
     times: Ranges = None
     """Minutes of the day; the last one is included here, unlike in the configuration."""
     weekdays: Ranges = None
-    """0 for Sunday to 6."""
+    """Days of the week, from 0 for Sunday to 6."""
     days_of_month: Ranges = None
-    """From 1, or from -1 for the last day backwards."""
+    """Days count from 1, or backwards from -1 for the last day of the month."""
     months: Ranges = None
     years: Ranges = None
     location: Location | None = None
-    """None for UTC."""
+    """The time zone; None for UTC."""
 
     def contains(self, now_ns: int) -> bool:
         """Whether a moment, in nanoseconds since 1970, is in the interval."""

@@ -1,4 +1,4 @@
-"""JSON text as the reference writes it: no blanks, nothing escaped that need not be."""
+"""JSON text as Alertmanager writes it: no blanks, and nothing escaped that need not be."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any, Final
 from amfast.model.text_parts import parts_of
 
 RECEIVERS_REMEMBERED: Final = 256
-"""Sets of receivers, of which a configuration seldom has as many."""
+"""The JSON of this many sets of receivers is cached. A configuration seldom has more."""
 
 _encoder = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), check_circular=False)
 
@@ -23,7 +23,7 @@ def encode(value: Any) -> str:  # noqa: ANN401 - any JSON value
 
 
 def encode_in_parts(value: Any) -> str:  # noqa: ANN401 - any JSON value
-    """As :func:`encode`, for a thread that lets others go on while it writes long texts."""
+    """JSON text like that of :func:`encode`. Long texts are encoded in parts, so that other threads can run between."""
     if isinstance(value, str):
         return f'"{"".join([encode(part)[1:-1] for part in parts_of(value)])}"'
     if isinstance(value, dict):

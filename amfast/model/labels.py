@@ -43,5 +43,5 @@ def labels_order(labels: Labels) -> tuple[object, ...]:
 
 @lru_cache(1024)
 def _backwards(name: str) -> tuple[int, ...]:
-    """Sorts names from the last to the first: the set that has the earlier name has what the other lacks."""
+    """A key that sorts names in reverse, because the label set that has the earlier name is the greater one."""
     return *(-ord(char) for char in name), 1

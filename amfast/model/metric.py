@@ -1,4 +1,4 @@
-"""What the parts count, in plain Python: the hot path adds to an integer, ``/metrics`` asks for families.
+"""Metrics as Python values: the hot path adds to an integer, and ``/metrics`` asks for families.
 
 A part keeps its own integers and hands them out as :class:`Family` values when it is asked;
 ``web/metrics.py`` turns them into the exposition.

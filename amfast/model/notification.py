@@ -45,7 +45,7 @@ class Notification:
     """A warning for the log about an attempt that has succeeded nevertheless. It shows no secret."""
 
     def of(self, alerts: Alerts) -> Notification:
-        """The same notification with other alerts."""
+        """A copy of this notification with other alerts."""
         return replace(self, alerts=alerts)
 
 
@@ -75,7 +75,7 @@ class NotifyError(Exception):
 
 
 class Integration(Protocol):
-    """One way out of one receiver, such as its first webhook."""
+    """One destination of a receiver, such as its first webhook."""
 
     @property
     def kind(self) -> str:

@@ -11,7 +11,7 @@ SilenceState = Literal["active", "pending", "expired"]
 
 
 class MatcherSpec(NamedTuple):
-    """A matcher as it travels; its pattern may have come from a peer and need not compile."""
+    """A matcher as it is stored and gossiped. Its pattern may have come from a peer and need not compile."""
 
     type: int
     """0 ``=``, 1 ``=~``, 2 ``!=``, 3 ``!~``: the numbers of the wire (docs/alertmanager/storage.md, Messages)."""
@@ -21,7 +21,7 @@ class MatcherSpec(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Silence:
-    """Times are nanoseconds since the Unix epoch. The matchers of one set must all match, one set suffices."""
+    """One silence. The matchers of a set must all match, and one set suffices. Times are nanoseconds since 1970."""
 
     id: str
     matcher_sets: tuple[tuple[MatcherSpec, ...], ...]
@@ -35,10 +35,10 @@ class Silence:
     """Fields of newer versions, kept as they came so that they survive our own writing."""
 
     def state(self, now_ns: int) -> SilenceState:
-        """The state at a time.
+        """The state of the silence at a time.
 
-        Who begins or ends a silence at once gives that the time of the change. So that has come, even if it is still to
-        come by a clock that was ahead and has been put right.
+        A silence that is begun or expired at once gets the time of the update as its start or end. That time
+        counts as passed, even if it lies in the future because the clock was ahead and has been corrected.
         """
         if now_ns < self.starts_at_ns != self.updated_at_ns:
             return "pending"
@@ -50,4 +50,4 @@ class SilenceNotFound(Exception):  # noqa: N818 - it is an answer more than an e
 
 
 class SilenceRefused(Exception):  # noqa: N818
-    """A silence that cannot be stored; its text is for the one who sent it."""
+    """A silence cannot be stored. The text of the error is meant for the client that sent it."""

@@ -1,11 +1,11 @@
-"""Takes long texts in parts: Python lets no other thread go on while it does one thing with a text."""
+"""Cuts long texts into parts, because Python runs no other thread during one operation on a text."""
 
 from __future__ import annotations
 
 from typing import Final
 
 PART_CHARS: Final = 1 << 16
-"""That most things take a tenth of a millisecond for, and some a whole one."""
+"""Most operations take a tenth of a millisecond for a part of this length, and some a whole one."""
 
 
 def parts_of(text: str) -> list[str]:

@@ -15,7 +15,7 @@ NS = 1_000_000_000
 
 DAY_S = 86_400
 FORMATTED_MAX = 4096
-"""Texts of times that are remembered: an alert is told of again and again."""
+"""This many formatted times are cached, because an alert is notified again and again."""
 
 
 class Time(NamedTuple):

@@ -1,4 +1,4 @@
-"""What all deliveries of a node have in common."""
+"""The parts of the node that all deliveries share."""
 
 from __future__ import annotations
 

@@ -42,9 +42,9 @@ class PartialNotification(NamedTuple):
     """A notification that some recipients of an integration have got, while others are still refused."""
 
     recipients: frozenset[str]
-    """Those who have got it."""
+    """The recipients who have got the notification."""
     sent: EntryFields
-    """What they have got, and when."""
+    """The alerts that these recipients have got, and when."""
     logged: EntryFields | None
     """The entry of the log at that time. A newer one says that all recipients were notified since."""
     until_us: int
@@ -64,7 +64,9 @@ class NotificationLog:
         self.persistence: Persistence = NoPersistence()
         self.pending_resolved = PendingResolved(clock)
         self.partial: dict[Key, PartialNotification] = {}
-        """These are no entries: peers and files do not get them, and their groups count as not notified."""
+        """Partial notifications are no entries: peers and files do not get them, and their groups count as
+        not notified.
+        """
         self._logged: LargeDict[Key, LogRecord] = LargeDict()
         self._omitted: dict[Key, frozenset[int]] = {}
         """The alerts that a replaced entry had as firing, and that its successor does not have at all."""
@@ -292,7 +294,7 @@ class NotificationLog:
         return self._take(decode_entries(without_known(data, self._logged)))
 
     def merging(self, data: bytes | memoryview) -> Iterator[None]:
-        """Do as :meth:`merge` does, in steps."""
+        """Merge gossiped entries in steps, with the result of :meth:`merge`."""
         entries: list[EntryFields] = large_list(())
         for portion in in_portions(data, STEP_BYTES, of_entries=True):
             entries += decode_entries(without_known(portion, self._logged))
@@ -303,7 +305,7 @@ class NotificationLog:
         yield from emptying(entries)
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
-        """Take over those that are newer; returns how many."""
+        """Take over the entries that are newer than the stored ones; returns how many."""
         now_ns = self._clock.now_ns()
         changed = 0
         for entry in entries:
@@ -343,7 +345,7 @@ class NotificationLog:
         return completed(self.collecting())
 
     def collecting(self) -> Generator[None, None, int]:
-        """Do as :meth:`collect_garbage` does, in steps."""
+        """Forget expired entries in steps, with the result of :meth:`collect_garbage`."""
         now_ns = self._clock.now_ns()
         yield from self.pending_resolved.collecting()
         now_us = self._clock.monotonic_us()

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-# What these read and write, a text and bytes, is also the form of a field here, and of a value that is a text.
+# These two read and write a text and bytes, which is also the form of a field here, and of a text value.
 from amfast._ext.codec.pb import decode_part, encode_part
 
 _FIELD: Final = b"\x42"
@@ -44,7 +44,7 @@ def _values(data: bytes) -> dict[str, bytes]:
 
 
 def _fields(data: bytes) -> Iterator[bytes]:
-    """What stands in each field; their lengths were checked when the entry was read."""
+    """The content of each field. Their lengths were checked when the entry was read."""
     at = 0
     while at < len(data):
         size = shift = 0
@@ -68,5 +68,5 @@ def _delimited(field: bytes) -> bytes:
 
 
 def _clean(text: str) -> str:
-    """A receiver's JSON may hold half characters, which no other node could read."""
+    """Replace lone surrogates. A receiver's JSON may hold them, and no other node could read them."""
     return text.encode("utf-8", "replace").decode()

@@ -23,7 +23,7 @@ import { readSearch, writeWords } from "./search.js";
 const PARAMETERS = new Set(
   "filter search receiver active silenced inhibited muted group customGrouping comment from".split(" "),
 );
-/** These select alerts, but not by their labels. */
+/** These parameters select alerts, but not by their labels. */
 const NO_MATCHERS = new Set(["search", "receiver"]);
 /** An unescaped plus is a blank, unless it belongs to a regular expression. */
 const BLANK = /(?<![.\])}]|%5D|%29|%7D|%2E|(?:\\|%5C)[dsw])\+/gi;
@@ -99,7 +99,7 @@ function readFilter(text) {
  */
 function decoded(text) {
   let value = unescaped(text.replace(BLANK, " "));
-  // Once an operator and its quote are plain, what looks like an escape belongs to the value of a label.
+  // Once an operator and its quote are unescaped, what looks like an escape belongs to the value of a label.
   for (let layer = 1; layer < 3 && /%(25|7B|22|3D)/i.test(value) && !/[=~]\s*"/.test(value); layer++) {
     value = unescaped(value);
   }

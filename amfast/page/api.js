@@ -2,7 +2,7 @@
  * All requests of the page to the node. Addresses are relative, so they work with a path prefix and behind a proxy.
  */
 
-import { heard } from "./live.js";
+import { noteAnswer } from "./live.js";
 import { matchersFor, writeMatcher } from "./matchers.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
@@ -116,7 +116,7 @@ async function ask(path, options = {}) {
   }
   const text = await answer.text();
   if (!BY_PROXY.has(answer.status)) {
-    heard();
+    noteAnswer();
   }
   if (!answer.ok) {
     throw new Failed(reasonIn(text) || `The node answered ${answer.status} ${answer.statusText}`, answer.status);
@@ -144,8 +144,8 @@ async function request(path, options) {
 /** @param {string} text */
 function reasonIn(text) {
   try {
-    const said = JSON.parse(text);
-    return typeof said === "string" ? said : String(said.message ?? "");
+    const body = JSON.parse(text);
+    return typeof body === "string" ? body : String(body.message ?? "");
   } catch {
     return text.length < 300 ? text.trim() : "";
   }
@@ -179,7 +179,7 @@ function query({ matchers = [], words = [], receiver = "", shown = {} }, more = 
  * A page of the summary of groups, the worst first.
  *
  * @param {Wanted} wanted
- * @param {{ limit?: number, isLive?: boolean }} [page] isLive when the node has told of a change: all pages then get the
+ * @param {{ limit?: number, isLive?: boolean }} [page] isLive when the node has reported a change: all pages then get the
  *   same answer
  * @returns {Promise<Summary>}
  */

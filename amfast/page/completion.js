@@ -30,7 +30,7 @@ let lists = 0;
 export function completing(field, { choose, among, group } = {}) {
   const id = `suggestions-${++lists}`;
   const list = h("ul", { id, role: "listbox", class: "suggestions", hidden: true, "aria-label": "Labels of alerts" });
-  const said = h("span", { class: "unseen", role: "status" });
+  const announcer = h("span", { class: "unseen", role: "status" });
   /** @type {Suggestion[]} */
   let shown = [];
   let active = -1;
@@ -45,7 +45,7 @@ export function completing(field, { choose, among, group } = {}) {
   field.addEventListener("input", later);
   field.addEventListener("blur", close);
   field.addEventListener("keydown", press);
-  return h("span", { class: "completing" }, field, list, said);
+  return h("span", { class: "completing" }, field, list, announcer);
 
   function later() {
     turn++; // an answer to an earlier text would keep this one from being looked at
@@ -124,7 +124,7 @@ export function completing(field, { choose, among, group } = {}) {
     );
     list.hidden = found.length === 0;
     field.setAttribute("aria-expanded", String(!list.hidden));
-    said.textContent = found.length > 0 ? `${found.length} suggestions` : "";
+    announcer.textContent = found.length > 0 ? `${found.length} suggestions` : "";
   }
 
   function close() {

@@ -12,7 +12,7 @@ import { alertCount } from "./labels.js";
 
 const PAUSE_MS = 250;
 const NAMED = 5;
-/** Among so many groups the one that a silence is for is looked for. */
+/** The group that a silence is for is searched among this many groups. */
 const GROUPS = 100;
 
 /**
@@ -54,17 +54,17 @@ export function coverage(first, from) {
       return;
     }
     waiting = setTimeout(async () => {
-      const said = await say(matchers).catch((error) => ({ alerts: 0, isWide: false, words: [error.message] }));
+      const result = await describe(matchers).catch((error) => ({ alerts: 0, isWide: false, words: [error.message] }));
       if (current === turn) {
-        isEmpty = typed.matchers.length === 0 ? said.alerts === 0 : isEmpty;
-        element.className = said.isWide ? "covers wide" : "covers";
-        element.replaceChildren(...said.words);
+        isEmpty = typed.matchers.length === 0 ? result.alerts === 0 : isEmpty;
+        element.className = result.isWide ? "covers wide" : "covers";
+        element.replaceChildren(...result.words);
       }
     }, PAUSE_MS);
   }
 
   /** @param {Matcher[]} matchers */
-  async function say(matchers) {
+  async function describe(matchers) {
     const [{ groups, total }, { labels }] = await Promise.all([
       api.summary({ matchers }, { limit: from ? GROUPS : 1 }),
       api.labels({ matchers, name: "alertname" }),

@@ -24,7 +24,7 @@ export function h(name, attributes = {}, ...children) {
 }
 
 /**
- * The same for a drawing.
+ * An SVG element with attributes and children.
  *
  * @param {string} name
  * @param {Record<string, unknown>} [attributes]
@@ -76,14 +76,14 @@ export function show(list, items, keyOf, make) {
   }
   const children = items.map((item) => {
     const key = keyOf(item);
-    const said = JSON.stringify(item);
+    const json = JSON.stringify(item);
     const old = before.get(key);
-    if (old && old.getAttribute("data-said") === digest(said)) {
+    if (old && old.getAttribute("data-digest") === digest(json)) {
       return old;
     }
     const made = make(item);
     made.setAttribute("data-key", key);
-    made.setAttribute("data-said", digest(said));
+    made.setAttribute("data-digest", digest(json));
     if (old?.contains(document.activeElement)) {
       queueMicrotask(() => /** @type {HTMLElement | null} */ (made.querySelector("a, button"))?.focus());
     }
@@ -105,7 +105,7 @@ export function show(list, items, keyOf, make) {
 }
 
 /**
- * The same for a long list, of which only some items are made at once, and the others whenever the browser has painted.
+ * Show a long list: only some items are made at once, and the others whenever the browser has painted.
  * The function that it gives shows other items. `added` says how many there may be more than before.
  *
  * @template T

@@ -14,17 +14,21 @@ export const LOADED = 100;
 /** Groups that have all labels of a link, and maybe others. They are looked through for the one that is meant. */
 const ALIKE = 10;
 
-/** What shows a group. All are loaded at once, or the first would have to be there to name the others. */
+/**
+ * The modules that show a group. All are loaded at once, or the first would have to arrive to name the
+ * others.
+ */
 const MODULES = ["./views/group.js", "./group_alerts.js", "./narrowing.js", "./notifications.js"];
 
 const first = readAddress(location.hash);
 /** What the page was opened with, until a view takes it. @type {{ hash: string, found: Promise<Found> } | undefined} */
 let early = first.view === "group" ? { hash: location.hash, found: find(first) } : undefined;
 if (early) {
-  early.found.catch(() => {}); // who takes it hears of that
-  Promise.all(MODULES.map((path) => import(path))).catch(() => {}); // likewise
-  // The first time that a browser writes takes a phone 100 ms, which it has while it waits for the answer.
-  import("./times.js").then(({ said }) => said(new Date()));
+  early.found.catch(() => {}); // The view that takes the result gets the error.
+  // The view gets this error when it imports the module.
+  Promise.all(MODULES.map((path) => import(path))).catch(() => {});
+  // Formatting the first time takes a phone 100 ms, which it can spend while it waits for the answer.
+  import("./times.js").then(({ formatTime }) => formatTime(new Date()));
 }
 
 /**

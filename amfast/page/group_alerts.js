@@ -1,6 +1,6 @@
 /**
  * Lists the alerts of a group, with a heading for each alertname if there are several. What alerts have in common is
- * said once, so each alert shows only what is its own. Of a large group the worst alerts are listed, and others are found
+ * shown once, so each alert shows only what is its own. Of a large group the worst alerts are listed, and others are found
  * with a search field.
  */
 
@@ -12,7 +12,7 @@ import { alertCount, besides, breakable, labelList, linksIn, shared, summaryOf, 
 import { matchersFor } from "./matchers.js";
 import { narrowing } from "./narrowing.js";
 import { badge } from "./severity.js";
-import { said, utc } from "./times.js";
+import { formatTime, utc } from "./times.js";
 
 /** @typedef {import("./api.js").Alert} Alert */
 /** @typedef {import("./api.js").OpenGroup} OpenGroup */
@@ -50,7 +50,7 @@ export function alertList(id, wanted) {
 
   /**
    * @param {OpenGroup | undefined} current with the first alerts
-   * @param {boolean} [isLive] whether the node has told of a change
+   * @param {boolean} [isLive] whether the node has reported a change
    */
   function update(current, isLive) {
     group = current;
@@ -73,7 +73,7 @@ export function alertList(id, wanted) {
     const total = group ? countOf(group) : 0;
     const wanted = narrow.wanted();
     const isNarrow = wanted.matchers.length + wanted.words.length > 0;
-    section.hidden = total < 2; // the head of the view says all of a single one
+    section.hidden = total < 2; // The head of the view shows everything about a single alert.
     narrow.element.hidden = total <= LOADED && !isNarrow;
     if (!group || section.hidden) {
       return;
@@ -229,10 +229,10 @@ function heading({ name, severity, count, common, ofGroup, actions }) {
   const labels = besides(common.labels, ofGroup.labels);
   const annotations = besides(common.annotations, ofGroup.annotations);
   const links = [...linksIn(annotations), ...actions];
-  const said = { severity, labels, annotations, count, actions: actions.length };
+  const shown = { severity, labels, annotations, count, actions: actions.length };
   return {
     key: `name ${name}`,
-    ...said,
+    ...shown,
     make: () =>
       h(
         "li",
@@ -255,7 +255,7 @@ function heading({ name, severity, count, common, ofGroup, actions }) {
 
 /**
  * @param {Alert} alert
- * @param {Common} common what is said already
+ * @param {Common} common what is shown already
  */
 function item(alert, common) {
   const own = besides(alert.labels, common.labels);
@@ -274,7 +274,7 @@ function item(alert, common) {
         h(
           "span",
           { class: "facts" },
-          h("time", { datetime: alert.startsAt, title: utc(start) }, `since ${said(start)}`),
+          h("time", { datetime: alert.startsAt, title: utc(start) }, `since ${formatTime(start)}`),
           alert.status.state === "suppressed" && ` · ${heldBy(alert)}`,
           source && [" · ", link(source, "Graph")],
           " · ",

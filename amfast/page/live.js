@@ -1,6 +1,4 @@
-/**
- * Keeps the page up to date. The node reports changes, and the page warns when it does not hear from the node.
- */
+/** Keeps the page up to date. The node reports changes, and the page warns when the node falls silent. */
 
 const CHECK_MS = 1_000;
 /** How often to ask if no events arrive, as behind a proxy that buffers them. */
@@ -19,13 +17,13 @@ const TOGETHER_MS = 20;
 const watchers = new Set();
 /** @type {EventSource | undefined} */
 let source;
-let heardMs = Date.now();
+let answeredMs = Date.now();
 let askedMs = Date.now();
 let minuteMs = Date.now();
 
 /** Note that the node has answered. */
-export function heard() {
-  heardMs = Date.now();
+export function noteAnswer() {
+  answeredMs = Date.now();
 }
 
 /**
@@ -55,7 +53,7 @@ export function together(call) {
 }
 
 /** @param {string} what */
-function tell(what) {
+function callWatchers(what) {
   if (what !== "minute") {
     askedMs = Date.now();
   }
@@ -68,10 +66,10 @@ function connect() {
   source?.close();
   source = new EventSource("api/v2/events");
   source.onmessage = ({ data }) => {
-    heard();
-    tell(data);
+    noteAnswer();
+    callWatchers(data);
   };
-  source.addEventListener("alive", heard);
+  source.addEventListener("alive", noteAnswer);
 }
 
 /**
@@ -86,16 +84,16 @@ export function listen(onState) {
     }
     const pauseMs = source?.readyState === EventSource.OPEN ? ALWAYS_MS : ASK_MS;
     if (Date.now() - askedMs >= pauseMs) {
-      tell("all");
+      callWatchers("all");
       if (source?.readyState === EventSource.CLOSED) {
         connect(); // browsers do not try again after an answer of a proxy
       }
     }
     if (Date.now() - minuteMs >= MINUTE_MS) {
       minuteMs = Date.now();
-      tell("minute");
+      callWatchers("minute");
     }
-    const forMs = Date.now() - heardMs;
+    const forMs = Date.now() - answeredMs;
     onState(forMs < STALE_MS, forMs);
   };
   document.addEventListener("visibilitychange", () => {

@@ -19,7 +19,7 @@ import * as alerts from "./views/alerts.js";
  */
 /** @typedef {{ open: (place: HTMLElement, address: Address) => Promise<View> }} Module */
 
-/** The others load when they are first needed. @type {Record<string, () => Promise<Module>>} */
+/** A view's module is loaded when it is first needed. @type {Record<string, () => Promise<Module>>} */
 const MODULES = {
   alerts: async () => alerts,
   group: () => import("./views/group.js"),
@@ -124,7 +124,7 @@ function press(event) {
   }
   if (target.closest("input, textarea")) {
     if (event.key === "Escape") {
-      target.blur(); // the next one leads back
+      target.blur(); // The next press of the key leads back.
     }
   } else if (event.key === "Escape" && readAddress(location.hash).view !== "alerts") {
     history.length > 1 ? history.back() : location.assign("#/alerts");

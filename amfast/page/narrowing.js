@@ -86,7 +86,8 @@ export function narrowing(id, first, onChange) {
   /** @param {Wanted} wanted */
   function change(wanted) {
     ({ matchers, words } = wanted);
-    history.replaceState(null, "", groupAddress(id, wanted)); // for who comes back, and to show it to others
+    // The address serves to come back, and to show the search to others.
+    history.replaceState(null, "", groupAddress(id, wanted));
     showChips();
     onChange();
   }

@@ -5,7 +5,7 @@
 import * as api from "./api.js";
 import { h, show, withLinks } from "./dom.js";
 import { alertCount, besides, labelList, nameOf } from "./labels.js";
-import { said, utc } from "./times.js";
+import { formatTime, utc } from "./times.js";
 
 /** @typedef {import("./api.js").Alert} Alert */
 /** @typedef {import("./api.js").OpenGroup} OpenGroup */
@@ -14,13 +14,13 @@ import { said, utc } from "./times.js";
 /** @typedef {import("./dom.js").Child} Child */
 
 const PAGE = 40;
-/** If there are more alerts, they are only counted. */
+/** If there are more alerts than this, they are only counted. */
 const NAMED = 3;
 const TIME = /(\d{4}-\d\d-\d\dT[\d:.]+Z)/;
-/** A flush may just miss the time of a repeat, which is then told with the next one. */
+/** A flush may just miss the time of a repeat, which is then notified with the next flush. */
 const EITHER_TIME = new RegExp(`${TIME.source} or ${TIME.source}`, "g");
 const [SOONEST_MS, LATEST_MS, FLUSH_MS] = [5_000, 60_000, 2_000];
-/** What a node knows of so many alerts takes it a while, and says the same after one more. */
+/** Explaining so many alerts takes a node a while, and one more alert seldom changes the answer. */
 const [LARGE, SOONEST_OF_LARGE_MS] = [1_000, 30_000];
 
 /**
@@ -28,8 +28,8 @@ const [LARGE, SOONEST_OF_LARGE_MS] = [1_000, 30_000];
  *
  * @param {string} id of the group
  */
-export function telling(id) {
-  const sentences = h("ul", { class: "told" });
+export function notificationSections(id) {
+  const sentences = h("ul", { class: "explanation" });
   const entries = h("ul", { class: "history" });
   const more = h("button", { class: "more", onclick: showMore }, "Show more");
   const reasons = h("section", { hidden: true }, h("h2", {}, "Notifications"), sentences);
@@ -80,7 +80,7 @@ export function telling(id) {
     const lines = explained?.sentences.filter((sentence) => !elsewhere.includes(sentence)) ?? [];
     show(
       sentences,
-      lines.map((text) => ({ text, zone: said(new Date(0)) })),
+      lines.map((text) => ({ text, zone: formatTime(new Date(0)) })),
       ({ text }) => text,
       ({ text }) => h("li", {}, withTimes(text)),
     );
@@ -119,7 +119,7 @@ function stateOf({ fingerprint, status }) {
  */
 function withTimes(text) {
   const once = text.replace(EITHER_TIME, (both, one, other) =>
-    said(new Date(one)) === said(new Date(other)) ? other : both,
+    formatTime(new Date(one)) === formatTime(new Date(other)) ? other : both,
   );
   return once.split(TIME).flatMap((part, place) => (place % 2 ? time(part) : withLinks(part)));
 }
@@ -127,7 +127,7 @@ function withTimes(text) {
 /** @param {string} text */
 function time(text) {
   const at = new Date(text);
-  return h("time", { datetime: text, title: utc(at) }, said(at));
+  return h("time", { datetime: text, title: utc(at) }, formatTime(at));
 }
 
 /**

@@ -5,7 +5,7 @@
 
 import { h } from "./dom.js";
 import { messageFor } from "./messages.js";
-import { forInput, fromInput, next, readDuration, said, utc, writeDuration } from "./times.js";
+import { forInput, fromInput, next, readDuration, formatTime, utc, writeDuration } from "./times.js";
 
 const MORNING = 9;
 /** The API writes years with four digits. */
@@ -90,7 +90,7 @@ export function silenceEnd(old) {
       return time;
     }
     const cause = time.getTime() <= Date.now() ? "in the past" : "before the silence begins";
-    return `This end is ${cause}. Choose one after ${said(starts)}.`;
+    return `This end is ${cause}. Choose one after ${formatTime(starts)}.`;
   }
 
   /** Bring all but the field that counts up to date, which is also needed as time passes. */
@@ -105,9 +105,9 @@ export function silenceEnd(old) {
     }
     inUtc.textContent = ends ? utc(ends) : "";
     begins.hidden = starts.getTime() <= Date.now();
-    begins.textContent = `It begins ${said(starts)}.`;
+    begins.textContent = `It begins ${formatTime(starts)}.`;
     morning = next(MORNING);
-    choices[3].textContent = `until ${said(morning)}`;
+    choices[3].textContent = `until ${formatTime(morning)}`;
   }
 
   /** Show the times in another time zone. */

@@ -14,7 +14,7 @@ const UNITS = [
   [HOUR, "h"],
   [MINUTE, "m"],
 ];
-/** Those that were made. To make one takes a phone milliseconds. @type {Map<string, Intl.DateTimeFormat>} */
+/** The formats made so far. To make one takes a phone milliseconds. @type {Map<string, Intl.DateTimeFormat>} */
 const FORMATS = new Map();
 /**
  * How the units of a typed duration are spelled, the largest first. A year has 365 days, as in Prometheus.
@@ -89,7 +89,7 @@ export function readDuration(text) {
  *
  * @param {Date} time
  */
-export function said(time) {
+export function formatTime(time) {
   const inUtc = isUtc();
   const day = (/** @type {Date} */ one) => (inUtc ? one.toISOString().slice(0, 10) : one.toDateString());
   const now = new Date();

@@ -1,4 +1,4 @@
-"""Compares two replays: which receivers would hear of more alerts, of fewer, or at another time."""
+"""Compares two replays: which receivers would be notified of more alerts, of fewer, or at another time."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Firing = tuple[int, int]
 
 
 class Case(NamedTuple):
-    """One time that an alert fires, and when the receiver would hear of it before and after; None for never."""
+    """One firing of an alert, and when the receiver would be notified of it before and after; None for never."""
 
     labels: Labels
     fired_ns: int
@@ -38,9 +38,9 @@ class Difference:
     notifications: tuple[int, int]
     """The number of notifications, before and after."""
     alerts: tuple[int, int]
-    """How often an alert of which it hears begins to fire, before and after."""
+    """How many firings of alerts the integration is notified of, before and after."""
     cases: Mapping[Kind, Sequence[Case]]
-    """The alerts of which it hears differently, in the order in which they fired."""
+    """The alerts that are notified differently, in the order in which they fired."""
 
     @property
     def is_one(self) -> bool:
@@ -60,18 +60,18 @@ class _Firings:
                 self.labels[its_hash] = change.labels
                 self.times_ns[its_hash].append(change.at_ns)
 
-    def first_heard(self, told: Iterable[RecordedNotification]) -> dict[Firing, int]:
-        """When one integration first hears of an alert, for each time that the alert fires."""
-        heard: dict[Firing, int] = {}
+    def first_notified(self, notifications: Iterable[RecordedNotification]) -> dict[Firing, int]:
+        """When one integration is first notified of an alert, for each time that the alert fires."""
+        notified_ns: dict[Firing, int] = {}
         known: dict[str, frozenset[int]] = {}
         """The firing alerts of the last notification, by group."""
-        for one in told:
+        for one in notifications:
             firing = frozenset(one.firing)
             for its_hash in firing.difference(known.get(one.group, ())):
                 count = bisect_right(self.times_ns[its_hash], one.at_ns)
-                heard.setdefault((its_hash, count), one.at_ns)
+                notified_ns.setdefault((its_hash, count), one.at_ns)
             known[one.group] = firing
-        return heard
+        return notified_ns
 
 
 def compare(
@@ -79,16 +79,16 @@ def compare(
 ) -> list[Difference]:
     """The differences for each integration by name, also where nothing changes."""
     firings = _Firings(past)
-    told = _by_whom(before), _by_whom(after)
+    notifications = _by_whom(before), _by_whom(after)
     return [
-        _difference(firings, whom, told[0].get(whom, []), told[1].get(whom, []))
-        for whom in sorted({*told[0], *told[1]})
+        _difference(firings, whom, notifications[0].get(whom, []), notifications[1].get(whom, []))
+        for whom in sorted({*notifications[0], *notifications[1]})
     ]
 
 
-def _by_whom(told: Iterable[RecordedNotification]) -> Mapping[str, list[RecordedNotification]]:
+def _by_whom(notifications: Iterable[RecordedNotification]) -> Mapping[str, list[RecordedNotification]]:
     found: dict[str, list[RecordedNotification]] = defaultdict(list)
-    for one in told:
+    for one in notifications:
         found[one.whom].append(one)
     return found
 
@@ -96,11 +96,11 @@ def _by_whom(told: Iterable[RecordedNotification]) -> Mapping[str, list[Recorded
 def _difference(
     firings: _Firings, whom: str, before: list[RecordedNotification], after: list[RecordedNotification]
 ) -> Difference:
-    heard, hears = firings.first_heard(before), firings.first_heard(after)
+    first_before, first_after = firings.first_notified(before), firings.first_notified(after)
     cases: dict[Kind, list[Case]] = {kind: [] for kind in KINDS}
-    for firing in {*heard, *hears}:
+    for firing in {*first_before, *first_after}:
         its_hash, count = firing
-        before_ns, after_ns = heard.get(firing), hears.get(firing)
+        before_ns, after_ns = first_before.get(firing), first_after.get(firing)
         kind = _kind(before_ns, after_ns)
         if kind is not None:
             fired_ns = firings.times_ns[its_hash][max(count - 1, 0)]
@@ -108,7 +108,7 @@ def _difference(
     return Difference(
         whom,
         (len(before), len(after)),
-        (len(heard), len(hears)),
+        (len(first_before), len(first_after)),
         {kind: sorted(found, key=_order) for kind, found in cases.items() if found},
     )
 

@@ -13,11 +13,11 @@ class Change:
     """An alert began to fire, or ended. Times are nanoseconds since 1970."""
 
     at_ns: int
-    """When the node heard of it."""
+    """When the node received the change."""
     labels: Mapping[str, str]
     starts_ns: int
     ends_ns: int | None = None
-    """None while the alert fires; else not later than the node heard of the end."""
+    """None while the alert fires; otherwise its end, which is not later than ``at_ns``."""
 
 
 @dataclass(frozen=True, slots=True)

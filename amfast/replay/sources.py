@@ -120,10 +120,10 @@ def _spec(matcher: Any) -> tuple[int, str, str]:  # noqa: ANN401 - JSON
     return kind, matcher["name"], matcher["value"]
 
 
-def _add_silence(timeline: _Timeline, said: Any, sets: tuple[tuple[MatcherSpec, ...], ...]) -> None:  # noqa: ANN401
-    starts_ns, ends_ns = _ns(said["startsAt"]), _ns(said["endsAt"])
-    timeline.silences[said["id"]] = Silence(
-        said["id"], sets, starts_ns, ends_ns, starts_ns - 1, said["createdBy"], said["comment"], {}
+def _add_silence(timeline: _Timeline, silence: Any, sets: tuple[tuple[MatcherSpec, ...], ...]) -> None:  # noqa: ANN401
+    starts_ns, ends_ns = _ns(silence["startsAt"]), _ns(silence["endsAt"])
+    timeline.silences[silence["id"]] = Silence(
+        silence["id"], sets, starts_ns, ends_ns, starts_ns - 1, silence["createdBy"], silence["comment"], {}
     )
 
 
@@ -155,8 +155,8 @@ def _of_events(events: Sequence[Any]) -> Past:
                 _add_alert(timeline, at_ns, alert.get("details", alert))
         for kind in ("silenceCreated", "silenceUpdated"):
             if kind in data:
-                said = {"createdBy": "", "comment": "", **data[kind]["silence"]}
-                _add_silence(timeline, said, tuple(_recorded_sets(said)))
+                silence = {"createdBy": "", "comment": "", **data[kind]["silence"]}
+                _add_silence(timeline, silence, tuple(_recorded_sets(silence)))
     if not times_ns:
         raise AmfastError("there is nothing in it")
     return timeline.past(times_ns[0], times_ns[-1] + 1)

@@ -230,11 +230,11 @@ function search(address, look) {
   };
   /**
    * @param {string} text
-   * @param {string} said
+   * @param {string} label
    * @param {Partial<Address>} without
    */
-  const chip = (text, said, without) =>
-    h("a", { class: "chip", href: alertsAddress({ ...address, ...without }), "aria-label": said }, text, " ×");
+  const chip = (text, label, without) =>
+    h("a", { class: "chip", href: alertsAddress({ ...address, ...without }), "aria-label": label }, text, " ×");
   const { matchers, words, receiver } = address;
   const chips = [
     ...matchers.map((matcher) => {

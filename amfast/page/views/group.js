@@ -10,9 +10,9 @@ import { alertList, countOf } from "../group_alerts.js";
 import { alertCount, breakable, labelList, linksIn, nameOf, summaryOf, withCommas } from "../labels.js";
 import { together } from "../live.js";
 import { matchersFor } from "../matchers.js";
-import { telling } from "../notifications.js";
+import { notificationSections } from "../notifications.js";
 import { badge } from "../severity.js";
-import { said, short, utc } from "../times.js";
+import { formatTime, short, utc } from "../times.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../api.js").OpenGroup} OpenGroup */
@@ -38,13 +38,13 @@ export async function open(place, address) {
   }
   const { id } = found;
   const head = h("div", { class: "about" });
-  const told = telling(id);
+  const sections = notificationSections(id);
   const list = alertList(id, address.id ? address : { matchers: [], words: [] });
   const view = { title: "Group", refresh, press };
   const askSoon = together(async (isLive) => take(await api.group(id, LOADED, { isLive }), isLive));
   /** @type {Facts | undefined} */
   let facts;
-  place.append(head, told.reasons, list.section, told.history);
+  place.append(head, sections.reasons, list.section, sections.history);
   await take(found.group);
   return view;
 
@@ -64,7 +64,7 @@ export async function open(place, address) {
   async function take(group, isLive) {
     facts = group && (await factsOf(group));
     paint();
-    told.update(group);
+    sections.update(group);
     list.update(group, isLive).catch(() => {}); // the old ones stay
   }
 
@@ -102,7 +102,7 @@ async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
     Promise.all(Object.keys(inhibitedBy).slice(0, INHIBITORS).map(inhibitor)),
   ]);
   const { commonLabels, commonAnnotations, oldest } = group;
-  /** It speaks for the group where its alerts differ. */
+  /** The worst alert stands for the group where its alerts differ. */
   const worst = {
     labels: { ...commonLabels, ...oldest.labels },
     annotations: { ...commonAnnotations, ...oldest.annotations },
@@ -144,7 +144,7 @@ function about({ group, worst, silences, silencedBy, inhibitors, inhibitedBy }) 
       "p",
       { class: "facts" },
       `${alertCount(count)} since `,
-      h("time", { datetime: group.startsAt, title: utc(oldest) }, said(oldest)),
+      h("time", { datetime: group.startsAt, title: utc(oldest) }, formatTime(oldest)),
       ` (${short(Date.now() - oldest.getTime())}) · receiver ${group.receiver.name}`,
     ),
     h(
@@ -164,7 +164,7 @@ function about({ group, worst, silences, silencedBy, inhibitors, inhibitedBy }) 
         { class: "by" },
         `${partOf(silencedBy[silence.id ?? ""], count)} `,
         h("a", { href: `#/silences/${silence.id}` }, "silenced"),
-        ` by ${silence.createdBy} until ${said(new Date(silence.endsAt))}: `,
+        ` by ${silence.createdBy} until ${formatTime(new Date(silence.endsAt))}: `,
         withLinks(silence.comment),
       ),
     ),

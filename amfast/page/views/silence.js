@@ -8,7 +8,7 @@ import { h, show, texted } from "../dom.js";
 import { row, rowsOf } from "../group_row.js";
 import { alertCount } from "../labels.js";
 import { fromSilence, writeMatcher } from "../matchers.js";
-import { said, utc } from "../times.js";
+import { formatTime, utc } from "../times.js";
 import { actions, leftOf } from "./silences.js";
 
 /** @typedef {import("../address.js").Address} Address */
@@ -47,7 +47,11 @@ export async function open(place, address) {
           ),
           texted("p", "text", silence.comment),
           h("p", { class: "facts" }, `${silence.createdBy} · ${silence.status?.state} · ${left}`),
-          h("p", { class: "facts" }, `From ${said(start)} (${utc(start)}) until ${said(end)} (${utc(end)})`),
+          h(
+            "p",
+            { class: "facts" },
+            `From ${formatTime(start)} (${utc(start)}) until ${formatTime(end)} (${utc(end)})`,
+          ),
           actions(silence),
         ),
     );

@@ -11,7 +11,7 @@ import { recall, remember } from "../memory.js";
 import { messageFor } from "../messages.js";
 import { notice } from "../notices.js";
 import { silenceEnd } from "../silence_end.js";
-import { said } from "../times.js";
+import { formatTime } from "../times.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../matchers.js").Matcher} Matcher */
@@ -175,7 +175,7 @@ export async function open(place, address) {
         annotations: known?.annotations,
       });
       remember(AUTHOR, author.value);
-      notice(`Silenced until ${said(new Date(times.endsAt))}`, {
+      notice(`Silenced until ${formatTime(new Date(times.endsAt))}`, {
         label: "Undo",
         act: () => (old ? restore(old, id) : api.expire(id)),
       });

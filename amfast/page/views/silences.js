@@ -9,7 +9,7 @@ import { fromSilence, writeMatcher } from "../matchers.js";
 import { recall } from "../memory.js";
 import { notice } from "../notices.js";
 import { readSearch } from "../search.js";
-import { said, short } from "../times.js";
+import { formatTime, short } from "../times.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../api.js").Silence} Silence */
@@ -149,11 +149,11 @@ function textOf({ createdBy, comment, matchers, id }) {
 export function leftOf({ startsAt, endsAt, status }) {
   const [start, end, now] = [Date.parse(startsAt), Date.parse(endsAt), Date.now()];
   if (status?.state === "expired") {
-    return `ended ${said(new Date(end))}`;
+    return `ended ${formatTime(new Date(end))}`;
   }
   return status?.state === "pending"
-    ? `begins ${said(new Date(start))}`
-    : `${short(end - now)} left, until ${said(new Date(end))}`;
+    ? `begins ${formatTime(new Date(start))}`
+    : `${short(end - now)} left, until ${formatTime(new Date(end))}`;
 }
 
 /**
@@ -203,7 +203,10 @@ export function actions(silence) {
           const endsAt = new Date(Date.parse(silence.endsAt) + HOUR).toISOString();
           await attempt(async () => {
             await api.setSilence({ ...silence, endsAt });
-            notice(`Silenced until ${said(new Date(endsAt))}`, { label: "Undo", act: () => api.setSilence(silence) });
+            notice(`Silenced until ${formatTime(new Date(endsAt))}`, {
+              label: "Undo",
+              act: () => api.setSilence(silence),
+            });
           });
         },
       },

@@ -6,7 +6,7 @@ import * as api from "../api.js";
 import { completing } from "../completion.js";
 import { draw, h, show } from "../dom.js";
 import { readMatchers } from "../matchers.js";
-import { said, short } from "../times.js";
+import { formatTime, short } from "../times.js";
 
 const SIZE = 240;
 const RADIUS = 85;
@@ -82,7 +82,7 @@ export async function open(place) {
       about,
       Object.entries({
         Version: status.versionInfo.version,
-        Running: `${short(Date.now() - began.getTime())}, since ${said(began)}`,
+        Running: `${short(Date.now() - began.getTime())}, since ${formatTime(began)}`,
         Built: [status.versionInfo.revision, status.versionInfo.buildDate].filter(Boolean).join(", "),
       }).filter(([, value]) => value),
       ([name]) => name,
@@ -187,12 +187,12 @@ function lastResult({ lastNotifyAttempt, lastNotifyAttemptError, nextNotifyAttem
   if (!lastNotifyAttempt || lastNotifyAttempt.startsWith("0001")) {
     return "nothing sent yet";
   }
-  const at = said(new Date(lastNotifyAttempt));
+  const at = formatTime(new Date(lastNotifyAttempt));
   return lastNotifyAttemptError
     ? [
         `failed at ${at}: `,
         h("span", { class: "problem" }, lastNotifyAttemptError),
-        nextNotifyAttempt && `, next attempt at ${said(new Date(nextNotifyAttempt))}`,
+        nextNotifyAttempt && `, next attempt at ${formatTime(new Date(nextNotifyAttempt))}`,
       ]
     : `delivered at ${at}`;
 }

@@ -42,7 +42,7 @@ def test_axe_finds_nothing_in_any_view(programs: Programs, browser: Browser) -> 
         page.goto(f"{node.api.base_url}/#/alerts?search=long")
         page.locator(".chip").wait_for()
         page.locator(".row").click()
-        page.locator(".told li").wait_for()
+        page.locator(".explanation li").wait_for()
         found["group"] = faults(page)
         page.goto(f"{node.api.base_url}/#/group?receiver=people&filter=severity%3D%22many%22")
         page.get_by_label("Find alerts of this group").fill("many-11")

@@ -39,7 +39,7 @@ async def look_around(node: Node) -> None:
         await page.type("\ue015\ue007")  # down, Enter
         await page.wait("document.querySelector('.chip')?.textContent.startsWith('team=\"web\"')")
         await page.run("document.querySelector('.row').click()")
-        await page.wait("document.querySelector('.told li')")
+        await page.wait("document.querySelector('.explanation li')")
         await page.run("document.querySelector('.button.main').click()")
         await page.wait("document.querySelector('.covers')?.textContent.startsWith('Covers 1 alert')")
         await page.run("document.querySelector('[autocomplete=name]').value = 'me'")

@@ -160,7 +160,7 @@ def test_a_repeat_that_may_come_with_the_next_flush_has_one_time_if_both_are_in_
     answer = {"alerts": [{"sentences": [f"It repeats at {times}."], "groups": []}]}
     page.route("**/explain?*", lambda route: route.fulfill(body=json.dumps(answer)))
     page.goto(f"{node.url}/#/group?filter=namespace%3D%22web%22")
-    expect(page.locator(".told time")).to_have_count(1)
+    expect(page.locator(".explanation time")).to_have_count(1)
 
 
 def test_a_long_name_has_a_line_of_its_own_and_is_broken_between_its_words(

@@ -121,7 +121,7 @@ def test_a_group_says_who_was_told_and_why_nobody_else_is(
     page = visitor.open(node.api.base_url)
     page.locator(".row").click()
     sink.wait_for("one")
-    told = page.locator(".told")
+    told = page.locator(".explanation")
     expect(told).to_contain_text(
         re.compile(r"webhook\[0\] was notified at \d\d:\d\d; this repeats at .*\d\d:\d\d")
     )
