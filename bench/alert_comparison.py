@@ -60,7 +60,7 @@ class Sizes(NamedTuple):
     repeats: int
     alerts: int
     many: int
-    """For the lists of very many."""
+    """The number of alerts in the largest lists."""
     many_repeats: int
     step_s: float
     """How long a step is repeated."""
@@ -80,7 +80,7 @@ class Row:
         return statistics.median(values) if values else None
 
     def ratios(self, ours_kind: str = "amfast") -> list[float]:
-        """Go's to ours, repetition by repetition."""
+        """The ratio of Go's cost to ours, for each repetition."""
         ours, theirs = self.values.get(ours_kind, []), self.values.get("go", [])
         return [b / a for a, b in zip(ours, theirs, strict=False) if a > 0]
 
@@ -121,7 +121,7 @@ def start_bare(machine: Machine) -> list[Node]:
 
 
 def listens(port: int) -> bool:
-    """Raises OSError while it does not."""
+    """Whether a server listens on a port. Raises OSError while it does not."""
     with socket.create_connection(("127.0.0.1", port), timeout=1):
         return True
 
@@ -164,7 +164,7 @@ async def beside(sizes: Sizes, table: Table, say: Say) -> None:
 
 
 def _order(repeat: int) -> list[str]:
-    """Who begins changes from repetition to repetition."""
+    """The order of the servers, which changes from repetition to repetition."""
     return list(kinds())[:: -1 if repeat % 2 else 1]
 
 

@@ -43,7 +43,7 @@ class Feed:
         ]
 
     def share(self, which: int, of: int) -> Feed:
-        """One of so many parts."""
+        """One of ``of`` equal parts of this feed."""
         part = copy(self)
         part.batches = self.batches[which::of]
         part.alerts = sum(batch.alerts for batch in part.batches)

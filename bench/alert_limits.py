@@ -189,7 +189,7 @@ async def silences(count: int, alerts: int, rounds: int, say: Say) -> list[Figur
 
 
 async def inhibition(count: int, alerts: int, rounds: int, say: Say) -> list[Figure]:
-    """The same with inhibition rules."""
+    """What inhibition rules that match nothing add to a new alert, until its group is notified."""
     rules = "inhibit_rules:\n" + "".join(
         f"- source_matchers: [alertname=Rack{i}Down]\n  target_matchers: [severity=info, rack=r{i}]\n"
         f"  equal: [cluster]\n"
@@ -205,7 +205,7 @@ async def inhibition(count: int, alerts: int, rounds: int, say: Say) -> list[Fig
 
 
 async def expressions(count: int, alerts: int, rounds: int, say: Say) -> list[Figure]:
-    """The same with an expression of its own in each silence, inhibition rule or route."""
+    """What a new alert costs more if each silence, inhibition rule or route has an expression of its own."""
     wanted = [(name, f"x{pattern}") for name, pattern in map(WORDS["mixed"], range(count))]
     matchers = [[f"{name}=~{json.dumps(pattern)}"] for name, pattern in wanted]
     rules = [{"source_matchers": one, "target_matchers": one} for one in matchers]
@@ -288,7 +288,7 @@ async def _silence(node: Node, silences: Sequence[object]) -> None:
 
 
 def _equal_silence(number: int) -> object:
-    """One that matches nothing."""
+    """A silence that matches nothing."""
     labels = {"alertname": f"ServiceObjectiveMissed{number % 50:02d}", "instance": f"silenced-{number}"}
     matchers = [{"name": name, "value": value, "isRegex": False} for name, value in labels.items()]
     return silence("", "") | {"matchers": matchers}

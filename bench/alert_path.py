@@ -164,7 +164,7 @@ def _verdict(row: Row) -> str:
         return ""
     if ratio >= row.target:
         return "reached"
-    # Said only where the machine leaves no room for it.
+    # This is shown only where the machine leaves no room for the target.
     no_room = highest is not None and highest < row.target
     return f"not reached; {highest:.2f} by the system calls alone" if no_room else "not reached"
 

@@ -34,22 +34,22 @@ from processes import Machine, Node, cpu_ns, kinds, memory_kib, wait_for_members
 
 NODES = 3
 INTERVAL_S = 60
-"""Alerts are sent again, and groups flushed, as often."""
+"""Alerts are sent again, and groups are flushed, at this interval."""
 SLOWER = 3
-"""In so many minutes Alertmanager gets the work of one."""
+"""Alertmanager gets the work of one minute in this many."""
 IDLE_S = 15
-"""For which nodes without alerts are measured: what they do then goes on at the same pace whatever the work."""
+"""Nodes without alerts are measured for this long. What they do then goes on at the same pace under any load."""
 SETTLE_S = 45
-"""After the first round of alerts, whose notifications come within a group wait and the turns of three nodes."""
+"""The wait after the first round of alerts, whose notifications come within a group wait and the peer waits."""
 OPEN_S = 15
-"""After which pages that were opened have all they want."""
+"""After this time, pages that were opened have all they want."""
 FILL_S = 600
-"""For the first round of alerts, on a machine that has other work."""
+"""The time limit for the first round of alerts, on a machine that has other work."""
 LOADS = 2
-"""Of the page, from each node, one after the other, as long as that takes no longer than ``LOADING_S``."""
+"""The page is loaded this often from each node in turn, unless that takes longer than ``LOADING_S``."""
 LOADING_S = 20
 LOAD_S = 120
-"""The longest that one may take."""
+"""The time limit for loading the page once."""
 CHURN = 0.01
 """The share of alerts that ends in a minute, while as many begin."""
 SEEN = "/api/v2/alerts/groups?silenced=false&inhibited=false&muted=false&active=true"
@@ -100,7 +100,7 @@ class Run:
     problems: int = 0
 
     def note(self, name: str, seconds: float, measured: float) -> None:
-        """A part is known."""
+        """Note the cost of one part of the work."""
         self.parts[name] = Part(seconds, measured)
         say(f"{self.kind}: {name}: {seconds:.3f} s a minute")
 
@@ -110,7 +110,7 @@ def say(text: str) -> None:
 
 
 class Sink(asyncio.Protocol):
-    """A receiver of notifications that is content with everything."""
+    """A receiver that accepts every notification."""
 
     def __init__(self) -> None:
         self._left = 0
@@ -135,7 +135,7 @@ class Sink(asyncio.Protocol):
 
 
 class Cluster:
-    """Three nodes and who speaks to them. They get a minute's work in ``slower`` minutes."""
+    """Three nodes and their clients. They get a minute's work in ``slower`` minutes."""
 
     def __init__(self, kind: str, machine: Machine, url: str, slower: int) -> None:
         self.run = Run(kind)
@@ -173,7 +173,7 @@ class Cluster:
         self.run.note(name, one_s * count / NODES, one_s)
 
     def _load_page(self, node: Node) -> float:
-        """The processor time that it takes the node."""
+        """The processor time that one load of the page takes the node."""
         before_ns = cpu_ns(node.pid)
         connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=LOAD_S)
         with contextlib.closing(connection):
@@ -184,8 +184,8 @@ class Cluster:
         self.run.problems += answer.status != http.HTTPStatus.OK
         return (cpu_ns(node.pid) - before_ns) / 1e9
 
-    def has_heard_of(self, alerts: int) -> bool:
-        """Whether all nodes took so many, after a second."""
+    def has_received(self, alerts: int) -> bool:
+        """Whether all nodes have received this many alerts, checked after a second."""
         time.sleep(1)
         wanted = re.compile(
             rb'^alertmanager_alerts_received_total{status="firing",version="v2"} (\S+)$', re.MULTILINE
@@ -226,7 +226,7 @@ class Cluster:
 
 
 async def turn(kind: str, chosen: argparse.Namespace) -> Run:
-    """All parts with one kind of node."""
+    """Measure all parts with one kind of node."""
     alerts, changing = chosen.alerts, max(1, int(chosen.alerts * CHURN))
     sink = await asyncio.get_running_loop().create_server(Sink, "127.0.0.1", 0)
     url = f"http://127.0.0.1:{sink.sockets[0].getsockname()[1]}/"
@@ -243,7 +243,7 @@ async def turn(kind: str, chosen: argparse.Namespace) -> Run:
             ):
                 say(f"{kind}: {alerts} alerts")
                 async with asyncio.timeout(FILL_S):
-                    while not await asyncio.to_thread(cluster.has_heard_of, alerts):
+                    while not await asyncio.to_thread(cluster.has_received, alerts):
                         pass
                 await asyncio.sleep(SETTLE_S)
                 await cluster.measure_work(WORK, idle)

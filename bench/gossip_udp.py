@@ -36,7 +36,7 @@ def ping_to(name: str, own_port: int) -> bytes:
 
 
 class Bench:
-    """The generator and those under test."""
+    """The generator and the processes under test."""
 
     def __init__(self, machine: Machine, pings: int) -> None:
         self.pings = pings

@@ -114,7 +114,7 @@ def measure(kind: str, body: int, connections: int, core: int, seconds: float) -
 
 
 def load(pid: int, port: int, request: bytes, connections: int, seconds: float) -> tuple[float, float]:
-    """Send the request on every connection, hear the answers, and so on."""
+    """Send the request on every connection, read the answers, and so on."""
     with contextlib.ExitStack() as stack:
         clients = [
             stack.enter_context(socket.create_connection(("127.0.0.1", port), timeout=5))

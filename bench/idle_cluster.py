@@ -1,6 +1,6 @@
 """What a node costs that has nothing to do, in a cluster of ten: half of them ours, half Go where there is one.
 
-All run at the same time on the same machine and hear the same gossip, so that their costs compare.
+All run at the same time on the same machine and receive the same gossip, so that their costs compare.
 """
 
 from __future__ import annotations

@@ -33,7 +33,7 @@ WORDS = ["".join(random.Random(seed).choices("abcdefghij0123456789-", k=9)) for 
 
 
 def expression(word: str, alternatives: int) -> str:
-    """One that has text in common with every message, so that each has to be searched."""
+    """An expression that has text in common with every message, so that each has to be searched."""
     return ".*(" + "|".join(f"{word}{n}[0-9]+[a-f]*x" for n in range(alternatives)) + ") (failed|lost).*"
 
 
@@ -61,7 +61,7 @@ def messages(size: int) -> Iterator[str]:
 
 
 def watch(port: int, pipe: Connection) -> None:
-    """Tell the longest wait whenever somebody asks, until the other end is closed."""
+    """Send the longest wait through the pipe on each request, until the other end is closed."""
     connection, longest_s = HTTPConnection("127.0.0.1", port), 0.0
     while True:
         began_s = time.perf_counter()

@@ -32,7 +32,7 @@ def silence(number: int, now_ns: int) -> bytes:
         MatcherSpec(0, "alertname", f"Alert{number % 100}"),
         MatcherSpec(1, "instance", f"node{number}:.*"),
     )
-    said = Silence(
+    made = Silence(
         f"00000000-0000-4000-8000-{number:012}",
         (matchers,),
         now_ns,
@@ -42,13 +42,13 @@ def silence(number: int, now_ns: int) -> bytes:
         "disks are replaced",
         {},
     )
-    return encode_silence(said, now_ns + 2 * HOUR_NS)
+    return encode_silence(made, now_ns + 2 * HOUR_NS)
 
 
 def entry(number: int, now_ns: int) -> bytes:
     group = f'{{}}:{{alertname="Alert{number}", cluster="a", instance="node{number}:9100"}}'.encode()
-    told = ((1 << 63) + number,)
-    fields = EntryFields(group, "team", "webhook", 0, now_ns, told, (), b"", b"", now_ns + 2 * HOUR_NS, b"")
+    firing = ((1 << 63) + number,)
+    fields = EntryFields(group, "team", "webhook", 0, now_ns, firing, (), b"", b"", now_ns + 2 * HOUR_NS, b"")
     return encode_entry(fields, now_ns + 2 * HOUR_NS)
 
 

@@ -1,11 +1,11 @@
 """What a notification costs a program that does nothing else: the floor below ``bench/notify_path.py``.
 
-As many groups are told to the same webhook by Python on the same event loop: a timer, one write of a request made
+As many groups are notified to the same webhook by Python on the same event loop: a timer, one write of a request made
 beforehand on a kept connection, one read of the answer, one record into a buffer. There are no alerts and no time
 limits, and nothing is looked at, so no node that works on this event loop can be cheaper.
 
-What the processor does when it wakes counts for most. So one row has a timer for each group, and one has those flushed
-together that amfast would flush together.
+What the processor does when it wakes counts for most. So one row has a timer for each group, and one flushes the
+groups of a tenth of a second together, as amfast does after a group's first flush.
 """
 
 from __future__ import annotations
@@ -25,29 +25,29 @@ from notify_path import Arrivals, Sink, alert, run, sizes
 from processes import Machine, cpu_ns, free_port, kinds
 
 _RECORD: Final = b"a" * 150
-"""About as long as an entry of the notification log."""
+"""This record is about as long as an entry of the notification log."""
 _SETTLE_S: Final = 2.0
 _SPARE: Final = 5
-"""Connections for what is told while others are being answered."""
+"""This many spare connections take notifications while others are being answered."""
 _TOGETHER_S: Final = 0.1
-"""amfast flushes groups together that come to be due so close to one another."""
-_TELL: Final = "--tell"
-"""Makes this the program that is measured."""
+"""After their first flush, amfast flushes groups together that are due within this time of one another."""
+_NOTIFY: Final = "--notify"
+"""This flag makes this the program that is measured."""
 
 
 def request(number: int, port: int) -> bytes:
-    """What amfast says of an alert, about."""
-    [said] = json.loads(alert(number, datetime.now(UTC)))
+    """A request much like the one that amfast sends for an alert."""
+    [posted] = json.loads(alert(number, datetime.now(UTC)))
     labels = {"instance": str(number)}
     body = json.dumps(
         {
             "receiver": "sink",
             "status": "firing",
-            "alerts": [{"status": "firing", **said, "fingerprint": f"{number:016x}"}],
+            "alerts": [{"status": "firing", **posted, "fingerprint": f"{number:016x}"}],
             "notification_reason": "repeat interval",
             "groupLabels": labels,
-            "commonLabels": said["labels"],
-            "commonAnnotations": said["annotations"],
+            "commonLabels": posted["labels"],
+            "commonAnnotations": posted["annotations"],
             "routeLabels": {},
             "externalURL": "http://localhost:9093",
             "version": "4",
@@ -83,17 +83,17 @@ class Wire(asyncio.BufferedProtocol):
         self._free.append(self)
 
 
-async def tell(port: int, groups: int, interval_s: int, together: int) -> None:
-    """Tell of each group once in an interval, evenly, so many at a time, for ever."""
+async def notify(port: int, groups: int, interval_s: int, together: int) -> None:
+    """Notify each group once in an interval, evenly, ``together`` at a time, for ever."""
     loop = asyncio.get_running_loop()
     free: list[Wire] = []
     log = bytearray()
     for _ in range(together + _SPARE):
         await loop.create_connection(lambda: Wire(free, log), "127.0.0.1", port)
 
-    def flush(said: list[bytes], due_s: float) -> None:
-        loop.call_at(due_s + interval_s, flush, said, due_s + interval_s)
-        for one in said:
+    def flush(due: list[bytes], due_s: float) -> None:
+        loop.call_at(due_s + interval_s, flush, due, due_s + interval_s)
+        for one in due:
             free.pop().write(one)
 
     requests = [request(number, port) for number in range(groups)]
@@ -113,7 +113,7 @@ async def cost(groups: int, interval_s: int, together: int) -> tuple[int, float]
     server = await asyncio.get_running_loop().create_server(lambda: Sink(arrivals), "127.0.0.1", port)
     with Machine() as machine:
         numbers = map(str, (port, groups, interval_s, together))
-        pid = machine.start([sys.executable, __file__, _TELL, *numbers], SERVER_CORE)
+        pid = machine.start([sys.executable, __file__, _NOTIFY, *numbers], SERVER_CORE)
         await asyncio.sleep(interval_s + _SETTLE_S)
         start_s, before_ns = time.time(), cpu_ns(pid)
         await asyncio.sleep(interval_s)
@@ -129,16 +129,16 @@ async def main(groups: int, interval_s: int) -> None:
     print("| | notifications | CPU each |\n| --- | ---: | ---: |")
     together = max(round(groups / interval_s * _TOGETHER_S), 1)
     for name, count in ("the floor, one at a time", 1), (f"the floor, {together} at a time", together):
-        told, each_us = await cost(groups, interval_s, count)
-        print(f"| {name} | {told:,} | {each_us:.1f} µs |", flush=True)
+        notified, each_us = await cost(groups, interval_s, count)
+        print(f"| {name} | {notified:,} | {each_us:.1f} µs |", flush=True)
     for kind in kinds():
         result = await run(kind, groups, interval_s)
         print(f"| {kind} | {result.notifications:,} | {result.cpu_us:.1f} µs |", flush=True)
 
 
 if __name__ == "__main__":
-    if _TELL in sys.argv:
-        uvloop.run(tell(*map(int, sys.argv[2:])))
+    if _NOTIFY in sys.argv:
+        uvloop.run(notify(*map(int, sys.argv[2:])))
     else:
         asked = sizes(argparse.ArgumentParser(description=__doc__))
         uvloop.run(main(asked.groups, asked.interval))

@@ -84,14 +84,14 @@ class Result:
     kind: str
     notifications: int
     cpu_us: float
-    """For each of them."""
+    """The processor time for each notification."""
     late_s: list[float]
-    """How late those of the measured interval came."""
+    """How late the notifications of the measured interval came."""
     first_late_s: float
     """The median of how late the first notification of a group came."""
     memory_mib: float
     lost: int
-    """Groups that nothing came of."""
+    """The number of groups without a notification."""
 
     def line(self) -> str:
         late = statistics.quantiles(self.late_s, n=100) if len(self.late_s) > 1 else [0.0] * 99
@@ -106,14 +106,14 @@ class Result:
 def alert(number: int, now: datetime) -> bytes:
     labels = {"alertname": "HighLatency", "instance": str(number), "severity": "critical", "cluster": "eu-1"}
     annotations = {"summary": f"latency of {number} is high", "runbook": "https://runbooks.example/latency"}
-    said = {
+    posted = {
         "labels": labels,
         "annotations": annotations,
         "startsAt": now.isoformat(),
         "endsAt": (now + timedelta(hours=1)).isoformat(),
         "generatorURL": "http://prometheus.example:9090/graph?g0.expr=latency",
     }
-    return json.dumps([said]).encode()
+    return json.dumps([posted]).encode()
 
 
 async def run(kind: str, groups: int, interval_s: int) -> Result:

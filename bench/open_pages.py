@@ -1,7 +1,7 @@
 """What open pages cost a node with 50,000 alerts: a thousand while nothing changes, and 25 while alerts come and go.
 
-The thousand are plain clients of the stream of events, and ask for the first screen as often as a page does that hears
-of no change. The others are those of ``amfast-load``, and 1 % of the alerts end in a minute, while as many begin.
+The thousand are plain clients of the stream of events, and ask for the first screen as often as a page does while
+nothing changes. The others are those of ``amfast-load``, and 1 % of the alerts end in a minute, while as many begin.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ from processes import Machine, Node, cpu_ns, get, wait_for
 
 GROUPS = 2_000
 ASKED_EVERY_S = 600
-"""As ``ALWAYS_MS`` of ``amfast/page/live.js`` says."""
+"""A page asks this often, as ``ALWAYS_MS`` in ``amfast/page/live.js`` says."""
 FLUSHED_S = 40
-"""After which all groups were."""
+"""After this time all groups were flushed."""
 SETTLE_S = 15
-"""After which pages that were just opened are told of changes as seldom as all others."""
+"""After this time, pages that were just opened get events as seldom as all others."""
 PAUSE_S = 0.1
 ROOT = Path(__file__).parents[1]
 SUMMARY = "/api/v2/alerts/groups/summary?limit=50"
@@ -39,7 +39,7 @@ EVENTS = b"GET /api/v2/events HTTP/1.1\r\nHost: node\r\nAccept: text/event-strea
 
 
 def is_ready(node: Node) -> bool:
-    """Whether it answers."""
+    """Whether the node answers."""
     try:
         return bool(get(node, "/-/ready"))
     except OSError:
@@ -47,7 +47,7 @@ def is_ready(node: Node) -> bool:
 
 
 def post(node: Node, alerts: list[dict[str, Any]]) -> None:
-    """As Prometheus does."""
+    """Post alerts as Prometheus does."""
     request = urllib.request.Request(
         f"http://127.0.0.1:{node.http_port}/api/v2/alerts",
         json.dumps(alerts).encode(),

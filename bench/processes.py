@@ -189,7 +189,7 @@ def cpu_ns(pid: int) -> int:
 
 
 def memory_kib(pid: int) -> tuple[int, int]:
-    """Resident memory, and the same with shared pages divided by who shares them."""
+    """Resident memory, and proportional memory, in which shared pages are divided among their processes."""
     rss = pss = 0
     for line in Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines():
         name, _, rest = line.partition(":")
@@ -201,7 +201,7 @@ def memory_kib(pid: int) -> tuple[int, int]:
 
 
 def kinds() -> Iterator[str]:
-    """Who can be measured on this machine."""
+    """The kinds of node that can be measured on this machine."""
     yield "amfast"
     if GO_ALERTMANAGER:
         yield "go"

@@ -43,7 +43,7 @@ class ProtectedTarget(Target):
 
 
 class TlsConnection(Connection):
-    """The same over TLS."""
+    """A connection of the load generator over TLS."""
 
     context: ssl.SSLContext
 

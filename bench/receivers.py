@@ -49,7 +49,7 @@ _REPLIES: Final[dict[str, Reply]] = {
 _MAIL_END: Final = b"\r\n.\r\n"
 _ANSWERS: Final = {b"EHLO": b"250-here\r\n250-PIPELINING\r\n250 SIZE 10240000\r\n", b"QUIT": b"221 bye\r\n"}
 _REQUESTS: Final = {"jira": 2}
-"""Of one notification, where it is more than one."""
+"""The number of requests for one notification, where it is more than one."""
 
 
 class _MailSession(asyncio.Protocol):
@@ -57,19 +57,19 @@ class _MailSession(asyncio.Protocol):
 
     def __init__(self, count: Callable[[], None]) -> None:
         self._count = count
-        self._heard = b""
+        self._buffer = b""
         self._end = b"\r\n"
-        """Of what is being heard: a line, or a mail."""
+        """The bytes that end what is being read: a line, or a mail."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
         self._transport.write(b"220 here\r\n")
 
     def data_received(self, data: bytes) -> None:
-        *said, self._heard = (self._heard + data).split(self._end)
+        *pieces, self._buffer = (self._buffer + data).split(self._end)
         answers = []
-        while said:
-            one = said.pop(0)
+        while pieces:
+            one = pieces.pop(0)
             if self._end == _MAIL_END:
                 self._count()
                 self._end = b"\r\n"
@@ -174,7 +174,7 @@ def costs_us(servers: Sequence[str], kind: str, alerts: bytes, seconds: int) -> 
         }
 
         def look() -> dict[str, tuple[int, int]]:
-            """Notifications and nanoseconds of each."""
+            """The notifications and the nanoseconds of processor time of each server."""
             return {
                 server: (outside[server][0](), cpu_ns(node.pid)) for server, node in nodes.items() if node
             }

@@ -44,7 +44,7 @@ class Api:
 
 
 def seconds_until_seen(setter: Api, others: list[Api], number: int) -> float:
-    """Until the last of the others shows it. Raises TimeoutError."""
+    """The time until the last of the other nodes shows a silence. Raises TimeoutError."""
     silence_id = setter.set_silence(number)
     set_at_s = time.monotonic()
     unseen = list(others)

@@ -101,18 +101,18 @@ class Crowd:
 
 
 async def run(crowd: Crowd) -> None:
-    """Go on until standard input ends; say ``idle`` once the node has passed on all it heard."""
+    """Go on until standard input ends; print ``idle`` once the node has passed on all it received."""
     await crowd.listen()
     await crowd.come()
     pinging = asyncio.create_task(crowd.ping())
-    said = False
+    has_printed = False
     ended = asyncio.Event()
     asyncio.get_running_loop().add_reader(0, lambda: os.read(0, 1) or ended.set())
     while not ended.is_set():
         await asyncio.sleep(0.2)
-        if not said and time.monotonic() - crowd.news_at_s > 2.0:
+        if not has_printed and time.monotonic() - crowd.news_at_s > 2.0:
             print("idle", flush=True)
-            said = True
+            has_printed = True
     pinging.cancel()
 
 

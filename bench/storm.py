@@ -90,7 +90,7 @@ def alert(number: int, groups: int) -> dict[str, dict[str, str]]:
 
 
 def measure(machine: Machine, kind: str, alerts: int, groups: int) -> Iterator[tuple[str, float, float]]:
-    """Of each part its name, the longest wait in milliseconds, and the seconds that it took."""
+    """The name of each part, the longest wait in milliseconds, and the seconds that it took."""
     port = free_port()
     node = machine.node(kind, alone=True, config=configuration(port))
     wait_for(lambda: get(node, "/-/ready") != b"", processes.READY_TIMEOUT_S)
@@ -101,15 +101,15 @@ def measure(machine: Machine, kind: str, alerts: int, groups: int) -> Iterator[t
             some = range(start, min(start + BATCH, alerts))
             api.post("/api/v2/alerts", [alert(number, groups) | times for number in some])
 
-    with webhook(port) as told, watched(node) as longest_ms:
+    with webhook(port) as notified, watched(node) as longest_ms:
         parts: dict[str, Callable[[], object]] = {
             "they come": post,
             "a scrape": lambda: api.get("/metrics"),
-            "they are notified": lambda: wait_for(lambda: told.value >= groups, PATIENCE_S),
+            "they are notified": lambda: wait_for(lambda: notified.value >= groups, PATIENCE_S),
             "a list of groups": lambda: api.get("/api/v2/alerts/groups"),
             "a reload": lambda: (api.post("/-/reload", None), time.sleep(WAIT_S)),
             "they end": lambda: post(endsAt=datetime.now(UTC).isoformat()),
-            "ends are notified": lambda: wait_for(lambda: told.value >= 2 * groups, PATIENCE_S),
+            "ends are notified": lambda: wait_for(lambda: notified.value >= 2 * groups, PATIENCE_S),
         }
         longest_ms()
         for name, part in parts.items():

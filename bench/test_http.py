@@ -21,7 +21,7 @@ HEAD = (
 
 
 class Clock:
-    """The system's, without timers."""
+    """The system's clock, without timers."""
 
     now_ns = staticmethod(time.time_ns)
 

@@ -73,7 +73,7 @@ def no_rules() -> list[InhibitRule]:
 
 
 def own_names() -> list[InhibitRule]:
-    """Each over an alert of its own; none concerns ours."""
+    """Rules of which each is about an alert name of its own; none concerns ours."""
     return [
         InhibitRule(equal(alertname=f"Down{n}"), equal(alertname=f"Slow{n}"), ("cluster",))
         for n in range(MANY)
@@ -81,7 +81,7 @@ def own_names() -> list[InhibitRule]:
 
 
 def one_severity() -> list[InhibitRule]:
-    """All over warnings, each of a team of its own: one concerns ours."""
+    """Rules about warnings, each of a team of its own; one concerns our alerts."""
     return [
         InhibitRule(
             equal(severity="critical", team=f"team-{n}"),
@@ -93,7 +93,7 @@ def one_severity() -> list[InhibitRule]:
 
 
 def crossed() -> list[InhibitRule]:
-    """All over warnings, of each of 100 teams in each of 100 namespaces."""
+    """Rules about warnings, for each of 100 teams in each of 100 namespaces."""
     return [
         InhibitRule(
             equal(severity="critical", team=f"team-{n % 100}", namespace=f"ns-{n // 100}"),

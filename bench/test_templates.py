@@ -15,7 +15,7 @@ from amfast.model.timestamp import NS, ZERO, Time
 from amfast.template import gotime
 from amfast.template.data import Data
 from amfast.template.loading import load_templates
-from tests.support.flush_alerts import told
+from tests.support.flush_alerts import flushed_alerts
 from tests.support.templates import data_of
 
 ALERTS = 20
@@ -86,7 +86,7 @@ def notification() -> Notification:
         group_key="{}:{alertname}",
         group_labels=make_labels({"alertname": "HighErrorRate", "cluster": "eu-1"}),
         route_labels={},
-        alerts=told(*alerts, now_ns=NOW_NS),
+        alerts=flushed_alerts(*alerts, now_ns=NOW_NS),
         reason="first notification",
         external_url="http://alertmanager.example.org",
         now_ns=NOW_NS,

@@ -1,6 +1,6 @@
-"""What holds for every test: it reaches nothing beyond this machine, and no event loop hides its errors.
+"""Rules for every test: it reaches nothing beyond this machine, and no event loop hides its errors.
 
-Nor does it matter how long something takes, as the machine may be busy.
+No test depends on how long something takes, as the machine may be busy.
 """
 
 from pathlib import Path

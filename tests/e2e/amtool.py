@@ -20,7 +20,7 @@ class Amtool:
         self._environment = environment(home)
 
     def run(self, node: Node, *arguments: str) -> str:
-        """Its standard output; AssertionError with its words when it fails."""
+        """The standard output of a call. Raises AssertionError with amtool's message if it fails."""
         done = subprocess.run(
             [self._program, f"--alertmanager.url={node.api.base_url}", *arguments],
             env=self._environment,

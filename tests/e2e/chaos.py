@@ -39,7 +39,7 @@ def promises(nodes: int) -> Promises:
 
 
 @dataclass
-class Told:
+class Notified:
     """One notification of a case, which is a group of one alert."""
 
     at_s: float
@@ -48,18 +48,20 @@ class Told:
 
 
 class Listener(Sink):
-    """A sink that keeps the time of everything."""
+    """A sink that keeps the time of every notification."""
 
     def __init__(self) -> None:
-        self.told: dict[str, list[Told]] = {}
+        self.notified: dict[str, list[Notified]] = {}
         super().__init__()
 
     def take(self, path: str, body: bytes) -> int | None:
         status = super().take(path, body)
-        said = self._all[-1].body
-        for one in said["alerts"]:
-            told = Told(time.monotonic(), one["status"] == "firing", said.get("notification_reason", ""))
-            self.told.setdefault(one["labels"]["case"], []).append(told)
+        message = self._all[-1].body
+        for one in message["alerts"]:
+            notification = Notified(
+                time.monotonic(), one["status"] == "firing", message.get("notification_reason", "")
+            )
+            self.notified.setdefault(one["labels"]["case"], []).append(notification)
         return status
 
 
@@ -116,7 +118,7 @@ class Prometheus:
 
 
 class Chaos:
-    """Does something to one node at a time; those in trouble are left to it. One node is spared."""
+    """Disturbs one node after the other, each until it is mended. One node is spared."""
 
     def __init__(self, cluster: Cluster, draw: random.Random) -> None:
         self._draw = draw
@@ -127,7 +129,7 @@ class Chaos:
         self.deeds: dict[str, int] = {"kill": 0, "stop": 0, "pause": 0}
 
     def act(self) -> None:
-        """Bring some trouble, unless all that may have it do."""
+        """Disturb a node, unless all but the spared one are disturbed already."""
         if not self._well:
             return
         node = self._well.pop(self._draw.choice(sorted(self._well)))
@@ -143,7 +145,7 @@ class Chaos:
         self._ends.append((end_s, node, deed == "pause"))
 
     def mend(self, *, everything: bool = False) -> None:
-        """Bring back those whose time has come."""
+        """Bring back the nodes whose trouble has lasted long enough."""
         now_s = time.monotonic()
         for end in list(self._ends):
             end_s, node, paused = end
@@ -158,38 +160,38 @@ class Chaos:
 
 
 def is_right(listener: Listener, rule: Rule) -> bool:
-    """Whether the last word about an alert is the truth."""
-    told = listener.told.get(rule.case)
-    return (told[-1].fires if told else False) == rule.fires
+    """Whether the last notification of an alert has its true state."""
+    notified = listener.notified.get(rule.case)
+    return (notified[-1].fires if notified else False) == rule.fires
 
 
 def missed(rule: Rule, listener: Listener, promised: Promises) -> list[str]:
-    """Times for which it fired longer than promised without that the last word, or one meanwhile, said so."""
-    told = listener.told.get(rule.case, [])
+    """The periods in which an alert fired for longer than promised without being notified as firing."""
+    notified = listener.notified.get(rule.case, [])
     texts = []
     for i in range(0, len(rule.changes_s), 2):
         start_s = rule.changes_s[i]
         end_s = rule.changes_s[i + 1] if i + 1 < len(rule.changes_s) else time.monotonic()
         due_s = start_s + promised.notified_s
-        before = [one for one in told if one.at_s <= start_s]
+        before = [one for one in notified if one.at_s <= start_s]
         known = any(
-            one.fires for one in [*before[-1:], *(one for one in told if start_s < one.at_s <= due_s)]
+            one.fires for one in [*before[-1:], *(one for one in notified if start_s < one.at_s <= due_s)]
         )
         if end_s > due_s and not known:
-            texts.append(f"{rule.case} fired for {end_s - start_s:.1f} s and nobody was told")
+            texts.append(f"{rule.case} fired for {end_s - start_s:.1f} s and nobody was notified")
     return texts
 
 
-def copies(told: list[Told], starts: list[float], promised: Promises) -> int:
-    """How often something was told again; AssertionError when one thing was told more often than promised."""
+def copies(notified: list[Notified], starts: list[float], promised: Promises) -> int:
+    """How many notifications were duplicates. Raises AssertionError if there were more than promised."""
     count = of_one = 0
     since_s = 0.0
     before: bool | None = None
-    for one in told:
+    for one in notified:
         if one.fires != before:
             before, since_s, of_one = one.fires, one.at_s, 0
             continue
         count, of_one = count + 1, of_one + 1
         allowed = promised.copies_handover + sum(since_s <= start_s <= one.at_s for start_s in starts)
-        assert of_one <= allowed, f"told {of_one} times too often: {told}"
+        assert of_one <= allowed, f"notified {of_one} times too often: {notified}"
     return count

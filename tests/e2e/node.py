@@ -61,7 +61,7 @@ class Node:
         self.config_file = self._folder / "alertmanager.yml"
         self.config_file.write_text(config)
         self.flags = flags
-        """More flags, of its next life, which take the place of those that all nodes have."""
+        """More flags for the node's next start. They replace the flags of the same name that all nodes have."""
         self._place = place or on_loopback()
         self.http_port, self.gossip_port = self._place.http_port, self._place.gossip_port
         self.address = f"{self._place.ip}:{self.http_port}"
@@ -97,7 +97,7 @@ class Node:
         self._program = self._programs.start(f"{self.name} ({self.kind})", command, self._folder)
 
     def wait_ready(self, members: int) -> None:
-        """Until it serves, has settled and sees this many members, itself among them."""
+        """Wait until the node serves, has settled and sees this many members, itself among them."""
 
         def ready() -> bool:
             if not self.program.is_running:
@@ -117,7 +117,7 @@ class Node:
         return found
 
     def wait_silence(self, silence_id: str, state: str) -> None:
-        """Until a silence made anywhere shows here in this state; it has SPREAD_S for that."""
+        """Wait until a silence made anywhere shows here in this state, for at most SPREAD_S."""
         eventually(
             lambda: self.api.silence_state(silence_id) == state,
             f"{self.name} ({self.kind}) shows silence {silence_id} as {state}",
@@ -125,7 +125,7 @@ class Node:
         )
 
     def wait_next_flush(self) -> None:
-        """Until the only alert group of this node was looked at once more.
+        """Wait until the only alert group of this node was flushed once more.
 
         Flushes of a group follow each other, so what an earlier one sent is recorded by then.
         """

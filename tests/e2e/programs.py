@@ -90,7 +90,7 @@ class Program:
             raise AssertionError(f"{self.name} did not end within {_STOP_S} s of SIGTERM") from None
 
     def kill(self) -> None:
-        """SIGKILL, also for one that has already ended."""
+        """Send SIGKILL, even if the process has already ended."""
         self._process.kill()
         self._process.wait(_STOP_S)
 

@@ -62,7 +62,7 @@ class Target:
                 self.wfile.write(page)
 
             def log_message(self, *_: object) -> None:
-                """Say nothing."""
+                """Log nothing."""
 
         return Handler
 

@@ -111,6 +111,6 @@ def _handler_of(sink: Sink) -> type[BaseHTTPRequestHandler]:
                 self.close_connection = True  # the sender was killed while it waited
 
         def log_message(self, *_: object) -> None:
-            """Say nothing: the test reads what was taken."""
+            """Log nothing: the test reads what was received."""
 
     return Handler

@@ -1,8 +1,8 @@
 """Three nodes that live for as long as one likes, with all that happens to nodes: ``make soak``.
 
 Alerts come and go, one is silenced for good, dashboards ask for everything; nodes are killed, stopped, paused and
-reloaded, and their clocks are set wrong and put right. In the end it says what was missed, what was told again and how
-much memory the node took that was never restarted.
+reloaded, and their clocks are set wrong and put right. In the end it says what was missed, what was notified twice and
+how much memory the node took that was never restarted.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ from .wall_clock import WallClock
 
 NODES: Final = 3
 SKEW_S: Final = 15
-"""How wrong clocks are at most: less than what the alerts bear."""
+"""Clocks are wrong by at most this much, which is less than the alerts tolerate."""
 REPORT_S: Final = 60.0
 WARM_SHARE: Final = 0.25
-"""Of the time, after which memory should not grow any more."""
+"""After this share of the time, memory should not grow any more."""
 
 
 class Dashboards:
@@ -81,7 +81,7 @@ class Life:
         self.rules = [Rule(f"case{number}") for number in range(20)]
         self.silenced = Rule("silenced")
         self.memory_kib: list[int] = []
-        """Of the node that is spared."""
+        """The memory of the node that is spared."""
         self.reloads = self.steps = 0
 
     def run(self, seconds: float) -> list[str]:
@@ -115,7 +115,7 @@ class Life:
             "comment": "for good",
         }
         call("POST", f"{self.cluster[0].api.base_url}/api/v2/silences", silence)
-        time.sleep(2)  # until all have heard of it
+        time.sleep(2)  # until the silence has reached all nodes
 
     def _live(self, chaos: Chaos, end_s: float) -> None:
         next_deed_s = next_change_s = next_report_s = 0.0
@@ -148,9 +148,9 @@ class Life:
         self.steps += 1
 
     def _report(self, chaos: Chaos, left_s: float) -> None:
-        told = sum(map(len, self.listener.told.values()))
+        notified = sum(map(len, self.listener.notified.values()))
         print(
-            f"{left_s / 60:.0f} minutes left: {told} notifications, {self.memory_kib[-1] / 1024:.1f} MiB, "
+            f"{left_s / 60:.0f} minutes left: {notified} notifications, {self.memory_kib[-1] / 1024:.1f} MiB, "
             f"{chaos.deeds}, {self.reloads} reloads, {self.steps} clock steps",
             flush=True,
         )
@@ -163,23 +163,23 @@ class Life:
                     partial(is_right, self.listener, rule), rule.case, within_s=promises(NODES).corrected_s
                 )
             except AssertionError:
-                wrong.append(f"{rule.case} was not told to {'fire' if rule.fires else 'be over'}")
+                wrong.append(f"{rule.case} was not notified as {'firing' if rule.fires else 'resolved'}")
         return wrong
 
     def _wrong(self, chaos: Chaos) -> list[str]:
         promised = promises(NODES)
         wrong = [text for rule in self.rules for text in missed(rule, self.listener, promised)]
         again = 0
-        for case, told in self.listener.told.items():
+        for case, notified in self.listener.notified.items():
             try:
-                again += copies(told, chaos.starts, promised)
+                again += copies(notified, chaos.starts, promised)
             except AssertionError as error:
                 wrong.append(f"{case}: {str(error)[:300]}")
-        if "silenced" in self.listener.told:
-            wrong.append("a silenced alert was told")
+        if "silenced" in self.listener.notified:
+            wrong.append("a silenced alert was notified")
         warm = int(len(self.memory_kib) * WARM_SHARE)
         grown = (self.memory_kib[-1] - self.memory_kib[warm]) / 1024
-        print(f"Told again: {again}. Memory since a quarter of the time: {grown:+.1f} MiB.", flush=True)
+        print(f"Notified again: {again}. Memory since a quarter of the time: {grown:+.1f} MiB.", flush=True)
         return wrong
 
 
@@ -197,7 +197,7 @@ def main() -> int:
             wrong = life.run(arguments.minutes * 60)
         finally:
             life.close()
-    print("\n".join(wrong) or "Nothing was missed, and nothing told more often than promised.")
+    print("\n".join(wrong) or "Nothing was missed, and nothing notified more often than promised.")
     return bool(wrong)
 
 

@@ -35,7 +35,7 @@ def listener() -> Iterator[Listener]:
     receiver.close()
 
 
-def test_nothing_is_missed_and_little_said_twice_while_nodes_die(
+def test_nothing_is_missed_and_little_is_notified_twice_while_nodes_die(
     start_cluster: StartCluster, listener: Listener
 ) -> None:
     draw = random.Random(SEED)
@@ -47,15 +47,17 @@ def test_nothing_is_missed_and_little_said_twice_while_nodes_die(
         for rule in rules:
             eventually(
                 partial(is_right, listener, rule),
-                f"{rule.case} is told to {'fire' if rule.fires else 'be over'}",
+                f"{rule.case} is notified as {'firing' if rule.fires else 'resolved'}",
                 within_s=PROMISES.corrected_s,
             )
     finally:
         chaos.mend(everything=True)
         prometheus.stop()
     assert [text for rule in rules for text in missed(rule, listener, PROMISES)] == []
-    again = {rule.case: copies(listener.told.get(rule.case, []), chaos.starts, PROMISES) for rule in rules}
-    print(f"{chaos.deeds}, notifications {sum(map(len, listener.told.values()))}, copies {again}")  # noqa: T201
+    again = {
+        rule.case: copies(listener.notified.get(rule.case, []), chaos.starts, PROMISES) for rule in rules
+    }
+    print(f"{chaos.deeds}, notifications {sum(map(len, listener.notified.values()))}, copies {again}")  # noqa: T201
 
 
 def _live(rules: list[Rule], chaos: Chaos, draw: random.Random) -> None:

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 LIVES = int(os.environ.get("AMFAST_E2E_LIVES", "4"))
 REPEATED_S = 240
-"""How long an alert holds that a Prometheus repeats every minute."""
+"""An alert that a Prometheus repeats every minute holds for this long."""
 
 
 def lone_node(programs: Programs, sink: Sink, *flags: str, group_wait_s: int = 1) -> Node:
@@ -39,7 +39,7 @@ def start(node: Node) -> None:
 
 
 def wait_written(node: Node) -> None:
-    """Until everything the node knows of alerts is on disk."""
+    """Wait until all alerts of the node are on disk."""
     path = node.data_folder / "alerts"
     eventually(path.exists, "the alerts are written")
     for _ in range(2):  # the first of the two may have begun before
@@ -83,9 +83,9 @@ class Silencer(threading.Thread):
         super().__init__()
         self._node, self._number = node, number
         self.states: dict[str, str] = {}
-        """By id, as far as was answered."""
+        """The state of each silence by its id, as far as the node has confirmed it."""
         self.asked = ""
-        """The id of the one whose end was asked for and not answered."""
+        """The id of the silence whose expiry was requested and not confirmed."""
 
     def run(self) -> None:
         with contextlib.suppress(OSError, http.client.HTTPException):
@@ -120,7 +120,7 @@ def test_whenever_a_node_is_killed_it_has_what_it_answered(programs: Programs, s
 
 
 @pytest.mark.parametrize("end", ["terminate", "kill"])
-def test_what_was_accepted_and_not_yet_told_is_told_after_the_restart(
+def test_an_alert_that_was_accepted_and_not_yet_notified_is_notified_after_the_restart(
     programs: Programs, sink: Sink, end: str
 ) -> None:
     node = lone_node(programs, sink, "--data.maintenance-interval=1s", group_wait_s=6)
@@ -136,7 +136,7 @@ def test_what_was_accepted_and_not_yet_told_is_told_after_the_restart(
 
 
 @pytest.mark.parametrize("end", ["terminate", "kill"])
-def test_what_a_dead_receiver_did_not_take_is_told_once_after_the_restart(
+def test_a_notification_that_a_dead_receiver_did_not_take_is_delivered_once_after_the_restart(
     programs: Programs, sink: Sink, end: str
 ) -> None:
     node = lone_node(programs, sink, "--data.maintenance-interval=1s")
@@ -155,7 +155,7 @@ def test_what_a_dead_receiver_did_not_take_is_told_once_after_the_restart(
 
 
 @pytest.mark.parametrize("end", ["terminate", "kill"])
-def test_what_waits_for_its_turn_is_told_once_after_the_restart(
+def test_a_notification_in_its_peer_wait_is_delivered_once_after_the_restart(
     start_cluster: StartCluster, sink: Sink, end: str
 ) -> None:
     cluster = start_cluster(["amfast", "amfast"], config_text(sink.url()))
@@ -168,7 +168,7 @@ def test_what_waits_for_its_turn_is_told_once_after_the_restart(
     began = second.flushes()
     second.api.post_alerts(firing("waiting"))
     wait_written(second)
-    stays_quiet(2)  # its flush has begun, and waits eight seconds for the first to speak
+    stays_quiet(2)  # its flush has begun, and waits eight seconds for the first node to notify
     assert second.flushes() == began
     getattr(second, end)()
     assert sink.statuses("waiting") == []
@@ -178,7 +178,7 @@ def test_what_waits_for_its_turn_is_told_once_after_the_restart(
     assert sink.statuses("waiting") == ["firing"]
 
 
-def test_what_came_just_before_a_crash_is_told_once_when_it_is_said_again(
+def test_an_alert_that_came_just_before_a_crash_is_notified_once_when_it_is_posted_again(
     programs: Programs, sink: Sink
 ) -> None:
     node = lone_node(programs, sink, group_wait_s=5)
@@ -198,15 +198,15 @@ def test_what_came_just_before_a_crash_is_told_once_when_it_is_said_again(
     assert (sink.statuses("new"), sink.statuses("ending")) == (["firing"], ["firing", "resolved"])
 
 
-def test_an_end_that_came_just_before_the_stop_is_told_after_the_restart(
+def test_a_resolution_that_came_just_before_the_stop_is_notified_after_the_restart(
     programs: Programs, sink: Sink
 ) -> None:
     node = lone_node(programs, sink)
     start(node)
-    said = firing("ending")
-    node.api.post_alerts(said)
+    posted = firing("ending")
+    node.api.post_alerts(posted)
     sink.wait_for("ending")
-    node.api.post_alerts(said | {"endsAt": in_seconds(0)})
+    node.api.post_alerts(posted | {"endsAt": in_seconds(0)})
     node.terminate()
     start(node)
     assert sink.wait_for("ending", 2).body["status"] == "resolved"
@@ -230,7 +230,7 @@ def test_without_alerts_on_disk_a_restart_knows_none(programs: Programs, sink: S
     }  # beside the history
 
 
-def test_a_damaged_file_is_told_and_does_not_stop_the_start(programs: Programs, sink: Sink) -> None:
+def test_a_damaged_file_is_logged_and_does_not_stop_the_start(programs: Programs, sink: Sink) -> None:
     node = lone_node(programs, sink)
     start(node)
     ids = [node.api.add_silence(silence(matcher("case", str(number)))) for number in range(3)]

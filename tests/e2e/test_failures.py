@@ -85,7 +85,7 @@ def test_two_of_a_mixed_cluster_notify_a_new_alert_once_whichever_third_is_dead(
     assert sink.statuses("while one is dead") == ["firing"]
 
 
-def test_a_node_that_stood_still_hears_what_was_told_meanwhile_before_it_speaks(
+def test_a_node_that_stood_still_reads_what_peers_notified_meanwhile_before_it_notifies(
     start_cluster: StartCluster, sink: Sink
 ) -> None:
     cluster = start_cluster(
@@ -96,7 +96,9 @@ def test_a_node_that_stood_still_hears_what_was_told_meanwhile_before_it_speaks(
     cluster.post_alert(alert("paused"))
     first.program.signal(signal.SIGSTOP)  # its turn comes while it stands still
     assert cluster.sender_of(sink.wait_for("paused")) is second
-    eventually(lambda: second.api.metric(_UPDATES_SENT) > sent, "the second says that it has told this")
+    eventually(
+        lambda: second.api.metric(_UPDATES_SENT) > sent, "the second gossips that it has notified this"
+    )
     first.program.signal(signal.SIGCONT)
     stays_quiet(quiet_s(2))
     assert sink.statuses("paused") == ["firing"]

@@ -55,7 +55,7 @@ GROUPS = "alertmanager_dispatcher_aggregation_groups"
 
 
 def config_of(near: str) -> str:
-    """One receiver that tells everybody."""
+    """A configuration with one receiver that has every kind of integration."""
     lines = [ROUTE, "receivers:", "- name: all"]
     for kind in sorted(BUILT):
         close = f"{{url: '{near}'}}, " if kind == "webhook" else ""
@@ -78,13 +78,13 @@ class FarAway:
         self.close = Neighbourhood([self._web, self._mail]).close
         names.answers = True
 
-    def told_of(self, case: str) -> set[str]:
-        """The hosts that have heard of it."""
-        told = {dict(event["headers"])["host"] for event in self._web.seen if case in json.dumps(event)}
-        return told | {"smtp.example" for event in self._mail.seen if case in event["body"]}
+    def notified_of(self, case: str) -> set[str]:
+        """The hosts that were notified of a case."""
+        notified = {dict(event["headers"])["host"] for event in self._web.seen if case in json.dumps(event)}
+        return notified | {"smtp.example" for event in self._mail.seen if case in event["body"]}
 
 
-def test_without_a_way_out_who_is_near_hears_everything_and_all_others_when_there_is_one_again(
+def test_without_a_network_the_local_receiver_is_notified_of_everything_and_all_others_once_it_is_back(
     programs: Programs, sink: Sink, tmp_path: Path
 ) -> None:
     if reason := seclude():
@@ -107,29 +107,31 @@ def test_without_a_way_out_who_is_near_hears_everything_and_all_others_when_ther
         sink.wait_for("lasting", 2)
         memory_kib, files = footprint(node)
         node.api.post_alerts({**alert("passing"), "endsAt": in_seconds(0)})
-        eventually(lambda: sink.statuses("passing")[-1] == "resolved", "the near one hears of the end")
+        eventually(lambda: sink.statuses("passing")[-1] == "resolved", "the near one gets the resolution")
         sink.wait_for("lasting", 4)
         assert footprint(node)[0] < memory_kib + RSS_GROWTH_MAX_KIB
         assert footprint(node)[1] < files + len(BUILT)
 
         node.terminate()
-        told = len(sink.of("lasting"))
+        notified = len(sink.of("lasting"))
         node.start()
         node.wait_ready(1)
         node.api.post_alerts(alert("lasting"))
-        sink.wait_for("lasting", told + 1)
+        sink.wait_for("lasting", notified + 1)
         log = node.program.log_file.read_text()
-        said = Counter(re.findall(r'msg="([^"]*)".* integration=(\S+) aggrGroup=(\S+)', log))
+        complaints = Counter(re.findall(r'msg="([^"]*)".* integration=(\S+) aggrGroup=(\S+)', log))
         flushes = (
             len(re.findall("Flush failed.*lasting", log)) + 2
         )  # one was cut off by the stop, one is under way
-        assert max(said.values()) <= flushes, "each flush complains once of each integration"
+        assert max(complaints.values()) <= flushes, "each flush complains once of each integration"
 
         far = FarAway(names, authority)
         stack.callback(far.close)
-        eventually(lambda: far.told_of("lasting") == names.asked, "all others hear what is still true")
+        eventually(
+            lambda: far.notified_of("lasting") == names.asked, "all others are notified of what still fires"
+        )
         node.api.post_alerts({**alert("lasting"), "endsAt": in_seconds(0)})
-        eventually(lambda: node.api.metric(GROUPS) == 0, "everybody was told of the end")
+        eventually(lambda: node.api.metric(GROUPS) == 0, "everybody got the resolution")
         assert sink.statuses("lasting")[-1] == "resolved"
         node.terminate()
     assert dialled() == sorted(f"the name {name}" for name in names.asked)

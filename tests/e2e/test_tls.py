@@ -92,7 +92,7 @@ def test_under_tls_a_dead_node_of_ours_is_missed_and_found_again(
     start(nodes)
     nodes[0].kill()
     eventually(lambda: len(nodes[2].api.members()) == 2, "the node of our kind misses the dead one")
-    eventually(lambda: len(nodes[1].api.members()) == 2, "and tells the Go node")
+    eventually(lambda: len(nodes[1].api.members()) == 2, "and gossips that to the Go node")
     nodes[0].start()
     for node in nodes:
         node.wait_members(len(nodes))

@@ -62,7 +62,7 @@ def _known(target: str) -> Iterator[bytes]:
 
 
 def _bodies() -> Iterator[bytes]:
-    """What is known, the same in parts and with another end, and bodies by chance."""
+    """The known bodies, also in parts and with another end, and random bodies."""
     first, second = KNOWN[1:-1].split(b",{", 1)
     yield KNOWN
     yield b"[" + first + b",{" + second.replace(b"09:00:00", b"10:00:00") + b"]"

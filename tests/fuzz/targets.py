@@ -170,29 +170,29 @@ def saved(data: bytes) -> None:
 
 
 def http(data: bytes) -> None:
-    """Requests in pieces: the connection that has their heads from the one before hears the same as that.
+    """Requests in pieces: a connection that knows their heads from an earlier one reads the same requests.
 
     The first byte says how long the pieces are.
     """
     if not data:
         return
     size, rest = max(data[0], 1), data[1:]
-    heard: list[tuple[str, bytes]] = []
+    received: list[tuple[str, bytes]] = []
 
     def answer(request: Request) -> Response:
-        heard.append((request.method, bytes(request.body)))
+        received.append((request.method, bytes(request.body)))
         return Response(200)
 
     shared = ServerContext(answer, FakeClock(), LOG)
     outcomes = []
     for _ in range(2):
-        heard.clear()
+        received.clear()
         connection, transport = Connection(shared), FakeTransport()
         connection.connection_made(transport)  # type: ignore[arg-type]
         for start in range(0, len(rest), size):
             feed(connection, rest[start : start + size])
         connection.connection_lost(None)
-        outcomes.append((list(heard), transport.written))
+        outcomes.append((list(received), transport.written))
     assert outcomes[0] == outcomes[1]
     assert (shared.bodies_bytes, shared.pads_lent) == (0, 0)
 
@@ -284,7 +284,7 @@ def alerts(data: bytes) -> None:
             "2",
             "3",
         }
-        _told(group, table, now_ns)
+        _flushed(group, table, now_ns)
         post(KNOWN, now_ns)
     assert group.close()
     places.close()
@@ -292,29 +292,29 @@ def alerts(data: bytes) -> None:
     _in_parts(data)
 
 
-def _told(group: Members, table: Table, now_ns: int) -> None:
-    """What is told is JSON, and stays what it was when the alerts have gone."""
+def _flushed(group: Members, table: Table, now_ns: int) -> None:
+    """Check that a flush's alerts are JSON, and stay as they were when the alerts have gone."""
     while not group.sort(3):
         pass
     snapshot = Snapshot(group, now_ns, make_alert)
     while not snapshot.read(2, with_texts=True):
         pass
-    told = snapshot.alerts()
-    pieces = _written(told)
+    flushed = snapshot.alerts()
+    pieces = _written(flushed)
     snapshot.forget_resolved()
     table.collect(now_ns * 2, 0, 1 << 20)
     table.sweep(0, 1 << 20)
-    assert _written(told) == pieces
-    assert [_written(some) for some in (told.still_firing(), told.only_resolved(), told.first(1))]
-    assert len(told.firing) + len(told.resolved) == len(told.hashes) == len(list(told))
+    assert _written(flushed) == pieces
+    assert [_written(some) for some in (flushed.still_firing(), flushed.only_resolved(), flushed.first(1))]
+    assert len(flushed.firing) + len(flushed.resolved) == len(flushed.hashes) == len(list(flushed))
 
 
-def _written(told: SnapshotAlerts) -> list[object]:
-    written = told.json()
+def _written(flushed: SnapshotAlerts) -> list[object]:
+    written = flushed.json()
     while not written.go_on(100):
         pass
     alerts = json.loads(b"[" + written.alerts + b"]")
-    assert len(alerts) == len(told)
+    assert len(alerts) == len(flushed)
     return [alerts, json.loads(written.common_labels), json.loads(written.common_annotations)]
 
 

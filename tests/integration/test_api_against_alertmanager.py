@@ -45,7 +45,7 @@ class Row(NamedTuple):
     headers: tuple[str, ...] = ()
     content_type: str | None = "application/json"
     new: bool = False
-    """Only 0.34 answers so."""
+    """Whether only 0.34 gives this answer."""
 
 
 def alerts(*items: object) -> Row:

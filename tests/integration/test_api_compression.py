@@ -63,7 +63,7 @@ def test_a_long_list_is_the_same_when_it_is_unpacked(
 
 
 @pytest.mark.parametrize("asked", [(), ("Accept-Encoding: br",), ("Accept-Encoding: gzip;q=0",)])
-def test_who_does_not_ask_hears_nothing_of_compression(asked: tuple[str, ...], served: Served) -> None:
+def test_a_client_that_does_not_ask_gets_no_compression(asked: tuple[str, ...], served: Served) -> None:
     answer = served.ask("/api/v2/alerts", *asked)
     assert [name for name, _ in answer.headers] == [
         "Content-Type",
@@ -92,7 +92,7 @@ def test_a_configuration_is_compressed_whatever_its_size(
     assert b'"original":"' + b"#" * size + b'"' in UNPACK[coding](answer.body)
 
 
-def test_a_filter_that_is_wrong_is_told_to_who_takes_gzip(served: Served) -> None:
+def test_a_wrong_filter_is_reported_to_a_client_that_takes_gzip(served: Served) -> None:
     answer = served.ask("/api/v2/alerts?filter=%7B", "Accept-Encoding: gzip")
     assert answer.status == 400
     assert answer.body.startswith(b'"')

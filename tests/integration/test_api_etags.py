@@ -54,7 +54,7 @@ def test_the_summary_is_sent_again_only_when_something_has_changed(client: Clien
     ask = {"Accept-Encoding": encoding}
     status, tag, _ = client.get(SUMMARY, **ask)
     assert (status, tag is None) == (200, False)
-    client.post(*names, ends=FAR_S + 60)  # said again, as Prometheus does every minute
+    client.post(*names, ends=FAR_S + 60)  # posted again, as Prometheus does every minute
     assert client.get(SUMMARY, tag, **ask) == (304, tag, b"")
     assert client.get(SUMMARY, f'"other", {tag}', **ask) == (304, tag, b"")
     client.post("b")
@@ -63,7 +63,7 @@ def test_the_summary_is_sent_again_only_when_something_has_changed(client: Clien
 
 
 @pytest.mark.parametrize("target", ["/api/v2/alerts", "/api/v2/silences", "/api/v2/receivers"])
-def test_other_lists_have_a_tag_for_who_asks(client: Client, target: str) -> None:
+def test_other_lists_have_a_tag_for_a_client_that_asks(client: Client, target: str) -> None:
     assert client.get(target)[:2] == (200, None)
     status, tag, _ = client.get(target, '""')
     assert status == 200
@@ -78,7 +78,7 @@ def test_a_list_in_parts_is_sent_again_only_when_it_says_something_else(client: 
     status, tag, body = client.get(target, '""')
     assert (status, tag is None, len(body) > 1 << 18) == (200, False, True)
     assert client.get(target, tag) == (304, tag, b"")
-    client.post(names[-1], ends=FAR_S + 60)  # its end and when it was last heard of stand there
+    client.post(names[-1], ends=FAR_S + 60)  # the list shows its end and when it was last received
     status, other, body = client.get(target, tag)
     assert (status, other != tag, len(body) > 1 << 18) == (200, True, True)
 

@@ -79,7 +79,7 @@ def served() -> Iterator[Served]:
         yield served
 
 
-def test_who_listens_hears_of_everything_first_and_then_of_what_changes(served: Served) -> None:
+def test_a_listener_gets_all_kinds_of_events_first_and_then_the_changes(served: Served) -> None:
     with EventSource(served.thread.port) as events:
         assert events.answer.status == 200
         assert events.answer.getheader("Content-Type") == "text/event-stream"
@@ -96,7 +96,7 @@ def test_who_listens_hears_of_everything_first_and_then_of_what_changes(served: 
         assert events.changes(1) == ["silences"], "it has ended by itself"
 
 
-def test_an_alert_that_is_said_again_is_no_news(served: Served) -> None:
+def test_an_alert_that_is_posted_again_is_no_news(served: Served) -> None:
     served.post("a")
     with EventSource(served.thread.port) as events:
         assert events.changes(3) == EVERYTHING
@@ -115,7 +115,7 @@ def test_listeners_take_no_place_and_no_time_from_others(served: Served) -> None
         assert one.changes(1) == other.changes(1) == ["alerts"]
 
 
-def test_however_many_listen_all_hear_of_a_change(served: Served) -> None:
+def test_however_many_listen_all_get_an_event_for_a_change(served: Served) -> None:
     with ExitStack() as stack:
         many = [stack.enter_context(EventSource(served.thread.port)) for _ in range(201)]
         assert all(events.changes(3) == EVERYTHING for events in many)

@@ -157,7 +157,7 @@ def test_an_explanation_is_asked_for_by_labels(node: Node) -> None:
         assert wrong in json.loads(answer.body)
 
 
-def test_a_reload_is_asked_for_and_its_failure_is_told(node: Node) -> None:
+def test_a_reload_is_asked_for_and_its_failure_is_reported(node: Node) -> None:
     answer = node.ask("POST", "/-/reload")
     assert (answer.status, answer.body, node.behind.reloads) == (200, b"", 1)
     node.behind.reload_error = AmfastError("line 3: no such receiver")

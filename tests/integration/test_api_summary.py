@@ -98,7 +98,7 @@ def test_words_are_looked_for_in_what_alerts_say(port: int) -> None:
     assert len(get(port, "/api/v2/alerts?search=full")) == 2
 
 
-def test_who_types_a_matcher_learns_which_labels_there_are(port: int) -> None:
+def test_a_user_who_types_a_matcher_learns_which_labels_there_are(port: int) -> None:
     found = get(port, "/api/v2/alerts/labels?part=in")
     assert found["names"] == [{"name": "instance", "alerts": 4, "values": 2}]
     assert found["labels"][0] == {"name": "severity", "value": "info", "alerts": 1}
@@ -108,7 +108,7 @@ def test_who_types_a_matcher_learns_which_labels_there_are(port: int) -> None:
 
 
 @pytest.mark.parametrize("query", ["limit=0", "limit=101", f"part={'x' * 201}", "filter=%7B"])
-def test_a_question_for_labels_that_makes_no_sense_is_told_so(query: str, port: int) -> None:
+def test_a_question_for_labels_that_makes_no_sense_is_refused(query: str, port: int) -> None:
     assert ask(port, "GET", f"/api/v2/alerts/labels?{query}").status == 400
 
 
@@ -128,7 +128,7 @@ def test_a_question_for_labels_that_makes_no_sense_is_told_so(query: str, port: 
         f"search={'x' * 201}",
     ],
 )
-def test_a_question_that_makes_no_sense_is_told_so(query: str, port: int) -> None:
+def test_a_question_that_makes_no_sense_is_refused(query: str, port: int) -> None:
     answer = ask(port, "GET", f"{SUMMARY}?{query}")
     assert answer.status == 400
     assert isinstance(json.loads(answer.body), str)

@@ -60,7 +60,7 @@ def partner(tmp_path: Path) -> Iterator[Started]:
 
 
 def theirs(partner: Started, body: bytes) -> tuple[int, str] | None:
-    """None when the connection was ended."""
+    """Alertmanager's status and text for a body; None if it ended the connection."""
     raw = exchange(partner.port, request_bytes("POST", "/api/v2/alerts", body))
     return (answer.status, answer.text) if raw and (answer := parse_answer(raw)) else None
 

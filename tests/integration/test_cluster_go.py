@@ -318,7 +318,7 @@ def test_our_killed_node_is_noticed_by_go_and_found_again(world):
 
 
 async def pinged_and_healthy(go, count):
-    """Whether ours answered it that often, and its health is good, which a stall of the machine lowers for a while."""
+    """Whether ours has answered the Go node that often, and its health is good. A stall lowers that for a while."""
     (pings,) = await go.metric('alertmanager_cluster_pings_seconds_count{peer="ours"}')
     return pings >= count and await go.metric("alertmanager_cluster_health_score") == [0]
 
@@ -331,7 +331,7 @@ async def gone(go):
     return "ours" not in await go.peers()
 
 
-def test_an_orderly_leave_is_heard_of_in_both_directions(world, caplog):
+def test_an_orderly_leave_is_noticed_in_both_directions(world, caplog):
     async def body(start_go, start_our):
         stays = await start_go()
         goes = await start_go([stays.cluster])

@@ -263,7 +263,7 @@ def test_a_port_in_use_is_one_clear_error(on_loop):
 
 
 def test_of_several_addresses_the_first_that_can_be_had_is_taken(on_loop, caplog):
-    """As some write it for two families: the other one, or its address, may not be there."""
+    """Some list an address for each of two families, of which one may not be there."""
 
     async def body(cluster):
         node = await cluster.start("a", listen="[2001:db8::9,127.0.0.1,127.0.0.2]:0")
@@ -274,8 +274,8 @@ def test_of_several_addresses_the_first_that_can_be_had_is_taken(on_loop, caplog
             await cluster.start("c", listen="203.0.113.9,203.0.113.8:0")
 
     on_loop(body)
-    said = [vars(record).get("attrs", {}).get("listening_on") for record in caplog.records]
-    assert said.count("127.0.0.1") == 1
+    logged = [vars(record).get("attrs", {}).get("listening_on") for record in caplog.records]
+    assert logged.count("127.0.0.1") == 1
 
 
 def test_garbage_on_both_ports_changes_nothing(on_loop):

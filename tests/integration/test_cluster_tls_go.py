@@ -152,7 +152,7 @@ def test_a_killed_node_of_ours_is_noticed_by_go_through_another_of_ours_and_foun
     pair_up(body)
 
 
-def test_an_orderly_leave_is_heard_of_in_both_directions(pair_up, world, file, caplog):
+def test_an_orderly_leave_is_noticed_in_both_directions(pair_up, world, file, caplog):
     async def body(go, our, _start_our):
         await our.peer.leave(3)
         await until_true(lambda: gone(go))  # it still answers, so nobody takes it for dead

@@ -22,11 +22,11 @@ from tests.support.waiting import PATIENCE_S
 PROGRAM = """
 import gc, json, signal, sys
 from amfast.__main__ import main
-def tell(*_):
+def report(*_):
     gc.collect()
     gc.set_debug(gc.DEBUG_SAVEALL)
     print(json.dumps([type(one).__name__ for one in gc.garbage]), flush=True)
-signal.signal(signal.SIGUSR1, tell)
+signal.signal(signal.SIGUSR1, report)
 sys.exit(main())
 """
 CONFIG = """

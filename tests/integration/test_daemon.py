@@ -40,7 +40,7 @@ def daemon(
     ]
     root = Path(__file__).parents[2]
     process = subprocess.Popen(command, cwd=root, stderr=subprocess.PIPE, text=True)
-    # So that a log that never says what a test waits for ends.
+    # This ends a log that never has the line that a test waits for.
     end = threading.Timer(LONGEST_S, process.kill)
     end.daemon = True
     end.start()
@@ -54,7 +54,7 @@ def test_a_signal_ends_a_start_that_waits_for_silent_peers(tmp_path: Path) -> No
         process = daemon(tmp_path, *flags, *peers)
         try:
             one.settimeout(PATIENCE_S)
-            connection, _ = one.accept()  # it is joining now, and will hear nothing
+            connection, _ = one.accept()  # it is joining now, and will get no answer
             process.terminate()
             _, log = process.communicate(timeout=PATIENCE_S)
             connection.close()

@@ -36,7 +36,7 @@ def silence(silence_id: str, **fields: Any) -> Any:
 
 
 def old_and_new_silences() -> dict[str, bytes]:
-    """Each encoded, with what no version of this library knows behind it."""
+    """The encoded silences, each followed by a field that no version of this library knows."""
     plain = silence("1", created_by="me", comment="why")
     commented = silence("2")
     commented.silence.comments.add(author="first", comment="said", timestamp=commented.silence.starts_at)

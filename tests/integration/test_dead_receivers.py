@@ -137,13 +137,13 @@ def test_a_thousand_groups_of_a_dead_receiver_cost_little_and_delay_no_other(
             post(port, "both", OTHERS)
             time.sleep(2)  # by now all have tried, and many are about to try again
             post(port, "healthy", OTHERS)
-            told = {json.loads(body)["groupLabels"]["g"] for _, body in healthy.wait_for(2 * OTHERS)}
+            notified = {json.loads(body)["groupLabels"]["g"] for _, body in healthy.wait_for(2 * OTHERS)}
             lasted_s = time.monotonic() - began_s
             text = ask(port, "GET", "/metrics").body.decode()
     finally:
         dead.close()
         healthy.close()
-    assert told == {f"{kind}{number}" for kind in ("both", "healthy") for number in range(OTHERS)}
+    assert notified == {f"{kind}{number}" for kind in ("both", "healthy") for number in range(OTHERS)}
     attempts = float(text.split('notification_requests_total{integration="webhook"} ')[1].split()[0])
     breakers = 2
     assert attempts - 2 * OTHERS <= breakers * FREE * 2 + lasted_s * 1e6 / SPACING_US
@@ -154,7 +154,7 @@ def test_a_thousand_groups_of_a_dead_receiver_cost_little_and_delay_no_other(
 
 
 class Hung(RecordingServer):
-    """Says nothing, says it a byte a second, or finds no end."""
+    """A server that never answers, answers a byte a second, or never ends its answer."""
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         how = len(self.seen) % 3
@@ -175,8 +175,10 @@ class Hung(RecordingServer):
             writer.close()
 
 
-def test_of_a_hundred_receivers_half_hang_and_the_others_hear_everything_in_time(tmp_path: Path) -> None:
-    """Those that hang have a minute to answer, and none of the others waits for that."""
+def test_of_a_hundred_receivers_half_hang_and_the_others_are_notified_of_everything_in_time(
+    tmp_path: Path,
+) -> None:
+    """The receivers that hang have a minute to answer, and none of the others waits for that."""
     authority = Authority(tmp_path)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(*authority.sign("outside", dns=("api.pushover.net",)))
@@ -193,10 +195,10 @@ def test_of_a_hundred_receivers_half_hang_and_the_others_hear_everything_in_time
         alerts += [{"labels": {"alertname": f"News{n}For{number}.", "to": f"r{number}"}} for n in range(3)]
     tree = ["route:", "  receiver: r0", "  group_by: [alertname]", "  group_wait: 0s", "  routes:", *routes]
 
-    def all_are_told() -> bool:
-        told = [json.dumps(place.seen) for place in healthy]
+    def all_are_notified() -> bool:
+        notified = [json.dumps(place.seen) for place in healthy]
         names = [(number, f"News{n}For{number}.") for number in range(50) for n in range(3)]
-        assert [(kinds[number], name) for number, name in names if name not in told[number]] == []
+        assert [(kinds[number], name) for number, name in names if name not in notified[number]] == []
         return True
 
     try:
@@ -215,11 +217,14 @@ def test_of_a_hundred_receivers_half_hang_and_the_others_hear_everything_in_time
                 )
 
             assert ask(port, "POST", "/api/v2/alerts", json.dumps(alerts)).status == 200
-            eventually(all_are_told, "the healthy ones are told")
-            eventually(lambda: begun() >= 300, "the others hang, or their alerts would end untold")
+            eventually(all_are_notified, "the healthy ones are notified")
+            eventually(
+                lambda: begun() >= 300,
+                "the others hang, or their alerts would resolve without a notification",
+            )
             ended = [{**alert, "endsAt": "2020-01-01T00:00:00Z"} for alert in alerts]
             assert ask(port, "POST", "/api/v2/alerts", json.dumps(ended)).status == 200
-            eventually(lambda: groups() == 150, "they are told of the end, after which a group is gone")
+            eventually(lambda: groups() == 150, "they get the resolution, after which a group is gone")
             assert all(place.seen for place in hung)
     finally:
         outside.close()

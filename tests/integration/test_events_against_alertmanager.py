@@ -41,7 +41,7 @@ def test_events_come_in_the_order_in_which_things_happen(ours: Recorded) -> None
     assert first_group == ["inhibitionMutedAlert", "silenceMutedAlert", "notification", "notification"]
 
 
-def test_a_webhook_hears_of_each_event_and_a_batch_is_an_array_of_them(ours: Recorded) -> None:
+def test_a_webhook_gets_each_event_and_a_batch_is_an_array_of_them(ours: Recorded) -> None:
     def texts(events: list[Any]) -> Counter[str]:
         return Counter(json.dumps(event) for event in events)
 

@@ -63,11 +63,11 @@ def counted(recorder: Recorder, name: str) -> dict[tuple[str, ...], Any]:
     }
 
 
-@pytest.mark.parametrize(("acks", "told"), [("", 1), ("none", 0), ("leader", 1), ("all", -1)])
+@pytest.mark.parametrize(("acks", "requested"), [("", 1), ("none", 0), ("leader", 1), ("all", -1)])
 @pytest.mark.parametrize(
     ("compression", "codec"), [("", 0), ("none", 0), ("gzip", 1), ("snappy", 2), ("lz4", 3), ("zstd", 4)]
 )
-def test_a_broker_gets_every_event_with_the_host_as_its_key(acks, told, compression, codec):
+def test_a_broker_gets_every_event_with_the_host_as_its_key(acks, requested, compression, codec):
     async def main() -> None:
         broker = Broker()
         await broker.start()
@@ -77,9 +77,9 @@ def test_a_broker_gets_every_event_with_the_host_as_its_key(acks, told, compress
         await recorder.stop()
         await broker.stop()
         assert [key for key, _ in broker.records] == [b"host"] * 3
-        said = [json.loads(value or b"")["data"]["alertmanagerStartupEvent"] for _, value in broker.records]
-        assert said == [{"version": str(number) * 100} for number in range(3)]
-        assert (broker.topics, broker.acks, broker.codecs) == ({"events"}, {told}, {codec})
+        events = [json.loads(value or b"")["data"]["alertmanagerStartupEvent"] for _, value in broker.records]
+        assert events == [{"version": str(number) * 100} for number in range(3)]
+        assert (broker.topics, broker.acks, broker.codecs) == ({"events"}, {requested}, {codec})
         assert broker.clients == {"alertmanager"}
 
     run(main)
@@ -110,7 +110,7 @@ def test_events_wait_for_a_broker_that_comes_later():
         say("1")
         await asyncio.sleep(0.1)  # the first attempt fails
         await broker.start()
-        while not broker.records:  # noqa: ASYNC110 - the broker tells nobody
+        while not broker.records:  # noqa: ASYNC110 - the broker has no event to wait for
             await asyncio.sleep(0.01)
         await recorder.stop()
         await broker.stop()

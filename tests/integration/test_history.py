@@ -22,7 +22,7 @@ receivers:
 - name: team
   webhook_configs: [{url: 'URL'}]
 """
-Heard = list[tuple[list[str], list[str]]]
+Notified = list[tuple[list[str], list[str]]]
 
 
 @pytest.fixture
@@ -32,8 +32,8 @@ def sink() -> Iterator[PostSink]:
     sink.close()
 
 
-def took(sink: PostSink) -> Heard:
-    """Who fires and who is resolved, by fingerprints, of each notification that came."""
+def took(sink: PostSink) -> Notified:
+    """The fingerprints of the firing and the resolved alerts of each notification that came."""
     return sorted(_by_state(json.loads(body)["alerts"], "status") for _, body in sink.wait_for(0))
 
 
@@ -44,8 +44,8 @@ def _by_state(alerts: list[dict[str, Any]], key: str) -> tuple[list[str], list[s
     return firing, resolved
 
 
-def remembered(node: OurAlertmanager) -> Heard:
-    """The same of the history; nothing as long as there is none, for a second after the start."""
+def remembered(node: OurAlertmanager) -> Notified:
+    """The firing and the resolved alerts of each notification in the history, which is empty for the first second."""
     try:
         page = json.loads(node._request("/api/v2/history?event=notified&limit=1000&alerts=1000"))
     except urllib.error.HTTPError as error:
@@ -69,7 +69,7 @@ def test_the_history_has_every_notification_that_a_receiver_took(
             [{**one, "endsAt": in_seconds(0)} for one in alerts if one["labels"]["instance"] < "2"]
         )
         sink.wait_for(60)
-        eventually(lambda: remembered(node) == took(sink), "the history has what was told")
+        eventually(lambda: remembered(node) == took(sink), "the history has what was notified")
         assert len(took(sink)) == 60
         url = f"--alertmanager.url={node.url}"
         assert main(["history", url, "A7", "--event=notified"]) == 0

@@ -31,9 +31,9 @@ RULES = [
     {"source_matchers": ['alertname="Down"', 'rack!="r9"'], "target_matchers": ['layer=~"app|db"']},
 ]
 TIMES = {"group_wait": "500ms", "group_interval": "500ms"}
-"""Time enough for the Go program, whose inhibition hears of alerts on a way of its own."""
+"""These times suffice for the Go program, whose inhibitor receives alerts apart from its dispatcher."""
 SOON_S = 10.0
-"""When the source ends about which nothing is said again."""
+"""After this time a source ends that is not posted again."""
 
 
 class Pair(NamedTuple):
@@ -105,7 +105,7 @@ def until(fulfilled: Callable[[], bool], within_s: float = 30.0) -> bool:
 
 
 def complete(program: ReferenceAlertmanager, count: int) -> dict[str, tuple[str, list[str]]]:
-    """As :func:`inhibited`, once all alerts are there."""
+    """The state of each alert and what inhibits it, once all alerts are there."""
     assert until(lambda: len(inhibited(program)) == count), (program.command(), inhibited(program))
     return inhibited(program)
 
@@ -138,7 +138,7 @@ def test_the_same_alerts_are_inhibited_by_the_same_and_the_rest_is_notified(pair
     for program in pair.programs:
         assert program.metric('alertmanager_alerts{state="suppressed"}') == 5
 
-    # Nothing is said about the source, it just ends.
+    # The source is not posted again, it just ends.
     for program, sink in zip(pair.programs, pair.sinks, strict=True):
         assert came(sink, count - 3), (program.command(), notified(sink))
         assert sum(bool(names) for _, names in inhibited(program).values()) == 3

@@ -127,7 +127,7 @@ def test_every_sender_sends_to_every_target(tmp_path):
         assert counted(one) == counted(other) == 70 * 3 * 2
 
 
-def test_open_pages_ask_when_they_are_told_of_news_and_silences_mute_some_alerts(tmp_path):
+def test_open_pages_ask_when_an_event_comes_and_silences_mute_some_alerts(tmp_path):
     with server("amfast", tmp_path) as port:
         out = tmp_path / "out"
         load(

@@ -1,4 +1,4 @@
-"""Alerts with large labels that have words of many silences: who is told of them, and who is not."""
+"""Alerts with large labels that have words of many silences: which are notified, and which are not."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.support.sink import PostSink
 SILENCES = 300
 CHARS = 300_000
 LATER_S = 1.5
-"""For three more flushes of each group."""
+"""This is time for three more flushes of each group."""
 CONFIG = {
     "route": {
         "receiver": "r",
@@ -37,7 +37,7 @@ def sink() -> Iterator[PostSink]:
 
 
 @pytest.mark.parametrize("text", [".*disk{0}:.* {0} is full.*", ".*disk{0}:(-[0-9]+)*.* {0} is full.*"])
-def test_nobody_is_told_of_an_alert_that_one_of_many_silences_mutes(
+def test_nobody_is_notified_of_an_alert_that_one_of_many_silences_mutes(
     tmp_path: Path, sink: PostSink, text: str
 ) -> None:
     receivers = {"receivers": [{"name": "r", "webhook_configs": [{"url": sink.url}]}]}
@@ -56,14 +56,14 @@ def test_nobody_is_told_of_an_alert_that_one_of_many_silences_mutes(
                 {"labels": {"alertname": f"Muted{number}", "message": f"{message} {number} is full"}},
                 {"labels": {"alertname": f"Told{number}", "message": f"{message} {number} is slow"}},
             ])  # fmt: skip
-        eventually(lambda: len(told(sink)) == 4, "the others are told of")
+        eventually(lambda: len(notified(sink)) == 4, "the others are notified")
         time.sleep(LATER_S)
-        assert told(sink) == {f"Told{number}" for number in range(4)}
+        assert notified(sink) == {f"Told{number}" for number in range(4)}
         silences = {one["labels"]["alertname"]: len(one["status"]["silencedBy"]) for one in node.alerts()}
         assert silences == {
             f"{name}{number}": name == "Muted" for name in ("Muted", "Told") for number in range(4)
         }
 
 
-def told(sink: PostSink) -> set[str]:
+def notified(sink: PostSink) -> set[str]:
     return {json.loads(body)["groupLabels"]["alertname"] for _, body in sink.wait_for(0)}

@@ -1,4 +1,4 @@
-"""What systemd hears from a node that it started: that it is up, that it lives, that it is about to end."""
+"""What a node reports to systemd: that it is up, that it lives, and that it is about to end."""
 
 from __future__ import annotations
 
@@ -20,32 +20,32 @@ CONFIG = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
 
 @contextmanager
 def listening(address: str) -> Iterator[socket.socket]:
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as heard:
-        heard.bind(address)
-        heard.settimeout(60)
-        yield heard
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener:
+        listener.bind(address)
+        listener.settimeout(60)
+        yield listener
 
 
-def test_a_node_tells_systemd_that_it_is_up_that_it_lives_and_that_it_ends(tmp_path: Path) -> None:
+def test_a_node_notifies_systemd_that_it_is_up_that_it_lives_and_that_it_ends(tmp_path: Path) -> None:
     (tmp_path / "alertmanager.yml").write_text(CONFIG)
     flags = (
         "--cluster.listen-address=",
         "--web.listen-address=127.0.0.1:0",
         f"--storage.path={tmp_path}/data",
     )
-    with listening(str(tmp_path / "notify")) as heard:
+    with listening(str(tmp_path / "notify")) as listener:
         process = subprocess.Popen(
             [sys.executable, "-m", "amfast", f"--config.file={tmp_path}/alertmanager.yml", *flags],
             env={**os.environ, "NOTIFY_SOCKET": str(tmp_path / "notify"), "WATCHDOG_USEC": "200000"},
             stderr=subprocess.DEVNULL,
         )
         try:
-            while heard.recv(100) != b"READY=1":
+            while listener.recv(100) != b"READY=1":
                 pass
-            assert heard.recv(100) == b"WATCHDOG=1"
+            assert listener.recv(100) == b"WATCHDOG=1"
             process.terminate()
-            while (told := heard.recv(100)) != b"STOPPING=1":
-                assert told == b"WATCHDOG=1"
+            while (message := listener.recv(100)) != b"STOPPING=1":
+                assert message == b"WATCHDOG=1"
             assert process.wait(60) == 0
         finally:
             process.kill()
@@ -54,15 +54,15 @@ def test_a_node_tells_systemd_that_it_is_up_that_it_lives_and_that_it_ends(tmp_p
 
 def test_an_abstract_address_is_one(tmp_path: Path) -> None:
     name = f"amfast-{tmp_path.name}-{os.getpid()}"
-    with listening("\0" + name) as heard:
+    with listening("\0" + name) as listener:
         Systemd({"NOTIFY_SOCKET": "@" + name}).notify("READY=1")
-        assert heard.recv(100) == b"READY=1"
+        assert listener.recv(100) == b"READY=1"
 
 
 @pytest.mark.parametrize(
     "environment", [{}, {"WATCHDOG_USEC": "1000", "WATCHDOG_PID": "1"}, {"WATCHDOG_USEC": "soon"}]
 )
-def test_who_is_not_watched_shows_no_life(environment: dict[str, str]) -> None:
+def test_a_node_without_a_watchdog_sends_no_signs_of_life(environment: dict[str, str]) -> None:
     asyncio.run(Systemd(environment).feed_watchdog())
 
 

@@ -138,7 +138,7 @@ def test_texts_and_errors_are_the_same(
     ],
     ids=" ".join,
 )
-def test_arguments_and_files_that_are_wrong_are_told_alike(
+def test_arguments_and_files_that_are_wrong_are_reported_alike(
     tmp_path: Path,
     argv: list[str],
     capsysbinary: pytest.CaptureFixture[bytes],

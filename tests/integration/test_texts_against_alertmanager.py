@@ -104,7 +104,7 @@ def configuration(http: str, smtp: str) -> str:
         for name in CASES
     ]
     # Longer than any alert is old: the reference does not wait for a group whose first alert is older, and would then
-    # tell of those alerts of the post that it has got to.
+    # notify only the alerts of the post that it has read so far.
     times = {"group_wait": "4s", "group_interval": "2s"}
     return json.dumps(
         {
@@ -116,8 +116,8 @@ def configuration(http: str, smtp: str) -> str:
 
 
 @dataclass(frozen=True)
-class Said:
-    """What came for the cases, the last of each kind, and the configuration that sent it."""
+class Received:
+    """The last notification of each kind for the cases, and the configuration that sent it."""
 
     posts: dict[tuple[str, str], dict[str, Any]]
     mails: dict[str, EmailMessage]
@@ -125,7 +125,7 @@ class Said:
 
 
 @pytest.fixture(scope="module")
-def said(tmp_path_factory: pytest.TempPathFactory) -> Said:
+def received(tmp_path_factory: pytest.TempPathFactory) -> Received:
     sink, office = PostSink(), PostOffice()
     try:
         text = configuration(sink.url.removesuffix("/hook"), office.address)
@@ -142,7 +142,7 @@ def said(tmp_path_factory: pytest.TempPathFactory) -> Said:
         sink.close()
         office.close()
     by_kind = {tuple(path.split("/")[1:3]): json.loads(body) for path, body in posts}
-    return Said(
+    return Received(
         {(kind, name): body for (kind, name), body in by_kind.items()},
         {to.partition("@")[0]: mail for to, mail in mails},
         loads(text, "alertmanager.yml", KINDS),
@@ -167,7 +167,7 @@ def _shown(from_now_s: int) -> str:
 
 
 def data_of_case(name: str) -> Data:
-    """Of the notification that is compared, as our node makes it."""
+    """The data of the notification that is compared, as our node makes it."""
     case, now = CASES[name], time.time_ns()
     alerts = [
         Alert(
@@ -197,15 +197,15 @@ def data_of_case(name: str) -> Data:
 
 
 def _order(labels: Labels) -> tuple[object, ...]:
-    """By job and instance, those that have none last, then by all labels."""
+    """A sort key: job and instance, with alerts that have none last, then all labels."""
     return *((name not in labels, labels.get(name)) for name in ("job", "instance")), labels_order(labels)
 
 
 class Ours:
     """The texts of a case by the keys of its integration's configuration."""
 
-    def __init__(self, said: Said, kind: str, name: str) -> None:
-        (receiver,) = [one for one in said.config.receivers if one.name == receiver_of(name)]
+    def __init__(self, received: Received, kind: str, name: str) -> None:
+        (receiver,) = [one for one in received.config.receivers if one.name == receiver_of(name)]
         (self._config,) = [one for one in receiver.integrations if one.kind == kind]
         self.data = data_of_case(name)
 
@@ -213,7 +213,7 @@ class Ours:
         return renderer().text(getattr(self._config, key), self.data)
 
     def of(self, *keys: str) -> dict[str, str]:
-        """Those that say something."""
+        """The texts of these keys that are not empty."""
         return {key: self[key] for key in keys if self[key]}
 
     @property
@@ -229,8 +229,8 @@ BY_CASE = pytest.mark.parametrize("name", CASES)
 
 
 @BY_CASE
-def test_slack_gets_the_same_texts(said: Said, name: str) -> None:
-    ours, posted = Ours(said, "slack", name), said.posts["slack", name]
+def test_slack_gets_the_same_texts(received: Received, name: str) -> None:
+    ours, posted = Ours(received, "slack", name), received.posts["slack", name]
     (attachment,) = posted["attachments"]
     assert texts(posted) == ours.of("username", "icon_emoji", "icon_url")
     assert texts(attachment) == ours.of(
@@ -240,8 +240,8 @@ def test_slack_gets_the_same_texts(said: Said, name: str) -> None:
 
 
 @BY_CASE
-def test_pagerduty_gets_the_same_texts(said: Said, name: str) -> None:
-    ours, posted = Ours(said, "pagerduty", name), said.posts["pagerduty", name]
+def test_pagerduty_gets_the_same_texts(received: Received, name: str) -> None:
+    ours, posted = Ours(received, "pagerduty", name), received.posts["pagerduty", name]
     assert texts(posted, "routing_key", "dedup_key", "event_action") == ours.of("client", "client_url")
     assert posted["payload"]["summary"] == ours["description"]
     assert posted["payload"]["source"] == ours["source"]
@@ -255,8 +255,8 @@ def test_pagerduty_gets_the_same_texts(said: Said, name: str) -> None:
 
 
 @BY_CASE
-def test_opsgenie_gets_the_same_texts(said: Said, name: str) -> None:
-    ours, posted = Ours(said, "opsgenie", name), said.posts["opsgenie", name]
+def test_opsgenie_gets_the_same_texts(received: Received, name: str) -> None:
+    ours, posted = Ours(received, "opsgenie", name), received.posts["opsgenie", name]
     if CASES[name].ends_later:
         assert texts(posted) == ours.of("source")
         return
@@ -265,8 +265,8 @@ def test_opsgenie_gets_the_same_texts(said: Said, name: str) -> None:
 
 
 @BY_CASE
-def test_a_mail_has_the_same_subject_and_says_the_same(said: Said, name: str) -> None:
-    ours, mail = Ours(said, "email", name), said.mails[name]
+def test_a_mail_has_the_same_subject_and_says_the_same(received: Received, name: str) -> None:
+    ours, mail = Ours(received, "email", name), received.mails[name]
     assert mail["subject"] == renderer().text(SUBJECT, ours.data)
     page = mail.get_body(("html",))
     assert page is not None

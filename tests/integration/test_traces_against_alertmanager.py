@@ -13,7 +13,7 @@ from tests.support.traces import FACTS, traces_of
 NOT_OURS = ("inhibit.", "silence.", "http.")
 """Spans of single alerts, whose work is done in tables here, and of parts of a request."""
 
-NOT_SAID = {"alerting.route.id", "network.protocol.version", "http.request.header.content-type"}
+NOT_SET = {"alerting.route.id", "network.protocol.version", "http.request.header.content-type"}
 
 
 @pytest.fixture(scope="module")

@@ -64,7 +64,7 @@ def _is_ready(port: int) -> bool:
         return False
 
 
-def told(port: int) -> dict[str, Any]:
+def contents(port: int) -> dict[str, Any]:
     """All silences and alerts of a node."""
     silences, alerts = (
         json.loads(ask(port, "GET", f"/api/v2/{kind}").body) for kind in ("silences", "alerts")
@@ -96,7 +96,7 @@ def test_what_a_release_has_written_is_all_there(release: str, end: str, tmp_pat
     expected = json.loads((RELEASED / release / f"{end}.json").read_text())
     entries = expected.pop("history", [])
     with node([*THIS, "--history.retention=876000h"], tmp_path / "data") as port:
-        assert told(port) == expected
+        assert contents(port) == expected
         if entries:
             assert ask(port, "POST", "/api/v2/alerts", json.dumps([LATER]).encode()).status == 200
             found = history(port)
@@ -112,12 +112,12 @@ def test_a_release_takes_over_what_we_have_written(end: signal.Signals, tmp_path
     with node(THIS, tmp_path / "data", end) as port:
         assert ask(port, "POST", "/api/v2/silences", json.dumps(SILENCE).encode()).status == 200
         assert ask(port, "POST", "/api/v2/alerts", json.dumps([ALERT]).encode()).status == 200
-        before = told(port)
+        before = contents(port)
         time.sleep(1.5)  # what is killed loses the alerts of the last second
     assert len(before["silences"]) == len(before["alerts"]) == 1
     with node([old], tmp_path / "data") as port:
-        after = told(port)
+        after = contents(port)
     assert after["silences"] == before["silences"]
     assert after["alerts"] == (before["alerts"] if end is signal.SIGTERM else {})
     with node(THIS, tmp_path / "data") as port:
-        assert told(port) == after
+        assert contents(port) == after

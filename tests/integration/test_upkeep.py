@@ -210,7 +210,7 @@ def test_without_the_flag_no_alert_is_on_disk(tmp_path: Path) -> None:
 def test_a_second_node_on_a_folder_reads_it_and_writes_it_once_the_first_has_gone(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """As in a rolling update, which waits for the newcomer to be ready before it ends the other."""
+    """This happens in a rolling update, which waits for the new node to be ready before it ends the other."""
 
     async def main(first: App, clock: VirtualClock, data: Path) -> None:
         before = first._silences.set(wish(clock))
@@ -274,7 +274,7 @@ def test_an_edit_of_the_configuration_is_read_once(
     run(main, tmp_path, "--config.auto-reload")
 
 
-def test_a_wrong_edit_of_the_web_configuration_is_told_once(
+def test_a_wrong_edit_of_the_web_configuration_is_logged_once(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     async def main(_app: App, clock: VirtualClock, _data: Path) -> None:
@@ -289,16 +289,16 @@ def test_a_wrong_edit_of_the_web_configuration_is_told_once(
 
 
 @pytest.mark.parametrize("error", [RuntimeError("no such luck"), asyncio.CancelledError()], ids=repr)
-def test_a_reload_that_fails_unexpectedly_is_told_and_the_next_is_made(
+def test_a_reload_that_fails_unexpectedly_is_logged_and_the_next_is_made(
     error: BaseException, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     async def fail(*_: object) -> None:
         raise error
 
     async def main(app: App, clock: VirtualClock, _data: Path) -> None:
-        heard: list[object] = []
+        errors: list[object] = []
         asyncio.get_running_loop().set_exception_handler(
-            lambda _, context: heard.append(context["exception"])
+            lambda _, context: errors.append(context["exception"])
         )
         assert app._coordinator is not None
 
@@ -314,7 +314,7 @@ def test_a_reload_that_fails_unexpectedly_is_told_and_the_next_is_made(
             app.reload_soon()
             await clock.sleep(1)
             assert succeeded() == 0
-            assert "no such luck" in str([vars(record).get("attrs") for record in caplog.records]) or heard
+            assert "no such luck" in str([vars(record).get("attrs") for record in caplog.records]) or errors
         (tmp_path / "am.yml").write_text(CONFIG + "# edited\n")
         await clock.sleep(10)
         assert succeeded() == 1
@@ -362,8 +362,8 @@ def test_when_the_clock_was_set_the_log_says_so_and_what_went_by_it_is_corrected
         assert inhibits()
         (end_ns,) = (one.ends_at_ns for one in app.store if one.labels["s"] == "without end")
         assert end_ns == clock.now_ns() + 297 * NS
-        said = [vars(one)["attrs"]["by"] for one in caplog.records if "clock was set" in one.message]
-        assert said == ["+10800s", "-10800s"]
+        logged = [vars(one)["attrs"]["by"] for one in caplog.records if "clock was set" in one.message]
+        assert logged == ["+10800s", "-10800s"]
 
     rules = "inhibit_rules: [{source_matchers: [s=source], target_matchers: [s=target]}]"
     run(main, tmp_path, text=CONFIG + rules)

@@ -48,12 +48,12 @@ def node(folder: Path, *flags: str, before: Sequence[str] = (), **options: objec
     )
     assert process.stderr is not None
     try:
-        said = []
-        while "TLS is" not in "".join(said[-1:]):
+        logged = []
+        while "TLS is" not in "".join(logged[-1:]):
             line = process.stderr.readline()
-            assert line, "".join(said)
-            said.append(line)
-        yield said
+            assert line, "".join(logged)
+            logged.append(line)
+        yield logged
     finally:
         process.terminate()
         process.communicate(timeout=30)
@@ -76,8 +76,8 @@ def port_of_example(tmp_path: Path) -> Iterator[int]:
     (tmp_path / "web.yml").write_text(FILES[0])
     port = free_port()
     flags = [f"--web.config.file={tmp_path / 'web.yml'}", f"--web.listen-address=localhost:{port}"]
-    with node(tmp_path, *flags) as said:
-        assert "TLS is enabled" in said[-1]
+    with node(tmp_path, *flags) as logged:
+        assert "TLS is enabled" in logged[-1]
         yield port
 
 
@@ -98,7 +98,7 @@ def test_prometheus_and_amtool_deal_with_the_example_of_the_manual(
         f"scrape_configs:\n- job_name: node\n{client}\nalerting:\n alertmanagers:\n -\n{client}\n"
     )
 
-    def is_told() -> bool:
+    def is_listed() -> bool:
         command = [amtool, f"--alertmanager.url=https://localhost:{port_of_example}", "alert"]
         command.append(f"--http.config.file={tmp_path / 'http.yml'}")
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False, timeout=30)
@@ -115,7 +115,7 @@ def test_prometheus_and_amtool_deal_with_the_example_of_the_manual(
                 f"--web.listen-address=127.0.0.1:{free_port()}",
             ],
         )
-        eventually(is_told, "amtool lists the alert of Prometheus")
+        eventually(is_listed, "amtool lists the alert of Prometheus")
     finally:
         programs.stop()
 
@@ -247,7 +247,7 @@ def test_sockets_of_systemd_are_served_and_no_others(tmp_path: Path) -> None:
         second.listen()
 
         def hand_over() -> None:
-            """As systemd does: the first descriptors after those that everybody has."""
+            """Pass the sockets as systemd does: as the first descriptors after the standard ones."""
             for number, given in enumerate((os.dup(first.fileno()), os.dup(second.fileno())), 3):
                 os.dup2(given, number)
 
@@ -257,8 +257,8 @@ def test_sockets_of_systemd_are_served_and_no_others(tmp_path: Path) -> None:
             before=["sh", "-c", 'LISTEN_FDS=2 LISTEN_PID=$$ exec "$@"', "sh"],
             preexec_fn=hand_over,
             close_fds=False,
-        ) as said:
-            assert f"address=127.0.0.1:{first.getsockname()[1]}" in "".join(said)
+        ) as logged:
+            assert f"address=127.0.0.1:{first.getsockname()[1]}" in "".join(logged)
             assert ready(socket.AF_INET, first.getsockname())
             assert ready(socket.AF_UNIX, str(tmp_path / "socket"))
 

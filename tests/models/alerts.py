@@ -28,7 +28,7 @@ def fingerprint(labels: Labels) -> int:
 
 @dataclass(slots=True)
 class Verdict:
-    """What became of a body."""
+    """The outcome of posting a body."""
 
     complaints: list[str] = field(default_factory=list)
     firing: int = 0
@@ -38,7 +38,7 @@ class Verdict:
 
 
 class PlainTable:
-    """Everything stored, by label set. ``limit`` is that of one ``alertname``, 0 for none."""
+    """All stored alerts, by label set. ``limit`` is that of one ``alertname``, 0 for none."""
 
     def __init__(self, is_name: NameCheck, limit: int = 0) -> None:
         self._is_name = is_name
@@ -46,7 +46,7 @@ class PlainTable:
         self.alerts: dict[tuple[tuple[str, str], ...], Alert] = {}
 
     def post(self, body: bytes, now: Time, resolve_timeout_ns: int) -> Verdict:
-        """Raises RequestRefused, with nothing stored."""
+        """Store the alerts of a body. Raises RequestRefused, with nothing stored."""
         parsed = parse_alerts(body, now, resolve_timeout_ns, self._is_name)
         verdict = Verdict(parsed.errors, parsed.firing, parsed.resolved)
         for alert in parsed.alerts:
@@ -56,7 +56,7 @@ class PlainTable:
                 verdict.dropped += 1
                 continue
             verdict.stored += 1
-            self.alerts[key] = said_after(known, alert) if known else alert
+            self.alerts[key] = after_report(known, alert) if known else alert
         return verdict
 
     def _make_room(self, new: Alert, now_ns: int) -> bool:
@@ -78,8 +78,8 @@ class PlainTable:
         return sorted(self.alerts.values(), key=lambda it: fingerprint(it.labels))
 
 
-def said_after(known: Alert, new: Alert) -> Alert:
-    """What is known once the new report came."""
+def after_report(known: Alert, new: Alert) -> Alert:
+    """The stored alert after a new report of it."""
     if overlap(known, new):
         return merged(known, new)
     if known.starts_at.ns < new.starts_at.ns == new.ends_at.ns:
@@ -155,7 +155,7 @@ def is_shown(
 
 
 def takes(matcher: Matcher, labels: Labels) -> bool:
-    """How filters match: without a value it is asked whether the label is there."""
+    """Whether a filter's matcher takes the labels. Without a value, it asks whether the label is there."""
     value = labels.get(matcher.name)
     positive = matcher.type in (MatchType.EQUAL, MatchType.REGEXP)
     if matcher.value == "":

@@ -12,25 +12,25 @@ Group = tuple[str, str]
 
 @dataclass
 class Account:
-    """What a receiver was told of a group."""
+    """What a receiver was notified of, for one group."""
 
     firing: frozenset[str] = frozenset()
-    """In the last notification."""
+    """The firing alerts of the last notification."""
     resolved: frozenset[str] = frozenset()
     burning: set[str] = field(default_factory=set)
-    """Told to fire, and not told to be over."""
+    """The alerts that were notified as firing, and not as resolved since."""
     waiting: set[str] = field(default_factory=set)
-    """Those of them whose end somebody has to tell."""
+    """The alerts notified as firing whose resolution some group still has to notify."""
 
 
 class Accounts:
-    """All that was told."""
+    """The accounts of all receivers and groups."""
 
     def __init__(self) -> None:
         self._accounts: defaultdict[Group, Account] = defaultdict(Account)
 
     def has_reason(self, group: Group, firing: Collection[str], resolved: Collection[str]) -> bool:
-        """Whether a notification says anything that was not said before."""
+        """Whether a notification has anything that was not notified before."""
         before = self._accounts[group]
         if not before.firing.issuperset(firing):
             return True
@@ -38,22 +38,22 @@ class Accounts:
             return not before.burning.isdisjoint(resolved)
         return not before.resolved.issuperset(resolved)
 
-    def tell(self, group: Group, firing: Collection[str], resolved: Collection[str]) -> None:
-        """Note a notification that was taken."""
+    def record(self, group: Group, firing: Collection[str], resolved: Collection[str]) -> None:
+        """Note a notification that was delivered."""
         account = self._accounts[group]
         account.firing, account.resolved = frozenset(firing), frozenset(resolved)
         account.burning = account.burning.difference(resolved).union(firing)
         account.waiting = account.waiting.difference(resolved).union(firing)
 
     def forget_others(self, routed: Mapping[str, Collection[Group]]) -> None:
-        """A configuration sends alerts to these groups: nobody is there any more to tell others of their ends."""
+        """A configuration routes alerts to these groups, so other groups can no longer notify their resolution."""
         for group, account in self._accounts.items():
             account.waiting = {name for name in account.waiting if group in routed[name]}
 
-    def untold(
+    def missing(
         self, firing: Collection[str], routed: Mapping[str, Collection[Group]]
     ) -> set[tuple[Group, str]]:
-        """Whose beginning or end somebody should know of and does not, when only these fire."""
+        """The groups and alerts whose firing or resolution is still to be notified, if only these fire."""
         begun = {(group, name) for name in firing for group in routed[name]}
         known = {(group, name) for group, account in self._accounts.items() for name in account.burning}
         waiting = {(group, name) for group, account in self._accounts.items() for name in account.waiting}

@@ -26,7 +26,7 @@ def encode_json(value: object) -> bytes:
 
 @dataclass(frozen=True)
 class PlainAlerts:
-    """Alerts as a flush at ``now_ns`` sees them; to it, all of them are marked."""
+    """Alerts as a flush at ``now_ns`` sees them. All of them count as marked."""
 
     alerts: tuple[Alert, ...]
     now_ns: int
@@ -60,7 +60,7 @@ class PlainAlerts:
         return [place for place, one in enumerate(self.alerts) if one.starts_at.ns < time_ns]
 
     def received_since(self, _since_ns: int, _also: Container[int]) -> PlainAlerts:
-        return self  # by this process
+        return self  # All were received by this process.
 
     def _those(self, wanted: list[bool]) -> PlainAlerts:
         kept = (one for one, is_wanted in zip(self.alerts, wanted, strict=True) if is_wanted)
@@ -85,37 +85,37 @@ class PlainAlerts:
         return PlainMade(self, make)
 
     def common(self) -> tuple[Labels, Labels]:
-        said = self.json()
-        return json.loads(said.common_labels), json.loads(said.common_annotations)
+        written = self.json()
+        return json.loads(written.common_labels), json.loads(written.common_annotations)
 
 
 @dataclass(frozen=True)
 class PlainJson:
-    """What the message of a webhook says of alerts."""
+    """The JSON of the alerts in a webhook message."""
 
-    told: PlainAlerts
+    source: PlainAlerts
 
     def go_on(self, _most: int) -> bool:
         return True
 
     @property
     def alerts(self) -> bytes:
-        return encode_json([_said(one, self.told.now_ns) for one in self.told.alerts])[1:-1]
+        return encode_json([_as_json(one, self.source.now_ns) for one in self.source.alerts])[1:-1]
 
     @property
     def common_labels(self) -> bytes:
-        return encode_json(_common([one.labels for one in self.told.alerts]))
+        return encode_json(_common([one.labels for one in self.source.alerts]))
 
     @property
     def common_annotations(self) -> bytes:
-        return encode_json(_common([one.annotations for one in self.told.alerts]))
+        return encode_json(_common([one.annotations for one in self.source.alerts]))
 
 
 @dataclass(frozen=True)
 class PlainMade(Generic[T]):
-    """What is made of each alert."""
+    """The objects that a function makes of the alerts."""
 
-    told: PlainAlerts
+    source: PlainAlerts
     make: Make[T]
 
     def go_on(self, _most: int) -> bool:
@@ -128,23 +128,23 @@ class PlainMade(Generic[T]):
                 dict(one.labels),
                 dict(one.annotations),
                 (one.starts_at.ns, one.starts_at.offset_s),
-                (one.ends_at.ns, one.ends_at.offset_s) if one.resolved_at(self.told.now_ns) else None,
+                (one.ends_at.ns, one.ends_at.offset_s) if one.resolved_at(self.source.now_ns) else None,
                 one.generator_url,
                 one.fingerprint,
             )
-            for one in self.told.alerts
+            for one in self.source.alerts
         ]
 
     @property
     def common_labels(self) -> dict[str, str]:
-        return _common([one.labels for one in self.told.alerts])
+        return _common([one.labels for one in self.source.alerts])
 
     @property
     def common_annotations(self) -> dict[str, str]:
-        return _common([one.annotations for one in self.told.alerts])
+        return _common([one.annotations for one in self.source.alerts])
 
 
-def _said(one: Alert, now_ns: int) -> dict[str, object]:
+def _as_json(one: Alert, now_ns: int) -> dict[str, object]:
     resolved = one.resolved_at(now_ns)
     return {
         "status": "resolved" if resolved else "firing",

@@ -1,4 +1,4 @@
-"""The network between hosts: an Ethernet switch in a thread, which loses, delays and cuts as it is told.
+"""The network between hosts: an Ethernet switch in a thread, which loses, delays and cuts on request.
 
 It stands in for tc and nftables, whose kernel parts many machines lack; the hosts' own stacks are the real ones.
 """

@@ -26,8 +26,9 @@ DEATH_S = 56.0
 """At most: a round of probes of the four others at the longest interval that bad health allows (8 s each), and the
 longest suspicion of five nodes (24 s), which two nodes alone can confirm to each other only in part."""
 GOSSIP_TO_DEAD_S = 30.0
-"""So long memberlist sends news to dead nodes, too. Alertmanager sends each log entry three times only, so until then
-the one living node among four may miss it, and notifies again when its turn comes (3 of 100 times)."""
+"""For this long memberlist sends news to dead nodes, too. Alertmanager sends each log entry three times only, so until
+then the one living node among four may miss it, and notifies again when its turn comes (3 of 100 times).
+"""
 HEAL_S = 20.0
 """After healing: one reconnect interval (1 s) to meet, one push/pull interval (5 s) and retransmissions."""
 

@@ -45,7 +45,7 @@ inhibit_rules: [{source_matchers: [s=critical], target_matchers: [s=warning], eq
 
 
 async def at_once(work: Callable[[], T]) -> T:
-    """Run what else a thread would, so that virtual time knows of it."""
+    """Run a thread's work in the event loop, so that virtual time waits for it."""
     return work()
 
 
@@ -54,7 +54,7 @@ class People:
 
     def __init__(self, clock: VirtualClock) -> None:
         self._clock = clock
-        self.told: list[tuple[float, str, str]] = []
+        self.notifications: list[tuple[float, str, str]] = []
         self.status = 200
         self.after_s = 0.0
 
@@ -68,13 +68,13 @@ class People:
             for alert in json.loads(body)["alerts"]:
                 by_status[alert["status"]].append(alert["labels"]["i"])
             at_s = round(self._clock.elapsed_s)
-            self.told.append((at_s, *(" ".join(sorted(names)) for names in by_status.values())))  # type: ignore[arg-type]
+            self.notifications.append((at_s, *(" ".join(sorted(names)) for names in by_status.values())))  # type: ignore[arg-type]
         return Answer(self.status, b"", {})
 
     def news(self) -> list[tuple[float, str, str]]:
         """The notifications since the last call."""
-        told, self.told = self.told, []
-        return told
+        notifications, self.notifications = self.notifications, []
+        return notifications
 
 
 class Life:
@@ -150,7 +150,7 @@ class Life:
         return self
 
     def _cold_start(self) -> ColdStart:
-        """What a node does after a start without a file of alerts."""
+        """The cold start of a node that has found no file of alerts."""
         clock, mutes = self.clock, self.queries.mutes
         until_us = clock.monotonic_us() + int(REPEATED_S * 1e6)
         return ColdStart(clock, clock.now_ns(), until_us, lambda: ALL_MARKS, mutes.can_be_inhibited)

@@ -29,7 +29,7 @@ from amfast.web.uri import is_request_uri
 
 LOG = logging.getLogger("test")
 FAR_NS = 1_000_000 * NS
-"""A resolve timeout after which no test still runs."""
+"""A resolve timeout that outlasts every test."""
 
 
 class Nobody:
@@ -54,7 +54,7 @@ def make_store(clock: Clock, *, limit: int = 0, offset_s: int = 0, seed: int = 1
 
 
 def body_of(*alerts: Alert) -> bytes:
-    """A POST that says these alerts; what has no end is posted without one."""
+    """The body of a POST of these alerts. An alert without an end is posted without one."""
     items = []
     for it in alerts:
         item: dict[str, object] = {
@@ -74,12 +74,12 @@ def post(store: AlertStore, *alerts: Alert) -> PostedAlerts:
 
 
 def stored(store: AlertStore) -> list[Alert]:
-    """Everything listed, as values."""
+    """All listed alerts, as values."""
     return [make_alert(*seen.fields()) for seen in store]
 
 
 class AlertSide:
-    """All of it under one configuration; ``pipelines`` are by receiver, and without one nobody is told.
+    """These parts under one configuration. ``pipelines`` are by receiver, and without one nobody is notified.
 
     Groups flush once the dispatcher's ``run`` was awaited.
     """
@@ -135,7 +135,7 @@ def route_to(
 
 
 def _unrendered(flush: Flush, alerts: Alerts) -> Generator[None, None, tuple[Labels, Sequence[str]]]:
-    """The labels as they are; like a template, it goes through the alerts."""
+    """Give the route labels as they are, after going through the alerts as a template would."""
     for one in alerts:
         assert isinstance(one, Alert)
         yield

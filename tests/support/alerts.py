@@ -14,7 +14,7 @@ def at(seconds: float) -> Time:
 
 
 class Source(Alert):
-    """An alert as inhibition hears of it."""
+    """An alert as the inhibitor observes it."""
 
     __slots__ = ()
 
@@ -43,7 +43,7 @@ def alert(
     )
 
 
-def source(**said: object) -> Source:
-    """As :func:`alert`."""
-    made = alert(**said)  # type: ignore[arg-type]
+def source(**fields: object) -> Source:
+    """An alert that the inhibitor can observe. The arguments are those of :func:`alert`."""
+    made = alert(**fields)  # type: ignore[arg-type]
     return Source(made.labels, made.annotations, made.starts_at, made.ends_at, made.updated_at)

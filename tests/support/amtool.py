@@ -31,7 +31,7 @@ TEMPLATES = {
 class Call(NamedTuple):
     words: tuple[str, ...]
     given: str
-    """What comes in."""
+    """The standard input of the call."""
 
 
 def calls() -> list[Call]:
@@ -59,7 +59,7 @@ class Outcome(NamedTuple):
 
 
 class Node:
-    """Says what ``node.json`` or somebody else has, knows its silences, and refuses whatever has ``refused`` in it."""
+    """Answers from ``node.json`` or from given answers, knows its silences, and refuses what contains ``refused``."""
 
     def __init__(self, says: Mapping[str, Any] | None = None) -> None:
         self._says = says or json.loads((FOLDER / "node.json").read_text())
@@ -80,7 +80,7 @@ class Node:
             do_POST = do_DELETE = do_GET  # noqa: N815 - as the library wants it
 
             def log_message(self, *_args: object) -> None:
-                """Say nothing."""
+                """Log nothing."""
 
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self._thread = threading.Thread(target=self._server.serve_forever, kwargs={"poll_interval": 0.02})
@@ -97,8 +97,8 @@ class Node:
 
     def _answer(self, method: str, target: str, body: bytes) -> tuple[int, Any]:
         url = urlsplit(target)
-        said = json.loads(body) if body else None
-        self.asked.append([method, url.path, sorted(map(list, parse_qsl(url.query))), said])
+        posted = json.loads(body) if body else None
+        self.asked.append([method, url.path, sorted(map(list, parse_qsl(url.query))), posted])
         if "refused" in url.query or b"refused" in body:
             return 400, "this is refused"
         path = url.path.removeprefix("/api/v2/")
@@ -108,7 +108,9 @@ class Node:
             return 200, None
         known = {silence["id"]: silence for silence in self._says["silences"]}
         if method == "POST":
-            return (200, {"silenceID": NEW_ID}) if said.get("id", "") in ("", *known) else (404, "not found")
+            return (
+                (200, {"silenceID": NEW_ID}) if posted.get("id", "") in ("", *known) else (404, "not found")
+            )
         found = known.get(path.removeprefix("silence/"))
         return (404, None) if found is None else (200, found if method == "GET" else None)
 
@@ -126,7 +128,7 @@ def run(program: str, call: Call, node: Node, folder: Path) -> Outcome:
         timeout=60,
     )
     lines = done.stdout.decode().splitlines(keepends=True)
-    # What it logs is among them.
+    # Its log lines are among the errors.
     return Outcome(
         done.returncode, "".join(line for line in lines if not line.startswith("time=")), [*node.asked]
     )

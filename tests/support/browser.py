@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, Playwright
 NAMED_HOST = "intranet.invalid"
 """The browser finds the loopback under this name, and treats it as any other server that speaks plain HTTP."""
 _ALONE = f"--host-resolver-rules=MAP {NAMED_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"
-"""It would ask its makers for news."""
+"""Without this, Chromium would contact its makers."""
 
 
 def launch(playwright: Playwright) -> Browser | None:

@@ -11,7 +11,7 @@ from textwrap import indent
 
 FOLDER = Path(__file__).parents[1] / "config_corpus"
 _HEADING = re.compile(r"^### (good|bad) (\w+): (.*)\n", re.MULTILINE)
-_SAID = "#! "
+_ERROR_MARK = "#! "
 _FILES_AT_ONCE = 100
 CRASHED = "(amtool crashed)"
 
@@ -23,14 +23,14 @@ class Case:
     title: str
     good: bool
     text: str
-    said: str = ""
+    error: str = ""
 
     def __str__(self) -> str:
         return self.title
 
 
 def cases() -> list[Case]:
-    """All of them."""
+    """All cases of the corpus."""
     return [case for path in sorted(FOLDER.glob("*.txt")) for case in _read(path.read_text())]
 
 
@@ -39,9 +39,11 @@ def _read(text: str) -> Iterable[Case]:
     ends = [heading.start() for heading in headings[1:]] + [len(text)]
     for heading, end in zip(headings, ends, strict=True):
         lines = text[heading.end() : end].splitlines(keepends=True)
-        body = "".join(line for line in lines if not line.startswith(_SAID))
-        said = "".join(line.removeprefix(_SAID).strip() for line in lines if line.startswith(_SAID))
-        yield Case(heading[3], heading[1] == "good", framed(heading[2], body), said)
+        body = "".join(line for line in lines if not line.startswith(_ERROR_MARK))
+        error = "".join(
+            line.removeprefix(_ERROR_MARK).strip() for line in lines if line.startswith(_ERROR_MARK)
+        )
+        yield Case(heading[3], heading[1] == "good", framed(heading[2], body), error)
 
 
 def framed(frame: str, body: str) -> str:

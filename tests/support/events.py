@@ -116,29 +116,35 @@ def _day(
     ]
     node.post_alerts(alerts)
     node.alerts()
-    wait_for(lambda events: len(_told(events, "notification")) == 2)
+    wait_for(lambda events: len(_of_kind(events, "notification")) == 2)
     node.post_alerts(
         [critical, {**plain, "endsAt": _in(0)}, {**alone, "startsAt": _in(-5), "endsAt": _in(0)}]
     )
     wait_for(
-        lambda events: len(_told(events, "alertResolved")) >= 2 and len(_told(events, "notification")) == 3
+        lambda events: (
+            len(_of_kind(events, "alertResolved")) >= 2 and len(_of_kind(events, "notification")) == 3
+        )
     )
     for one in (critical, warning, quiet):
         node.post_alerts([{**one, "startsAt": _in(-5), "endsAt": _in(0)}])
     wait_for(
-        lambda events: len(_told(events, "alertResolved")) >= 5 and len(_told(events, "notification")) == 4
+        lambda events: (
+            len(_of_kind(events, "alertResolved")) >= 5 and len(_of_kind(events, "notification")) == 4
+        )
     )
     node.post_alerts([{"labels": {"alertname": "Other", "severity": "s"}}])
-    wait_for(lambda events: len(_told(events, "notification")) == 6)
+    wait_for(lambda events: len(_of_kind(events, "notification")) == 6)
     node.reload(config)
-    wait_for(lambda events: len([one for one in _told(events, "alertGrouped") if "Other" in str(one)]) == 2)
+    wait_for(
+        lambda events: len([one for one in _of_kind(events, "alertGrouped") if "Other" in str(one)]) == 2
+    )
 
 
 def _in(seconds: float) -> str:
     return (datetime.now(UTC) + timedelta(seconds=seconds)).isoformat().replace("+00:00", "Z")
 
 
-def _told(events: list[Event], kind: str) -> list[Any]:
+def _of_kind(events: list[Event], kind: str) -> list[Any]:
     return [event["data"][kind] for event in events if kind in event["data"]]
 
 

@@ -50,7 +50,7 @@ def entry(kind: str, port: int, authority: object) -> str:
 
 
 class Friendly(RecordingServer):
-    """A server that every kind but mail gets what it says to."""
+    """A server that accepts the notifications of every kind except mail."""
 
     def reply(self, event: dict[str, Any], body: str) -> Reply:
         event["body"] = body
@@ -58,7 +58,7 @@ class Friendly(RecordingServer):
 
 
 class FriendlyMail(RecordingServer):
-    """One that takes mails."""
+    """A server that accepts mails."""
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(b"220 here\r\n")

@@ -1,6 +1,6 @@
 """Checks whether the forecasts of ``explain`` come true, in the simulated clusters of ``amfast.sim contract``.
 
-Shortly before each flush of a group, its node is asked what the receiver will be told of every alert in it. The node
+Shortly before each flush of a group, its node is asked for the next notification of every alert in it. The node
 must then send exactly that, unless something has changed in between that it could not foresee. ``python -m
 tests.support.explain_forecasts 100`` makes so many runs of each class of faults.
 """
@@ -28,30 +28,30 @@ from amfast.sim.contract.world import World
 from amfast.sim.seeds import stream
 
 LASTS_S = 900.0
-"""A run, by its own time."""
+"""How long a run lasts, in simulated time."""
 EARLY_S = 0.01
-"""Before a flush, when its node is asked."""
+"""A node is asked this long before a flush."""
 NEAR_S = 0.5
-"""Times that mean the same flush."""
+"""Two times this close mean the same flush."""
 LATE_S = 0.2
 """The longest that a flush which is due waits for others, and what follows takes on its way."""
 
 
 class Sent(NamedTuple):
-    """What a node tried to tell."""
+    """A notification that a node has attempted."""
 
     time_s: float
     node: int
     receiver: str
     group: str
     states: dict[str, str]
-    """By the fingerprint of the alert."""
+    """The state of each alert, by its fingerprint."""
     known: object
     """What the node knew then."""
 
 
-class Foretold:
-    """Watches a world."""
+class Forecasts:
+    """Compares the forecasts of a simulated cluster with its notifications."""
 
     def __init__(self, world: World) -> None:
         self.compared: Counter[str] = Counter()
@@ -59,7 +59,7 @@ class Foretold:
         self._world = world
         self._random = Random(1)
         self._before: dict[object, tuple[object, dict[str, tuple[str | None, float, float]]]] = {}
-        """By node and group what it knew when it was asked last, and what it foretold."""
+        """By node and group, what the node knew when it was asked last, and what it forecast."""
         self._sent: list[Sent] = []
         self._planned: set[tuple[int, int, GroupName, int]] = set()
         for receiver in world.receivers.values():
@@ -68,10 +68,10 @@ class Foretold:
 
     def _noting(self, receiver, take):
         async def noting(node: int, body: bytes) -> int:
-            said = json.loads(body)
-            states = {alert["fingerprint"]: alert["status"] for alert in said["alerts"]}
-            known = self._known(self._world.nodes[node], receiver, said["groupKey"])
-            self._sent.append(Sent(self._world.now_s, node, receiver, said["groupKey"], states, known))
+            message = json.loads(body)
+            states = {alert["fingerprint"]: alert["status"] for alert in message["alerts"]}
+            known = self._known(self._world.nodes[node], receiver, message["groupKey"])
+            self._sent.append(Sent(self._world.now_s, node, receiver, message["groupKey"], states, known))
             return await take(node, body)
 
         return noting
@@ -89,7 +89,7 @@ class Foretold:
         alerts = sorted(
             (
                 one.fingerprint,
-                one.fields()[4][0] < began_ns,  # and so not heard of in this life
+                one.fields()[4][0] < began_ns,  # and so not received by this process
                 one.ends_at_ns <= now_ns,
                 app.silences.silencing(one.labels, one.key),
                 bool(queries.mutes.inhibiting(one.labels, one.key)),
@@ -139,7 +139,7 @@ class Foretold:
         _total, alerts = await app.explain(matchers, 1000)
         wait_s = app._cluster_wait_s()
         life, number = node.lives, len(self._sent)
-        foretold = {alert["fingerprint"]: self._foretold(alert, node, who[0]) for alert in alerts}
+        foretold = {alert["fingerprint"]: self._forecast(alert, node, who[0]) for alert in alerts}
         self._check_later(node, who, before, foretold)
         await app._clock.sleep(EARLY_S + wait_s * (1 + STAGGER) + LATE_S)
         if node.lives != life or not node.serving:
@@ -166,23 +166,21 @@ class Foretold:
         self.compared["wrong"] += 1
         self.wrong.append(f"{self._world.now_s:.3f}s node{node.index} {who} foretold {text}")
 
-    def _foretold(self, alert, node: Node, receiver: str) -> tuple[str | None, float, float]:
-        """What is to be told of an alert next, when by the world's time, and when at the earliest."""
+    def _forecast(self, alert, node: Node, receiver: str) -> tuple[str | None, float, float]:
+        """The state in an alert's next notification, its time by the world's clock, and its earliest time."""
         for group in alert["groups"]:
-            if group["receiver"]["name"] == receiver and (next_told := group["integrations"][0]["nextTold"]):
-                return next_told["state"], *(
-                    self._world_s(next_told[one], node) for one in ("at", "earliest")
-                )
+            if group["receiver"]["name"] == receiver and (coming := group["integrations"][0]["nextTold"]):
+                return coming["state"], *(self._world_s(coming[one], node) for one in ("at", "earliest"))
         return None, 0.0, 0.0
 
     def _may_be_now(self, alert, node: Node, receiver: str, due_s: float) -> bool:
-        """Whether it was said that it may be told by this flush already."""
-        (next_told,) = (
+        """Whether the forecast allows that this flush already notifies the alert."""
+        (coming,) = (
             group["integrations"][0]["nextTold"]
             for group in alert["groups"]
             if group["receiver"]["name"] == receiver
         )
-        return abs(self._world_s(next_told["earliest"], node) - due_s) < NEAR_S
+        return abs(self._world_s(coming["earliest"], node) - due_s) < NEAR_S
 
     def _world_s(self, time: str, node: Node) -> float:
         """A time of the API by the world's clock."""
@@ -196,7 +194,7 @@ class Foretold:
         known: object,
         foretold: dict[str, tuple[str | None, float, float]],
     ) -> None:
-        """As long as nothing changes, what is foretold stays the same, however far away it is."""
+        """Check that a forecast stays the same as long as nothing changes, however far away it is."""
         place = (node.index, node.lives, *who)
         known_before, foretold_before = self._before.get(place, (None, {}))
         self._before[place] = known, foretold
@@ -208,12 +206,12 @@ class Foretold:
             state_now, *times_now = foretold[fingerprint]
             if state_now == state and any(abs(a - b) < NEAR_S for a in (at_s, earliest_s) for b in times_now):
                 self.compared["stayed"] += 1
-            elif self._is_on_beat(at_s - self._world.now_s - EARLY_S):
+            elif self._is_in_phase(at_s - self._world.now_s - EARLY_S):
                 self._is_wrong(node, who, f"{fingerprint} {state} at {at_s}, then {foretold[fingerprint]}")
             else:
                 self.compared["changed"] += 1  # an alert came and went when all others were over, and muted
 
-    def _is_on_beat(self, after_s: float) -> bool:
+    def _is_in_phase(self, after_s: float) -> bool:
         """Whether a flush follows another so much later if nothing disturbs the group."""
         period_s = self._world.promises.group_interval_s
         return abs((after_s + period_s / 2) % period_s - period_s / 2) < NEAR_S
@@ -232,13 +230,13 @@ def _due_s(world: World, node: Node, group: Group) -> float:
     return world.now_s + ((group.due_us or 0) - node.app._clock.monotonic_us()) / 1e6
 
 
-def watched(faults: str, seed: int, nodes: int | None = None) -> Foretold:
+def watched(faults: str, seed: int, nodes: int | None = None) -> Forecasts:
     """What came of one run, as those of ``amfast.sim contract`` begin, without its checkers."""
     promises = draw_promises(stream(seed, f"contract {faults}"), nodes)
     with alone(), listening():
         world = World(promises, seed)
         try:
-            found = Foretold(world)
+            found = Forecasts(world)
             random = stream(seed, f"world {faults}")
             for index in range(promises.nodes):
                 world.at(random.random() * 5, world.start, index)
@@ -252,7 +250,7 @@ def watched(faults: str, seed: int, nodes: int | None = None) -> Foretold:
 
 
 def main() -> int:
-    """Say how often it came true, and what did not."""
+    """Print how many forecasts came true, and which did not."""
     count, first = int(sys.argv[1]), int(sys.argv[2]) if len(sys.argv) > 2 else 1
     total: Counter[str] = Counter()
     for seed in range(first, first + count):

@@ -22,7 +22,7 @@ CHARS = [*"aabbccABCkKsS09_- \n\t.", *"éÉбБſKßẞΩΩθϴϑ漢😀\x01\x7f
 
 
 def expression(rng: random.Random) -> str:
-    """One of which three quarters are valid."""
+    """A random expression. Three quarters of them are valid."""
     if rng.random() < 0.3:
         return "".join(rng.choices([*THINGS, *SIGNS], k=rng.randint(1, 8)))
     return _part(rng, rng.randint(1, 4))
@@ -43,7 +43,7 @@ def _part(rng: random.Random, depth: int) -> str:
 
 
 def values(text: str) -> list[str]:
-    """Some that an expression is tried with, always the same."""
+    """The values that an expression is tried with, always the same for one expression."""
     rng = random.Random(text)
     return ["", *("".join(rng.choices(CHARS, k=rng.choice([1, 1, 2, 2, 3, 4, 6]))) for _ in range(15))]
 
@@ -81,11 +81,11 @@ def choice(rng: random.Random, depth: int = 2) -> str:
 
 
 def values_of_choice(text: str) -> list[str]:
-    """As :func:`values`, of the few characters that :func:`choice` knows."""
+    """The values for an expression of :func:`choice`, made of the few characters that it uses."""
     rng = random.Random(text)
     return ["".join(rng.choices("aaaabbbA \n", k=size)) for size in range(8) for _ in range(1 + size)]
 
 
 def words(rng: random.Random, count: int) -> list[str]:
-    """So many of eight letters, as names of hosts or the words of a message."""
+    """Random words of eight letters, like names of hosts or the words of a message."""
     return ["".join(rng.choices(ascii_lowercase, k=8)) for _ in range(count)]

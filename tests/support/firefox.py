@@ -19,7 +19,7 @@ from websockets.asyncio.client import ClientConnection, connect
 from tests.support.waiting import PATIENCE_S
 
 _SETTINGS = {
-    # It would ask its makers for news. All but the nodes here is behind a proxy that is not there.
+    # Firefox would contact its makers. So everything but the nodes here is behind a proxy that is not there.
     "network.proxy.type": "1",
     "network.proxy.http": '"127.0.0.1"',
     "network.proxy.http_port": "1",
@@ -70,7 +70,7 @@ class Firefox:
         return answer["result"].get("value")
 
     async def wait(self, condition: str) -> None:
-        """Until an expression is true."""
+        """Wait until an expression is true."""
         deadline = time.monotonic() + PATIENCE_S
         while not await self.run(f"Boolean({condition})"):
             shown = await self.run("document.body.innerText") if time.monotonic() > deadline else None

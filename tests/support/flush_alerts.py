@@ -24,7 +24,7 @@ class OneGroup:
         self._intake = AlertParser(self.table, classic_names=False, is_uri=is_request_uri)
 
     def post(self, *alerts: Alert, now_ns: int = START_NS) -> None:
-        """Have them said at a time; those without an end last for long. All must be right."""
+        """Post the alerts at a time; those without an end last for long. All must be valid."""
         posted = self._intake.post(body_of(*alerts), now_ns, 0, FAR_NS)
         assert not posted.complaints, posted.complaints
         self._place()
@@ -42,7 +42,7 @@ class OneGroup:
             self._places.put(stored, (self.members,), b"[]", ("r",))
 
     def snapshot(self, now_ns: int = START_NS, *, with_texts: bool = True) -> Snapshot:
-        """All of them in order, looked at."""
+        """A complete snapshot of the group's alerts, in order."""
         while not self.members.sort(1000):
             pass
         snapshot = Snapshot(self.members, now_ns, make_alert)
@@ -51,7 +51,7 @@ class OneGroup:
         return snapshot
 
 
-def told(*alerts: Alert, now_ns: int = START_NS) -> SnapshotAlerts:
+def flushed_alerts(*alerts: Alert, now_ns: int = START_NS) -> SnapshotAlerts:
     """The alerts, in group order, as a flush sees them."""
     group = OneGroup()
     if alerts:

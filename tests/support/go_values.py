@@ -66,7 +66,7 @@ class Box:
     go_type: Type = field(default=BOX)
 
 
-def told(text: str) -> str:
+def go_string(text: str) -> str:
     """The string whose bytes are the characters of ``text``."""
     return text_of(text.encode("latin-1"))
 
@@ -77,12 +77,18 @@ def number(bits: str) -> float:
 
 
 def _strings(items: list[str] | None) -> Sequence:
-    return Sequence([told(item) for item in items or ()], values.STRINGS, nil=items is None)
+    return Sequence([go_string(item) for item in items or ()], values.STRINGS, nil=items is None)
 
 
 def _box(parts: list[Any], go_type: Type) -> Box:
     count, inner, pair, names = parts
-    return Box(int(count), value(inner), Pair(told(pair[0]), told(pair[1])), _strings(names), go_type=go_type)
+    return Box(
+        int(count),
+        value(inner),
+        Pair(go_string(pair[0]), go_string(pair[1])),
+        _strings(names),
+        go_type=go_type,
+    )
 
 
 _READERS: dict[str, Callable[[Any], Any]] = {
@@ -93,22 +99,22 @@ _READERS: dict[str, Callable[[Any], Any]] = {
     "uint8": lambda text: Integer(int(text), values.UINT8),
     "float64": number,
     "complex128": lambda parts: complex(number(parts[0]), number(parts[1])),
-    "string": told,
+    "string": go_string,
     "[]uint8": lambda text: Sequence(text.encode("latin-1"), values.BYTES),
     "main.Colour": lambda text: Integer(int(text), COLOUR),
-    "main.Loud": lambda text: Word(told(text), LOUD),
-    "main.Label": lambda text: Word(told(text), LABEL),
+    "main.Loud": lambda text: Word(go_string(text), LOUD),
+    "main.Label": lambda text: Word(go_string(text), LABEL),
     "time.Duration": lambda text: Integer(int(text), DURATION),
     "[]interface {}": lambda items: [value(item) for item in items],
-    "map[string]interface {}": lambda items: {told(key): value(item) for key, item in items.items()},
+    "map[string]interface {}": lambda items: {go_string(key): value(item) for key, item in items.items()},
     "[]string": _strings,
     "main.Tags": lambda items: Mapping(
-        {told(key): told(item) for key, item in (items or {}).items()}, TAGS, nil=items is None
+        {go_string(key): go_string(item) for key, item in (items or {}).items()}, TAGS, nil=items is None
     ),
     "map[int]float64": lambda items: Mapping(
         {int(key): number(item) for key, item in items.items()}, FLOAT_MAP
     ),
-    "main.Song": lambda text: Song(told(text)),
+    "main.Song": lambda text: Song(go_string(text)),
     "main.Box": lambda parts: _box(parts, BOX),
     "*main.Box": lambda parts: _box(parts, Type("*main.Box", Kind.POINTER, elem=BOX)),
 }

@@ -42,21 +42,21 @@ time_intervals:
 
 
 class People:
-    """Take what is posted, unless they are told to fail."""
+    """Receivers that accept what is posted, unless they are set to fail."""
 
     def __init__(self, clock: VirtualClock) -> None:
         self._clock = clock
-        self.told: list[tuple[str, dict[str, Any]]] = []
-        self.told_at_s: list[float] = []
+        self.notifications: list[tuple[str, dict[str, Any]]] = []
+        self.notified_at_s: list[float] = []
         self.status = 200
 
     def check(self, _config: object) -> None:
-        """Everything can be sent."""
+        """Accept all settings."""
 
     async def request(self, _method: str, url: str, *, body: bytes, **_: object) -> Answer:
         if self.status == 200:
-            self.told.append((url, json.loads(body)))
-            self.told_at_s.append(self._clock.elapsed_s)
+            self.notifications.append((url, json.loads(body)))
+            self.notified_at_s.append(self._clock.elapsed_s)
         return Answer(self.status, b"", {})
 
     async def close(self) -> None:
@@ -64,7 +64,7 @@ class People:
 
 
 class Node:
-    """A node, the people that it tells, and its history."""
+    """A node, the receivers that it notifies, and its history."""
 
     def __init__(self, app: App, clock: VirtualClock, people: People, data: Path) -> None:
         self.app = app

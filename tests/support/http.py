@@ -11,7 +11,7 @@ from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
 from amfast.model.alert import Alert
 from amfast.model.notification import Integration, Notification
-from tests.support.flush_alerts import told
+from tests.support.flush_alerts import flushed_alerts
 from tests.support.virtual import START_NS
 
 
@@ -23,7 +23,7 @@ class GivenHttp:
     asked: list[dict[str, Any]] = field(default_factory=list)
 
     def check(self, _config: object) -> None:
-        """Everything can be sent."""
+        """Accept all settings."""
 
     async def request(self, method: str, url: str, **more: Any) -> Answer:
         self.asked.append({"method": method, "url": url, **more})
@@ -34,7 +34,7 @@ class GivenHttp:
 
 
 async def at_once() -> None:
-    """Nothing else is due."""
+    """Return without a pause."""
 
 
 def notification(*alerts: Alert, **changed: Any) -> Notification:
@@ -44,7 +44,7 @@ def notification(*alerts: Alert, **changed: Any) -> Notification:
         "group_key": '{}:{alertname="X"}',
         "group_labels": {"alertname": "X"},
         "route_labels": {},
-        "alerts": told(*alerts),
+        "alerts": flushed_alerts(*alerts),
         "reason": "first notification",
         "external_url": "http://am.example/base",
         "now_ns": START_NS,

@@ -17,7 +17,7 @@ _VERSIONS = {_PRODUCE: 3, _METADATA: 1, _API_VERSIONS: 0, _INIT_PRODUCER_ID: 0}
 
 
 class Broker:
-    """``records`` are the key and the value of each, in order; ``error`` is what producers are told from now on."""
+    """The broker. ``records`` are keys and values, in order; ``error`` is the code that producers get from now on."""
 
     def __init__(self) -> None:
         self.records: list[tuple[bytes | None, bytes | None]] = []

@@ -31,7 +31,7 @@ PAGES: Final = [
     *sorted((ROOT / "docs" / "receivers").glob("*.md")),
     *sorted((ROOT / "examples").glob("*/README.md")),
 ]
-"""What people read who run a node."""
+"""The pages for people who run a node."""
 
 _BLOCK: Final = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 _FILE_NAME: Final = re.compile(r"(?:#|{{/\*) (~?[\w./-]+\.(?:yml|tmpl))\b")
@@ -56,7 +56,7 @@ class Block(NamedTuple):
 
     @property
     def file_name(self) -> str:
-        """Under which name the page has the reader save it; empty if it does not."""
+        """The name under which the page has the reader save this block; empty if it does not."""
         found = _FILE_NAME.match(self.text)
         return found[1] if found else ""
 
@@ -157,7 +157,7 @@ class Shell:
         }
 
     def run(self, script: str) -> None:
-        """As typed, up to the first command that fails, which is an error. What it starts runs until the end."""
+        """Run a script as typed; the first command that fails is an error. What it starts runs until the end."""
         before = len(self.printed())
         answers = self._home / "answers"
         answers.write_text("secret\n")

@@ -15,7 +15,7 @@ TEXTS = ("Node", "SourceAddr", "SourceNode", "Target", "Payload", "From", "Addr"
          "Name", "Buf")  # fmt: skip
 NUMBERS = ("SeqNo", "SourcePort", "Port", "Nack", "Incarnation", "Nodes", "UserStateLen", "Join", "State",
            "UserMsgLen", "Algo")  # fmt: skip
-"""In the order in which the codec numbers them."""
+"""The names of the fields, in the order in which the codec numbers them."""
 
 _codec = compiled(
     "calls_wire",

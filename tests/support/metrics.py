@@ -81,7 +81,7 @@ class Fact(TypedDict):
     is_native: bool
     series: list[list[str]]
     values: list[float]
-    """In the order of the series, for those that are settled."""
+    """The values in the order of the series, for the metrics that are settled."""
 
 
 def metrics_of(program: type[ReferenceAlertmanager], folder: Path, features: str) -> dict[str, Fact]:

@@ -13,7 +13,7 @@ ASKING_IT = ("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/resolv.co
 
 
 class NameServer:
-    """Says nothing, as one that cannot be reached, until ``answers``; then every name is this machine's.
+    """Is silent like an unreachable server until ``answers`` is set; then every name is this machine's.
 
     It never answers for names with ``silent``.
     """

@@ -1,4 +1,4 @@
-"""Whole nodes on virtual time, with a configuration of one's own and receivers that do as they are told."""
+"""Whole nodes on virtual time, with a given configuration and receivers that the test controls."""
 
 from __future__ import annotations
 
@@ -117,9 +117,9 @@ class Nodes:
         began_s: float = 0,
         only: int | None = None,
     ) -> None:
-        """Have all nodes, or one, hear that these fire, or for no time or less, that they are over.
+        """Post to all nodes, or to one, that these alerts fire; a duration of zero or less resolves them.
 
-        They have done so for ``began_s``.
+        They have fired for ``began_s``.
         """
         now_ns = START_NS + self.loop.now_us * 1000
         starts, ends = (

@@ -221,7 +221,7 @@ def _file(places: Mapping[str, RecordingServer], folder: Path) -> str:
 def _comparable(
     place: RecordingServer, seen: list[dict[str, Any]], key: rsa.RSAPublicKey
 ) -> list[dict[str, Any]]:
-    """Without what is different in each run, in an order that does not depend on chance."""
+    """The events without what differs from run to run, in an order that does not depend on chance."""
     for event in seen:
         if "headers" in event:
             fields = [one for one in event["headers"] if one[0] not in NO_MATTER]
@@ -241,15 +241,15 @@ def _comparable(
 def _claims(assertion: str, key: rsa.RSAPublicKey) -> dict[str, Any]:
     """What a signed assertion says, times and its unique number apart; the signature must be right."""
     head, claims, signature = (base64.urlsafe_b64decode(part + "==") for part in assertion.split("."))
-    said = {"head": json.loads(head), "claims": json.loads(claims)}
+    token = {"head": json.loads(head), "claims": json.loads(claims)}
     algorithm = {"RS256": hashes.SHA256(), "RS384": hashes.SHA384(), "RS512": hashes.SHA512()}[
-        said["head"]["alg"]
+        token["head"]["alg"]
     ]
     key.verify(signature, assertion.rpartition(".")[0].encode(), padding.PKCS1v15(), algorithm)
-    assert said["claims"]["exp"] - said["claims"]["iat"] == 600
-    assert len(said["claims"].pop("jti")) == 36
-    del said["claims"]["exp"], said["claims"]["iat"]
-    return said
+    assert token["claims"]["exp"] - token["claims"]["iat"] == 600
+    assert len(token["claims"].pop("jti")) == 36
+    del token["claims"]["exp"], token["claims"]["iat"]
+    return token
 
 
 def known() -> Seen:

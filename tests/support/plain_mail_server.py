@@ -11,7 +11,7 @@ from tests.support.waiting import PATIENCE_S
 
 
 class PostOffice:
-    """Has neither TLS nor accounts; ``close`` ends it."""
+    """A mail server without TLS and accounts; ``close`` ends it."""
 
     def __init__(self) -> None:
         self._mails: list[tuple[str, bytes]] = []

@@ -56,7 +56,7 @@ END = b"\x00END\x00"
 
 
 class Poster:
-    """Makes bodies. It remembers what it sent, to say it again with another end, in another order, or spoilt."""
+    """Makes bodies. It remembers what it sent, to repeat it with another end, in another order, or spoilt."""
 
     def __init__(self, rng: random.Random) -> None:
         self._rng = rng
@@ -78,7 +78,7 @@ class Poster:
         return spoilt(rng, body) if chance > 0.93 else body
 
     def refused(self) -> None:
-        """Mostly say no more what was refused, or soon nothing else would be said."""
+        """Mostly stop repeating a body that was refused, or soon no other would be sent."""
         if self._sent and self._rng.random() < 0.9:
             self._sent.pop()
 
@@ -144,7 +144,7 @@ class Poster:
 
     def _labels(self) -> bytes:
         rng = self._rng
-        if rng.random() < 0.85:  # one of a few, so that they are said again in other words
+        if rng.random() < 0.85:  # one of a few, so that they are posted again in another form
             name = rng.choice(("up", "down"))
             pairs = {
                 "alertname": name,

@@ -29,7 +29,7 @@ dict: string any string any / stringSlice: string / safeHtml: string / safeUrl: 
 _METHODS = """
 .point.Scale: int / .kv.Remove: strings / .some.Join: string / $.point.Label: string / $.person.Greeting: string
 """
-_SAID = {
+_DATA_FIELDS = {
     "string": """
         .Status .Receiver .ExternalURL .CommonLabels.zone .CommonAnnotations.nosuch .GroupLabels.String "firing" "%v"
         (index_.Alerts_0).Fingerprint
@@ -43,8 +43,8 @@ _SAID = {
     "any": ".Alerts .GroupLabels .Status .CommonLabels.SortedPairs nil true 2.5",
     "wrong": ".Status.x .Alerts.Labels .CommonLabels.zone.x .Nothing .routeLabelsRendered .CommonLabels.Remove",
 }
-"""Of a notification; without the dot itself, as pointers show where they point."""
-_SAID_METHODS = (
+"""The fields of a notification. The dot itself is left out, as pointers print their address."""
+_DATA_METHODS = (
     ".CommonLabels.Remove: strings / .GroupLabels.Names.Join: string / $.CommonLabels.Values.Join: string"
 )
 
@@ -60,11 +60,11 @@ class Vocabulary:
 
 
 VALUES = Vocabulary(_OPERANDS, _METHODS)
-NOTIFICATION = Vocabulary(_SAID, _SAID_METHODS)
+NOTIFICATION = Vocabulary(_DATA_FIELDS, _DATA_METHODS)
 _PLACELESS = ("and", "or")
 """In parentheses an error behind them is where they stopped, which only Go knows."""
 _FORMATS = ('"%v"', '"%5v"', '"%q"', '"%v %v"', '"<%s>"', '"%T"', '"%+v"', '"%-4s|"')
-"""Without ``%d`` and ``%x``, which show what is inside a time."""
+"""The formats lack ``%d`` and ``%x``, which show what is inside a time."""
 _TEXTS = ("text", " ", "\n", "  x\n", "é", "\t", "a b")
 _MARKUP = (
     '<a href="', '">', "<p title='", "'>", "<p class=", " ", ">", "<b>", "</b>", "<script>", "</script>", "x = ", ";",

@@ -69,7 +69,7 @@ http_config:
   proxy_url: http://127.0.0.1:{port}
   tls_config: {ca_file: '{folder}/authority.pem'}
 """
-"""For kinds that send to one of ``FIXED``, whatever is configured."""
+"""The ``http_config`` for kinds that send to one of ``FIXED``, whatever is configured."""
 
 _ADDRESS_KEYS = ("webhook_url", "url", "api_url")
 _NO_MATTER = (
@@ -87,8 +87,10 @@ class Case:
     config: str
     alerts: str = "one"
     replies: Sequence[Reply] | Mapping[str, Sequence[Reply]] = (DONE,)
-    """In order, the last one again and again. Or such lists by pattern, as ``"GET /gettoken*"``; the first that
-    fits counts."""
+    """The replies in order; the last one repeats.
+
+    They may also be such lists by pattern, such as ``"GET /gettoken*"``; the first pattern that fits counts.
+    """
     first: int | None = None
     """How many requests are looked at, where what is refused is tried again and again."""
 
@@ -114,7 +116,7 @@ class Place(RecordingServer):
         return text.replace(f":{self.port}", ":PORT").replace(f":{self.tls_port}", ":TLS_PORT")
 
     def requests(self) -> list[dict[str, Any]]:
-        """All but those to the proxy, whose number depends on how connections are kept."""
+        """All requests except those to the proxy, whose number depends on how connections are kept."""
         found = [event for event in self.seen if not event["request"].startswith("CONNECT ")]
         return found[: self.case.first]
 
@@ -134,7 +136,7 @@ def kinds() -> list[str]:
 
 
 def cases(kind: str) -> Mapping[str, Case]:
-    """Those of one kind, by name."""
+    """The cases of one kind, by name."""
     found: Mapping[str, Case] = module_of(kind).CASES
     return found
 
@@ -314,8 +316,8 @@ def _go_through(
 def _post_together(alertmanager: ReferenceAlertmanager, alerts: list[dict[str, Any]]) -> None:
     """Post new alerts so that each group is complete when its first notification is made.
 
-    An alert that began long ago makes its group speak at once, without those behind it in the same request; so all
-    are silent until they are all there.
+    An alert that began long ago makes its group flush at once, without those behind it in the same request. So all are
+    silenced until they are all there.
     """
     now = datetime.now(UTC)
     silence = alertmanager.post_silence(
@@ -342,7 +344,7 @@ def _wait_until_quiet(outside: Neighbourhood, places: Places) -> None:
 
 
 def comparable(step: list[dict[str, Any]], varying: Sequence[str]) -> list[dict[str, Any]]:
-    """Without what is different in each run or changes nothing for whoever answers."""
+    """The requests without what differs from run to run or does not matter to the server."""
     patterns = [re.compile(one) for one in (*varying, _VERSION)]
 
     def hidden(found: re.Match[str]) -> str:

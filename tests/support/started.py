@@ -20,11 +20,11 @@ from tests.support.web import ask
 class Started(NamedTuple):
     port: int
     is_old: bool
-    """Whether it is Debian's 0.25."""
+    """Whether the program is Debian's 0.25."""
 
 
 def program() -> str:
-    """Debian's, or what AMFAST_ALERTMANAGER names; the test is skipped where there is none."""
+    """The path of Debian's Alertmanager, or of AMFAST_ALERTMANAGER. The test is skipped if there is none."""
     found = os.environ.get("AMFAST_ALERTMANAGER") or shutil.which("prometheus-alertmanager")
     if found is None:
         pytest.skip("needs prometheus-alertmanager (Debian package of the same name) or AMFAST_ALERTMANAGER")
@@ -33,7 +33,7 @@ def program() -> str:
 
 @contextmanager
 def started(program: str, folder: Path, config: str) -> Iterator[Started]:
-    """On its own, until the ``with`` ends."""
+    """Run an Alertmanager without a cluster until the ``with`` ends."""
     (folder / "am.yml").write_text(config)
     version = subprocess.run([program, "--version"], capture_output=True, text=True, check=True)
     port = free_port()

@@ -176,7 +176,7 @@ LAYOUT = "2006-01-02T15:04:05Z07:00"
 
 
 def moment(raw: str | list[str]) -> gotime.Time:
-    """Of ``2006-01-02T15:04:05Z``, or of a list of that and the name of a zone."""
+    """The time of ``2006-01-02T15:04:05Z``, or of a list of that and the name of a zone."""
     if isinstance(raw, str):
         return FUNCTIONS["mustToDate"].call(LAYOUT, raw)
     return FUNCTIONS["tz"].call(raw[1], moment(raw[0]))

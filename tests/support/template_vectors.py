@@ -58,7 +58,7 @@ def _same(ours: str, theirs: str) -> bool:
 
 
 def differences(cases: list[dict[str, Any]], same: Callable[[str, str], bool] = _same) -> list[str]:
-    """Where we are not of one mind, for people."""
+    """The cases in which our result differs from Go's, as readable lines."""
     wrong = []
     for case in cases:
         ours, theirs = rendered(case), expected(case)

@@ -57,7 +57,7 @@ class Collector:
                 return whole
 
             def log_message(self, *_args: object) -> None:
-                """Say nothing."""
+                """Log nothing."""
 
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         if tls is not None:
@@ -140,7 +140,7 @@ FACTS = Path(__file__).parents[1] / "vectors" / "traces.json"
 
 
 def traces_of(program: type[ReferenceAlertmanager], folder: Path) -> list[dict[str, Any]]:
-    """The spans of a node that is sent an alert, tells a webhook of it, and is asked for a page."""
+    """The spans of a node that is sent an alert, notifies a webhook of it, and is asked for a page."""
     collector, place = Collector(), RecordingServer()
     outside = Neighbourhood([place])
     try:
@@ -177,9 +177,9 @@ tracing:
         assert collector.requests[0][1]["content-encoding"] == "gzip"
         assert collector.resource()["service.name"] == "alertmanager"
         spans = collector.spans()
-        told = dict(place.seen[0]["headers"])["traceparent"].split("-")
+        traceparent = dict(place.seen[0]["headers"])["traceparent"].split("-")
         (sent,) = [span for span in spans if span["name"] == "HTTP POST"]
-        assert told[1:3] == [place.named(sent["trace"]), place.named(sent["id"])]
+        assert traceparent[1:3] == [place.named(sent["trace"]), place.named(sent["id"])]
         return sorted(map(_comparable, spans), key=lambda span: json.dumps(span, sort_keys=True))
     finally:
         collector.close()

@@ -35,7 +35,7 @@ class _JumpingSelector(selectors.DefaultSelector):
 
 
 class VirtualLoop(asyncio.SelectorEventLoop):
-    """A loop whose ``time()`` is virtual, and which keeps what went wrong and nobody heard of."""
+    """A loop whose ``time()`` is virtual, and which keeps the errors that nobody has handled."""
 
     def __init__(self) -> None:
         self._jumping = _JumpingSelector()
@@ -55,7 +55,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
     def _note(self, _loop: asyncio.AbstractEventLoop, found: dict[str, Any]) -> None:
         self._errors.append(found.get("exception") or RuntimeError(found["message"]))
 
-    def unheard(self) -> list[BaseException]:
+    def unhandled_errors(self) -> list[BaseException]:
         """Errors of callbacks, and of tasks that nobody asked how they ended."""
         return self._errors + unheard(self._tasks)
 
@@ -106,12 +106,12 @@ async def most_in_a_turn(things: Sized, work: Awaitable[object]) -> int:
 def run_virtual(main: Callable[[VirtualClock], Coroutine[Any, Any, T]]) -> T:
     """Run a coroutine function to its end on a virtual clock of its own.
 
-    What then still runs is cancelled. An error that nobody heard of is raised.
+    What then still runs is cancelled. An unhandled error is raised.
     """
     loop = VirtualLoop()
     try:
         with asyncio.Runner(loop_factory=lambda: loop) as runner:
             return runner.run(main(VirtualClock(loop)))
     finally:
-        if errors := loop.unheard():
+        if errors := loop.unhandled_errors():
             raise errors[0]

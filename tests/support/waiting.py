@@ -19,7 +19,7 @@ def wait_until(is_so: Callable[[], object], what: str = "it did not come about")
 
 
 async def until(is_so: Callable[[], object], what: str = "it did not come about") -> None:
-    """As :func:`wait_until`, while the event loop goes on."""
+    """Wait until a condition holds, while the event loop goes on."""
     deadline = time.monotonic() + PATIENCE_S
     while not is_so():
         assert time.monotonic() < deadline, what

@@ -278,7 +278,7 @@ class FakeTransport:
 
 
 class FakeClock(RealClock):
-    """A clock that goes on when it is told to."""
+    """A clock that only the test advances."""
 
     def __init__(self) -> None:
         self.now_s = 1e6

@@ -17,7 +17,7 @@ class Case(NamedTuple):
 
 
 def cases() -> list[Case]:
-    """Each begins with ``=== taken: what it is`` or ``=== refused: …``."""
+    """The cases of the file. Each begins with ``=== taken: what it is`` or ``=== refused: …``."""
     found = []
     for part in FILE.read_text().removeprefix("=== ").split("\n=== "):
         heading, _, text = part.partition("\n")

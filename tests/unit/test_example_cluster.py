@@ -39,7 +39,7 @@ def test_every_node_gets_a_command_line_of_its_own_that_amfast_understands():
     assert flags.parse(run.command(run.NODES[0], ["--log.level=info"])[3:]).log_level == "info"
 
 
-def test_prometheus_is_told_of_all_three_nodes():
+def test_prometheus_is_configured_with_all_three_nodes():
     import run
 
     nodes = [f"127.0.0.1:{node.web_port}" for node in run.NODES]

@@ -82,7 +82,7 @@ def test_the_level_decides_what_is_written():
         assert len(lines_of("logfmt", level, *records)) == count
 
 
-def test_libraries_are_heard_from_warning_on():
+def test_libraries_are_logged_from_warning_on():
     stream = io.StringIO()
     logs.setup("debug", "logfmt", stream)
     logging.getLogger("asyncio").info("chatter")

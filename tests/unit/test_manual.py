@@ -98,7 +98,7 @@ def whole(text: str) -> str:
 
 
 def test_every_piece_of_code_says_what_it_is() -> None:
-    """So that none is left out here: an indented one would be."""
+    """A block without a language, or an indented one, would be left out of these tests."""
     silent = [
         f"{name_of(page)}: {line}"
         for page in PAGES
@@ -130,11 +130,11 @@ def test_the_page_about_flags_is_of_today() -> None:
     )
 
 
-def test_what_the_log_is_said_to_say_it_says() -> None:
+def test_the_log_lines_that_the_manual_quotes_are_in_the_source() -> None:
     page = (ROOT / "docs" / "troubleshooting.md").read_text()
-    told = re.findall(r"`((?:[A-Z]\w+|[a-z]+) [\w, ]+)`", page)
+    quoted = re.findall(r"`((?:[A-Z]\w+|[a-z]+) [\w, ]+)`", page)
     source = "".join(path.read_text() for path in (ROOT / "amfast").rglob("*.py"))
-    lines = [line for line in told if not line.startswith(("amfast", "ss "))]
+    lines = [line for line in quoted if not line.startswith(("amfast", "ss "))]
     assert len(lines) > 10
     assert [line for line in lines if line not in source] == []
 
@@ -152,7 +152,7 @@ MEASURED = {
         "take {} % of the rate": "amfast: lost to 25 pollers of 10,000 alerts, 10 requests a second",
     },
 }
-"""What operators are told of the cost, and the row of bench/results/alert_path.md that it rounds."""
+"""The costs that the manual gives operators, each with the row of bench/results/alert_path.md that it rounds."""
 
 
 @pytest.mark.parametrize("page", MEASURED)

@@ -37,7 +37,7 @@ class Visitor(NamedTuple):
 
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
-    """It goes with the file: as long as it is there, an event loop runs, beside which others have none."""
+    """A browser for one file of tests only, because its event loop lets no other run while it is there."""
     with sync_playwright() as playwright:
         browser = launch(playwright)
         if browser is None:
@@ -48,7 +48,7 @@ def browser() -> Iterator[Browser]:
 
 @pytest.fixture
 def visitor(browser: Browser) -> Iterator[Visitor]:
-    """Who remembers nothing of other tests, on a phone. Only what it was shown may go wrong: see ``errors``."""
+    """A visitor on a phone, who remembers nothing of other tests. Errors of the page are kept in ``errors``."""
     context = browser.new_context(viewport=PHONE, locale="en-GB")
     context.set_default_timeout(PATIENCE_S * 1000)
     yield Visitor(context, [], set())

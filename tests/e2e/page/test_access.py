@@ -53,11 +53,11 @@ def test_axe_finds_nothing_in_any_view(programs: Programs, browser: Browser) -> 
             page.locator(f".view.{'new' if '?' in address else address} h1").wait_for()
             found[address] = faults(page)
         context.close()
-        assert {view: said for view, said in found.items() if said} == {}, scheme
+        assert {view: its_faults for view, its_faults in found.items() if its_faults} == {}, scheme
 
 
 def faults(page: Page) -> list[str]:
-    """What axe has to say, each with a place."""
+    """The faults that axe finds, each with its place."""
     page.evaluate(AXE.read_text())
     return page.evaluate(
         "axe.run().then(({ violations }) => violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"

@@ -76,7 +76,7 @@ def test_the_worst_alert_speaks_for_its_group(node: OurAlertmanager, page: Page)
     )
 
 
-def test_what_alerts_of_one_name_have_in_common_is_said_once(node: OurAlertmanager, page: Page) -> None:
+def test_what_alerts_of_one_name_have_in_common_is_shown_once(node: OurAlertmanager, page: Page) -> None:
     page.goto(node.url)
     page.locator(".row").first.click()
     expect(page.get_by_role("heading", level=3)).to_have_text(

@@ -36,7 +36,7 @@ def alert(name: str, severity: str, cluster: str, number: int) -> dict[str, Any]
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
-    """It has a group of one name, and one of two names, of which the worst has too many alerts to see the other."""
+    """A node with a group of one name, and a group of two names whose worst has too many alerts to see the other."""
     node = OurAlertmanager(tmp_path_factory.mktemp("large"), CONFIG)
     node.post_alerts([alert("HostDown", "critical", "eu", number) for number in range(COUNT)])
     node.post_alerts([alert("HostDown", "critical", "us", number) for number in range(200)])

@@ -25,13 +25,13 @@ from .conftest import PHONE, Visitor
 
 CONFIG = "route: {receiver: people, group_by: [case]}\nreceivers: [{name: people}]\n"
 LOST_S = 10
-"""Within which it must be seen that what is shown may be old."""
-TOLD_MS = 30_000
-"""Far less than the pause between two questions of a page whose stream is open: so it hears of changes."""
+"""Within this time the page must show that its content may be old."""
+UPDATED_MS = 30_000
+"""A page whose stream is open polls far more seldom, so an update within this time came through an event."""
 
 
 def silence(page: Page, case: str, comment: str) -> None:
-    """As somebody does who comes from a link."""
+    """Make a silence as somebody does who comes from a link."""
     page.goto(f"{page.url.partition('#')[0]}#/silences/new?filter=case%3D%22{case}%22&comment={comment}")
     page.get_by_label("Your name").fill("night watch")
     page.get_by_role("button", name="Silence", exact=True).click()
@@ -111,7 +111,7 @@ def test_a_page_that_was_open_during_an_upgrade_loads_the_files_of_the_new_versi
     expect(page.get_by_role("heading", name="Receivers")).to_be_visible()
 
 
-def test_a_group_says_who_was_told_and_why_nobody_else_is(
+def test_a_group_shows_who_was_notified_and_why_nobody_else_is(
     programs: Programs, visitor: Visitor, sink: Sink
 ) -> None:
     node = Node(programs, "node", "amfast", config_text(sink.url()))
@@ -121,14 +121,14 @@ def test_a_group_says_who_was_told_and_why_nobody_else_is(
     page = visitor.open(node.api.base_url)
     page.locator(".row").click()
     sink.wait_for("one")
-    told = page.locator(".explanation")
-    expect(told).to_contain_text(
+    explanation = page.locator(".explanation")
+    expect(explanation).to_contain_text(
         re.compile(r"webhook\[0\] was notified at \d\d:\d\d; this repeats at .*\d\d:\d\d")
     )
     history = page.locator(".history li")
     expect(history).to_contain_text(["webhook[0] was notified: 1 firing", "1 alert fired"])
     node.api.add_silence(silence_of(matcher("case", "one")))
-    expect(told).to_contain_text("Silenced until")
+    expect(explanation).to_contain_text("Silenced until")
     expect(history.first).to_contain_text("silenced by night watch: während der Wartung")
     assert visitor.errors == []
 
@@ -175,7 +175,7 @@ http {{
 def test_behind_a_proxy_with_a_path_of_its_own_the_page_is_all_there(
     programs: Programs, visitor: Visitor, tmp_path: Path, passed_on: str
 ) -> None:
-    """With the path that the proxy has, or without it, as ``--web.route-prefix`` says."""
+    """The node gets the proxy's path or not, as ``--web.route-prefix`` says."""
     nginx = real_program("nginx", "nginx-light")
     port = free_port()
     url = f"http://127.0.0.1:{port}/on/call/"
@@ -194,7 +194,7 @@ def test_behind_a_proxy_with_a_path_of_its_own_the_page_is_all_there(
     expect(page.locator(".row")).to_have_count(1)
     expect(page.locator("#freshness")).to_have_text("Live")
     node.api.post_alerts(alert("two"))
-    expect(page.locator(".row")).to_have_count(2, timeout=TOLD_MS)
+    expect(page.locator(".row")).to_have_count(2, timeout=UPDATED_MS)
     silence(page, "one", "behind")
     for view in ("Silences", "Status"):
         page.get_by_role("link", name=view, exact=True).click()
@@ -208,7 +208,7 @@ def test_behind_a_proxy_with_a_path_of_its_own_the_page_is_all_there(
     page.get_by_role("link", name="Alerts").click()
     expect(page.locator(".totals")).to_be_attached()
     node.api.post_alerts(alert("three"))
-    expect(page.locator(".row")).to_have_count(1, timeout=TOLD_MS)
+    expect(page.locator(".row")).to_have_count(1, timeout=UPDATED_MS)
     assert visitor.hosts == {f"127.0.0.1:{port}"}
 
 
@@ -236,7 +236,7 @@ def test_with_a_password_the_page_works_as_without(
 def test_a_silence_set_at_one_of_three_nodes_shows_at_the_others(
     start_cluster: StartCluster, visitor: Visitor
 ) -> None:
-    """As the pictures of the article have it."""
+    """The views are those that the pictures of the article show."""
     cluster = start_cluster(["amfast"] * 3, CONFIG)
     cluster.post_alert(alert("one"))
     one, other, third = (visitor.open(node.api.base_url) for node in cluster)

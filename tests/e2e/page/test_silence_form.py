@@ -49,7 +49,7 @@ def silences(node: OurAlertmanager) -> list[dict[str, Any]]:
 
 
 def add_silence(node: OurAlertmanager, start: datetime, **more: object) -> str:
-    """Adds one for an hour."""
+    """Add a silence for an hour."""
     times = {"startsAt": start.isoformat(), "endsAt": (start + timedelta(hours=1)).isoformat()}
     matchers = [{"name": "alertname", "value": "DiskFull", "isRegex": False}]
     return node.post_silence({"matchers": matchers, "createdBy": "mara", "comment": "c", **times, **more})
@@ -197,7 +197,7 @@ DURATIONS = {
     ),
     **dict.fromkeys(("1.000h", "1.5.5h", "2h ago", "h", "1 constructor")),
 }
-"""The seconds of each; none where it is refused."""
+"""The seconds of each duration; None where it is refused."""
 
 
 def test_a_duration_is_read_as_a_whole_or_not_at_all(node: OurAlertmanager, page: Page) -> None:

@@ -71,7 +71,7 @@ def test_a_double_tap_expires_one_silence(node: OurAlertmanager, page: Page) -> 
     assert len(expired) == 1
 
 
-def test_who_undoes_a_change_has_the_silence_that_there_was(
+def test_undoing_a_change_restores_the_silence_that_there_was(
     node: OurAlertmanager, page: Page, silence: str
 ) -> None:
     page.goto(f"{node.url}/#/silences/{silence}")
@@ -105,7 +105,7 @@ def test_a_silence_that_has_ended_is_made_again_for_hours(
     expect(page.locator(".silences li")).to_contain_text(re.compile("New disks.*(3h 59m|4h) left"))
 
 
-def test_who_goes_elsewhere_while_a_silence_is_sent_stays_there(
+def test_a_user_who_goes_elsewhere_while_a_silence_is_sent_stays_there(
     node: OurAlertmanager, page: Page, silence: str
 ) -> None:
     page.goto(f"{node.url}/#/silences/{silence}")
@@ -136,7 +136,7 @@ def test_a_silence_that_grows_beyond_its_alerts_warns_and_the_author_is_remember
     expect(page.get_by_label("Your name")).to_have_value("mara")
 
 
-def test_who_leaves_out_their_name_is_taken_to_its_field(node: OurAlertmanager, page: Page) -> None:
+def test_a_user_who_leaves_out_their_name_is_taken_to_its_field(node: OurAlertmanager, page: Page) -> None:
     page.goto(f"{node.url}/#/silences/new?filter=team%3Ddb")
     name, send = page.get_by_label("Your name"), page.get_by_role("button", name="Silence", exact=True)
     for text in ("", "  "):

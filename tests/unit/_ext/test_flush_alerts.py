@@ -1,4 +1,4 @@
-"""The alerts of a flush beside their plain twin: what is told stays what was seen, whatever happens meanwhile."""
+"""The alerts of a flush beside their plain twin: a snapshot stays as it was taken, whatever happens meanwhile."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from amfast.model.labels import make_labels
 from amfast.model.timestamp import NS, ZERO, Time
 from tests.models.flush_alerts import PlainAlerts, encode_json
 from tests.support.alerts import alert, at
-from tests.support.flush_alerts import OneGroup, told
+from tests.support.flush_alerts import OneGroup, flushed_alerts
 from tests.support.virtual import START_NS
 
 SEED = random.randrange(1 << 32)
@@ -64,7 +64,7 @@ def plain(group: OneGroup, now_ns: int) -> PlainAlerts:
 
 
 @pytest.mark.parametrize("count", [0, 1, 2, 3, 40])
-def test_what_is_told_is_what_python_would_tell(count: int) -> None:
+def test_a_snapshot_has_what_the_plain_twin_has(count: int) -> None:
     rng = random.Random(SEED)
     for _ in range(30):
         group = OneGroup(rng.getrandbits(64))
@@ -89,12 +89,12 @@ def test_what_is_told_is_what_python_would_tell(count: int) -> None:
                 right.firing,
                 right.resolved,
             ), SEED
-            said, expected = mine.json(), right.json()
-            while not said.go_on(rng.choice((1, 1000))):
+            actual, expected = mine.json(), right.json()
+            while not actual.go_on(rng.choice((1, 1000))):
                 pass
-            assert said.alerts == expected.alerts, SEED
-            assert said.common_labels == expected.common_labels, SEED
-            assert said.common_annotations == expected.common_annotations, SEED
+            assert actual.alerts == expected.alerts, SEED
+            assert actual.common_labels == expected.common_labels, SEED
+            assert actual.common_annotations == expected.common_annotations, SEED
             assert mine.common() == right.common(), SEED
             made, twins = mine.made(lambda *parts: parts), right.made(lambda *parts: parts)
             while not made.go_on(rng.choice((1, 7))):
@@ -104,7 +104,7 @@ def test_what_is_told_is_what_python_would_tell(count: int) -> None:
             assert made.common_annotations == twins.common_annotations, SEED
 
 
-def test_what_an_earlier_process_was_told_counts_from_a_time_on_and_what_this_one_was_told_always() -> None:
+def test_restored_alerts_count_from_a_time_on_and_those_posted_to_this_process_always() -> None:
     before = OneGroup()
     for number in range(6):
         before.post(alert(i=str(number), ends=9000), now_ns=START_NS + number)
@@ -120,13 +120,13 @@ def test_what_alerts_have_in_common_an_absent_annotation_is_as_good_as_an_empty_
         alert(i="1", annotations={"a": "", "b": "1", "c": ""}),
         alert(i="2", annotations={"b": "1", "c": "2"}),
     )
-    said = told(*alerts).json()
-    assert said.go_on(1 << 20)
-    assert json.loads(said.common_annotations) == {"a": "", "b": "1"}
-    assert json.loads(said.common_labels) == {}
+    actual = flushed_alerts(*alerts).json()
+    assert actual.go_on(1 << 20)
+    assert json.loads(actual.common_annotations) == {"a": "", "b": "1"}
+    assert json.loads(actual.common_labels) == {}
 
 
-def test_what_was_seen_stays_as_it_was_when_it_is_said_anew_or_forgotten() -> None:
+def test_a_snapshot_stays_as_it_was_when_its_alerts_are_posted_anew_or_forgotten() -> None:
     before = alert(i="1", ends=100, annotations={"summary": "before"})
     group = OneGroup()
     group.post(before)
@@ -139,13 +139,13 @@ def test_what_was_seen_stays_as_it_was_when_it_is_said_anew_or_forgotten() -> No
         group.table.watch(SILENCE_ANCHOR, {("other", str(number))}, set())
     (one,) = seen
     assert (one.labels, one.annotations, one.ends_at) == (before.labels, before.annotations, ZERO)
-    said = seen.json()
-    assert said.go_on(1)
-    (written,) = json.loads(b"[" + said.alerts + b"]")
+    actual = seen.json()
+    assert actual.go_on(1)
+    (written,) = json.loads(b"[" + actual.alerts + b"]")
     assert (written["status"], written["annotations"]) == ("firing", {"summary": "before"})
 
 
-def test_texts_are_given_back_when_nobody_tells_them_any_more() -> None:
+def test_texts_are_given_back_when_no_snapshot_holds_them_any_more() -> None:
     group = OneGroup()
     group.post(alert(i="1", ends=100, annotations={"summary": "before"}))
     seen = group.snapshot().alerts()
@@ -179,7 +179,7 @@ def test_only_alerts_with_a_mark_are_asked_about() -> None:
     ]
 
 
-def test_nothing_is_told_before_all_is_looked_at_and_no_more_than_was_looked_for() -> None:
+def test_a_snapshot_gives_no_alerts_before_all_are_read_and_no_more_than_was_asked_for() -> None:
     group = OneGroup()
     group.post(alert(i="1"), alert(i="2"))
     while not group.members.sort(10):
@@ -194,7 +194,7 @@ def test_nothing_is_told_before_all_is_looked_at_and_no_more_than_was_looked_for
             ask(snapshot.alerts())
 
 
-def test_a_group_forgets_what_had_ended_unless_it_was_said_anew_since() -> None:
+def test_a_group_forgets_what_had_ended_unless_it_was_posted_anew_since() -> None:
     group = OneGroup()
     fires, ended, again, anew = (alert(i=str(i), ends=ends) for i, ends in enumerate((50, 5, 5, 5)))
     group.post(fires, ended, again, anew)

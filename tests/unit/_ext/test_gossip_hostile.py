@@ -441,7 +441,7 @@ def test_mutated_streams_do_no_harm(chance):
 
 @pytest.mark.parametrize("packed", [True, False])
 @pytest.mark.parametrize("state", [random.Random(1).randbytes(300_000), bytes(2 * MIB), b"short"])
-def test_a_long_message_is_left_to_who_reads_it_apart(state, packed):
+def test_a_long_message_is_left_to_a_separate_reader(state, packed):
     data = push_pull(1, len(state), entry(), state)
     stream = wrap_stream(data, b"") if packed else data
     reader = StreamReader(b"", apart=True)
@@ -456,7 +456,7 @@ def test_a_long_message_is_left_to_who_reads_it_apart(state, packed):
     assert found[-1].user_state == state
 
 
-def test_a_long_message_that_is_broken_is_refused_by_who_reads_it():
+def test_a_long_message_that_is_broken_is_refused_by_its_reader():
     reader = StreamReader(b"", apart=True)
     assert (
         reader.feed(b"\x09" + encode_body(9, {"Buf": lzw.compress(random.Random(1).randbytes(50_000))}))
@@ -474,7 +474,7 @@ def read_in_pieces(data, piece):
 
 
 SMALL_FIELDS = b"\xa1x\x01" * 60_000
-"""Unknown ones: a name of one letter, and a number."""
+"""Unknown fields, each with a name of one letter and a number."""
 
 
 @pytest.mark.parametrize("kind", [0, 6, 9])

@@ -184,7 +184,7 @@ def test_a_paused_node_refutes_and_nobody_loses_it():
     assert all(core.health_score() == 0 for core in net.cores)
 
 
-def test_who_leaves_is_left_everywhere_and_stays_away():
+def test_a_node_that_leaves_has_left_everywhere_and_stays_away():
     net = settled(4)
     net.cores[3].leave(net.now)
     net.cores[3].leave(net.now)
@@ -269,7 +269,7 @@ def test_relays_keep_a_node_alive_whose_direct_path_is_blocked():
     assert any(kind == 1 for _, _, kind in kinds)
 
 
-def test_relays_answer_that_they_heard_nothing():
+def test_relays_answer_that_they_got_no_ack():
     """With the usual times the answer to a first failed probe comes too late; then the score gives it time."""
     net = settled(4)
     net.stopped.add(3)
@@ -315,16 +315,16 @@ def test_two_nodes_of_one_name_are_a_conflict_and_the_first_stays():
 
 
 def test_each_alive_message_goes_out_a_limited_number_of_times():
-    """Four times per node in a small cluster, whoever it is told to."""
+    """Each node sends it four times in a small cluster, whoever the recipient is."""
     net = Net(3, push_pull_interval_us=3600 * SECOND)
     net.join_all()
     net.run(20 * SECOND)
-    told = [0, 0, 0]
+    sent = [0, 0, 0]
     for _, a, _, packet in net.packets:
         for message in Unpacker(b"").messages(packet):
             if message[0] == 4 and decode_body(4, message[1:])[0]["Node"] == b"node2":
-                told[a] += 1
-    assert told == [4, 4, 4]
+                sent[a] += 1
+    assert sent == [4, 4, 4]
 
 
 def test_push_pulls_come_less_often_in_larger_clusters():

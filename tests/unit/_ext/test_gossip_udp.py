@@ -46,7 +46,7 @@ def ping(seq_no=5, name=b"me", **more):
 
 
 def seq_nos(packets):
-    """Of all acks in some packets."""
+    """The sequence numbers of all acks in some packets."""
     messages = [message for packet in packets for message in Unpacker(b"").messages(packet)]
     return [decode_body(2, message[1:])[0]["SeqNo"] for message in messages if message[0] == 2]
 
@@ -306,7 +306,7 @@ def uvloop_loop():
 
 
 class Handler:
-    """Answers pings, and counts how often it is told to carry on."""
+    """Answers pings, and counts how often it is asked to carry on."""
 
     def __init__(self, core):
         self.core = core

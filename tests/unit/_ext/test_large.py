@@ -38,7 +38,7 @@ def test_no_part_of_it_has_a_large_share() -> None:
 
 
 @pytest.mark.parametrize("size", [10, 1000, 20_000])
-def test_who_goes_through_it_sees_each_key_that_stays_once_while_others_come_and_go(size: int) -> None:
+def test_an_iteration_sees_each_key_that_stays_once_while_others_come_and_go(size: int) -> None:
     large: LargeDict[int, int] = LargeDict()
     for number in range(size):
         large[number] = number

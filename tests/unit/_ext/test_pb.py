@@ -212,7 +212,7 @@ def test_odd_timestamps_are_kept_and_can_be_written_again(
 
 
 HASH = 2**64 - 1
-"""It takes ten bytes."""
+"""This hash takes ten bytes as a varint."""
 
 
 @pytest.mark.parametrize(
@@ -376,6 +376,6 @@ near_times = times | st.sampled_from(
 def test_a_record_is_in_the_state_of_its_silence(
     silence: pb.SilenceFields, when_ns: tuple[int, int, int]
 ) -> None:
-    said = Silence(*silence[:2], *when_ns, *silence[5:9])
-    (record,) = scan_silences(pb.encode_silence(said, 0))
-    assert record.state(NOW_NS) == said.state(NOW_NS)
+    changed = Silence(*silence[:2], *when_ns, *silence[5:9])
+    (record,) = scan_silences(pb.encode_silence(changed, 0))
+    assert record.state(NOW_NS) == changed.state(NOW_NS)

@@ -204,10 +204,10 @@ class Side:
             del self.groups[key]
 
     def reload(self) -> None:
-        while self.closing:  # only those of the groups before are owed anything
+        while self.closing:  # only alerts of the earlier groups have a resolution pending
             self.closing.pop().close()
         self.closing += self.groups.values()
-        owed = {member for members in self.plain_groups.values() for member in members}
+        pending = {member for members in self.plain_groups.values() for member in members}
         self.groups = {}
         self.plain_groups = {}
         self.places.begin(self.rng.choice((["a", "job"], ["job", "a", "\u00e9"], None)))
@@ -216,7 +216,7 @@ class Side:
             start = self.places.sweep(max(start, 0), self.rng.choice((3, 1000)))
             for stored in self.places.take_unplaced():
                 self._place(stored)
-        for alert in [*self.plain.alerts.values(), *(self.latest[member] for member in owed)]:
+        for alert in [*self.plain.alerts.values(), *(self.latest[member] for member in pending)]:
             self._plain_place(alert)
 
     # Comparing

@@ -167,7 +167,7 @@ def state(table: Table) -> list[object]:
 
 
 def test_one_byte_changed_anywhere_in_known_bytes_makes_other_bytes() -> None:
-    """Whoever knows the body says of the changed one what somebody says who has never seen either."""
+    """A table that knows the body stores the changed one as a table does that has never seen either."""
     rng = random.Random(SEED)
     for at in range(len(WHOLE)):
         body = bytearray(WHOLE)

@@ -69,7 +69,7 @@ def test_the_newer_report_wins_but_an_end_that_was_sent_is_kept(
     run_virtual(main)
 
 
-def test_an_end_counts_that_is_heard_after_the_clock_was_set_back() -> None:
+def test_an_end_counts_that_is_received_after_the_clock_was_set_back() -> None:
     async def main(clock: VirtualClock) -> None:
         store = make_store(clock)
         clock.skew_ns = 84 * NS
@@ -95,7 +95,7 @@ def test_a_report_apart_from_the_known_activity_replaces_it() -> None:
 
 
 def test_an_end_that_knows_no_start_leaves_the_known_one() -> None:
-    """As senders say it that give an end only, or the time of the end for both."""
+    """Some senders give an end only, or the time of the end for both."""
 
     async def main(clock: VirtualClock) -> None:
         store = make_store(clock)

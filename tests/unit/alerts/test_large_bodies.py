@@ -178,18 +178,18 @@ def test_a_large_silence_that_is_none_is_refused() -> None:
     assert asyncio.run(main()).status == 400
 
 
-def test_what_follows_from_many_new_alerts_is_done_in_turns_and_then_told_of() -> None:
+def test_what_follows_from_many_new_alerts_is_done_in_turns_and_then_recorded() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, "route: {receiver: d, group_by: [i]}\nreceivers: [{name: d}]")
-        store, told = side.store, []
+        store, recorded = side.store, []
 
-        def tell(alerts: Sequence[tuple[bool, Alert]]) -> None:
-            """Whoever tells of an alert looks for its group."""
+        def record_alerts(alerts: Sequence[tuple[bool, Alert]]) -> None:
+            """Record alerts, and look for their groups as the dispatcher does."""
             groups = {group.labels["i"] for group in side.dispatcher.groups()}
-            told.extend(alert.labels["i"] for _, alert in alerts)
-            assert groups >= set(told)
+            recorded.extend(alert.labels["i"] for _, alert in alerts)
+            assert groups >= set(recorded)
 
-        store.record(tell)
+        store.record(record_alerts)
         longest = [0]
         place = store.place
         store.place = lambda some: (longest.append(len(some)), place(some))  # type: ignore[assignment]
@@ -202,7 +202,7 @@ def test_what_follows_from_many_new_alerts_is_done_in_turns_and_then_told_of() -
         assert store.is_behind, "it waits for the others"
         await store.catch_up()
         assert not store.is_behind
-        assert len(list(side.dispatcher.groups())) == len(told) == 3 * STEP_ITEMS + 1
+        assert len(list(side.dispatcher.groups())) == len(recorded) == 3 * STEP_ITEMS + 1
         assert max(longest) == STEP_ITEMS
         await catching_up
 

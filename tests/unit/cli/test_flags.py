@@ -88,7 +88,7 @@ def test_no_settling_at_all_is_allowed():
     check_options(parse(["--cluster.settle-timeout=0", "--cluster.settle-timeout=0"][:1]))
 
 
-def test_what_has_no_effect_is_told_only_when_asked_for():
+def test_what_has_no_effect_is_warned_of_only_when_asked_for():
     assert parse(["--config.file=x", "--web.config.file="]).without_effect == ()
     assert parse(["--log.silences"]).without_effect == ("--log.silences",)
     assert parse(["--enable-feature=classic-mode,nonsense"]).without_effect == ()

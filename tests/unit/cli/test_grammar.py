@@ -105,7 +105,7 @@ def test_the_version_has_the_lines_that_scripts_look_for():
 
 @pytest.mark.parametrize("name", ["alertmanager", "prometheus-alertmanager"])
 def test_in_packages_the_program_has_the_name_and_version_that_scripts_expect(name, monkeypatch, capsys):
-    """And speaks of no program that is not there."""
+    """The help also names no program that is not there."""
     monkeypatch.setattr(sys, "argv", [f"/usr/bin/{name}"])
     assert program.main(["--version"]) == 0
     assert capsys.readouterr().out.startswith(f"{name}, version {API_VERSION} (branch: ")

@@ -30,9 +30,9 @@ Run = Callable[[Coroutine[Any, Any, None]], None]
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
 SO_ATTACH_FILTER = 26
 LIMIT_S = 20.0
-"""For one request. Longer than any takes that is answered, however busy the machine is."""
+"""The time limit of one request, longer than any answered request takes however busy the machine is."""
 HANGS_S = 300.0
-"""For one test."""
+"""The time limit of one test."""
 
 
 class Receiver:
@@ -41,7 +41,7 @@ class Receiver:
     def __init__(self, *replies: bytes) -> None:
         self.replies = list(replies)
         self.requests: list[tuple[int, bytes]] = []
-        """On which connection, and what."""
+        """Each request, with the number of its connection."""
         self.writers: list[asyncio.StreamWriter] = []
         self.tasks: list[asyncio.Task[Any] | None] = []
         self.ended: list[int] = []
@@ -245,7 +245,7 @@ def test_where_one_kept_connection_gives_no_answer_the_others_are_not_tried(
 
 
 def test_an_idle_connection_is_probed_every_few_seconds(run: Run) -> None:
-    """So a load balancer does not forget it, and one that was forgotten ends before it is needed."""
+    """The probes keep a load balancer from forgetting it, and end a forgotten one before it is needed."""
 
     async def body() -> None:
         receiver = Receiver()

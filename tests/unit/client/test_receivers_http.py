@@ -337,7 +337,7 @@ def test_a_connection_is_used_again_unless_the_server_ends_it(last: bytes) -> No
 
 
 def test_what_comes_unasked_ends_the_connection_and_answers_nothing() -> None:
-    """Or whoever can write into an idle connection would answer the next request."""
+    """Otherwise whoever can write into an idle connection would answer the next request."""
 
     async def twice(client: NetworkClient, url: str) -> Answer:
         await post()(client, url)

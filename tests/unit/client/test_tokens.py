@@ -51,7 +51,7 @@ class Server:
         return Tokens(self.post, self.clock, random.Random(1))
 
 
-def test_who_comes_while_a_token_is_fetched_waits_for_it() -> None:
+def test_a_request_that_comes_while_a_token_is_fetched_waits_for_it() -> None:
     async def scenario(clock: VirtualClock) -> None:
         server = Server(clock, [granted()])
         tokens = server.tokens()
@@ -88,7 +88,7 @@ def test_after_a_failure_the_next_one_tries_and_nobody_asks_at_the_same_time() -
     run_virtual(scenario)
 
 
-def test_who_gives_up_does_not_stop_the_next_one() -> None:
+def test_a_request_that_gives_up_does_not_stop_the_next_one() -> None:
     async def scenario(clock: VirtualClock) -> None:
         tokens = Server(clock, [granted()]).tokens()
         first = asyncio.create_task(tokens.authorization(CONFIG, None))

@@ -133,7 +133,7 @@ def test_peers_resolve_to_all_their_addresses_and_unknown_names_stay():
 
 
 def test_a_first_node_warns_of_no_names_that_the_others_get_when_they_start(caplog):
-    """As in Kubernetes and Compose. A name server that fails is another thing."""
+    """This happens in Kubernetes and Compose. A name server that fails is another matter."""
     caplog.set_level(logging.INFO)
 
     async def broken(_host):
@@ -188,5 +188,5 @@ def test_peers_elsewhere_are_noticed(peers, nonlocal_):
     assert has_nonlocal(peers) is nonlocal_
 
 
-def test_an_unknown_name_is_told_in_words_without_a_number():
+def test_an_unknown_name_is_reported_in_words_without_a_number():
     assert describe(socket.gaierror(-2, "Name or service not known")) == "Name or service not known"

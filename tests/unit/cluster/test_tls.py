@@ -1,4 +1,4 @@
-"""Gossip over TLS without sockets: frames, sessions, and what is said about refusals."""
+"""Gossip over TLS without sockets: frames, sessions, and what is logged of refusals."""
 
 import asyncio
 import contextlib
@@ -290,7 +290,7 @@ def test_versions_that_do_not_meet_are_refused(contexts, authority):
 @pytest.mark.parametrize(
     "data", [b"\x05\x01\x02\x03\x04\x05\x06", b"GET / HTTP/1.1\r\n\r\n", b"\xf4\x04prod\x06\x00"]
 )
-def test_what_is_not_tls_is_told_as_such(contexts, authority, data):
+def test_what_is_not_tls_is_reported_as_such(contexts, authority, data):
     session = Session(contexts(authority).server(), server_side=True)
     with pytest.raises(ssl.SSLError) as caught:
         session.feed(data)
@@ -298,7 +298,7 @@ def test_what_is_not_tls_is_told_as_such(contexts, authority, data):
     assert refusal_of(caught.value).why in ("what the peer sent is not TLS", "bad record type")
 
 
-# What is said about refusals
+# What is logged of refusals
 
 
 class Clock:
@@ -309,19 +309,19 @@ class Clock:
 
 
 @pytest.fixture
-def told():
+def logged():
     """Refusals, their clock and the lines."""
     lines = []
     handler = logging.Handler()
     handler.emit = lines.append
-    log = logging.Logger("test.cluster")  # noqa: LOG001 - one of its own, which no other test hears
+    log = logging.Logger("test.cluster")  # noqa: LOG001 - one of its own, which no other test sees
     log.addHandler(handler)
     clock = Clock()
     return TlsErrors(clock, log), clock, lines
 
 
-def test_a_refusal_is_one_line_with_the_side_the_reason_and_the_address(told):
-    refusals, _, lines = told
+def test_a_refusal_is_one_line_with_the_side_the_reason_and_the_address(logged):
+    refusals, _, lines = logged
     refusals.accepted(TlsError("this node", "certificate has expired"), "127.0.0.1", "127.0.0.1:4711")
     refusals.dialled(TlsError("peer", "unknown ca"), "127.0.0.1:9094")
     assert [(line.levelname, line.getMessage(), line.attrs) for line in lines] == [
@@ -343,8 +343,8 @@ def test_a_refusal_is_one_line_with_the_side_the_reason_and_the_address(told):
     ]
 
 
-def test_a_peer_that_tries_again_and_again_is_told_once_in_five_minutes(told):
-    refusals, clock, lines = told
+def test_a_peer_that_tries_again_and_again_is_logged_once_in_five_minutes(logged):
+    refusals, clock, lines = logged
     for attempt in range(1000):
         refusals.accepted(
             TlsError("this node", "certificate has expired"), "127.0.0.1", f"127.0.0.1:{attempt}"
@@ -353,15 +353,15 @@ def test_a_peer_that_tries_again_and_again_is_told_once_in_five_minutes(told):
     assert [line.attrs.get("repeated") for line in lines] == [None, "299", "299", "299"]
 
 
-def test_another_reason_is_told_at_once(told):
-    refusals, _, lines = told
+def test_another_reason_is_logged_at_once(logged):
+    refusals, _, lines = logged
     for why in ("certificate has expired", "unknown ca", "certificate has expired"):
         refusals.accepted(TlsError("this node", why), "127.0.0.1", "127.0.0.1:4711")
     assert len(lines) == 2
 
 
-def test_many_addresses_do_not_flood_the_log_or_memory(told):
-    refusals, clock, lines = told
+def test_many_addresses_do_not_flood_the_log_or_memory(logged):
+    refusals, clock, lines = logged
     for number in range(5000):
         refusals.accepted(TlsError("this node", "broken TLS"), str(number), f"{number}:1")
     assert len(lines) <= 32

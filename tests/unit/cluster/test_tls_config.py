@@ -1,4 +1,4 @@
-"""The file of --cluster.tls-config: what is taken, what becomes of it, and how errors are told."""
+"""The file of --cluster.tls-config: what is taken, what becomes of it, and how errors are reported."""
 
 import logging
 import ssl
@@ -134,7 +134,7 @@ def test_every_error_has_its_place(load, text, errors):
     assert str(caught.value) == "\n".join(f"tls.yml:{line}" for line in errors.split("\n"))
 
 
-def test_an_unknown_cipher_suite_is_told_with_those_that_are_known(load):
+def test_an_unknown_cipher_suite_is_reported_with_those_that_are_known(load):
     with pytest.raises(
         ConfigError, match="unknown cipher suite 'TLS_RSA_WITH_RC4_128_SHA', known are TLS_AES"
     ):
@@ -197,7 +197,7 @@ def indent(text):
         ),
     ],
 )
-def test_a_certificate_that_cannot_be_used_is_told_with_its_place(tmp_path, authority, spoil, error):
+def test_a_certificate_that_cannot_be_used_is_reported_with_its_place(tmp_path, authority, spoil, error):
     pair = authority.sign("node")
     path = tls_file(tmp_path, "tls", trusted=authority.file, pair=pair)
     spoil(*pair, authority.file)
@@ -205,7 +205,7 @@ def test_a_certificate_that_cannot_be_used_is_told_with_its_place(tmp_path, auth
         Contexts(load_cluster_tls(path), LOG)
 
 
-def test_a_key_of_another_certificate_is_told(tmp_path, authority):
+def test_a_key_of_another_certificate_is_reported(tmp_path, authority):
     (cert, _), (_, other) = authority.sign("one"), authority.sign("two")
     path = tls_file(tmp_path, "tls", trusted=authority.file, pair=(cert, other))
     with pytest.raises(AmfastError, match="key_file: the key is not that of the certificate"):

@@ -21,7 +21,7 @@ PORT = 9094
 
 
 class Wire:
-    """A network without losses; a node that is down neither hears nor answers."""
+    """A network without losses; a node that is down neither receives nor answers."""
 
     def __init__(self, clock):
         self.clock = clock
@@ -526,7 +526,7 @@ def test_the_answer_to_a_push_pull_does_not_reflect_what_came_with_it():
         stream.close()
         families = {family.name: dict(family.samples) for family in node.peer.metrics()}
         joined = families["alertmanager_cluster_peers_joined_total"]
-        assert joined == {(): 2}, "everybody hears of the new member at once, however it came"
+        assert joined == {(): 2}, "everybody learns of the new member at once, however it came"
         assert [member.name for member in reply.nodes] == ["node1"]
         assert decode_full_state(reply.user_state) == [("nfl", b""), ("sil", record("mine"))]
         assert reply.join

@@ -1,4 +1,4 @@
-"""The configuration file: what is taken, what it becomes, and how errors are told."""
+"""The configuration file: what is taken, what it becomes, and how errors are reported."""
 
 from __future__ import annotations
 
@@ -239,7 +239,7 @@ receivers: [{name: r}]
 
 
 @pytest.mark.parametrize(
-    ("body", "said"),
+    ("body", "message"),
     [
         ("group_by: [a, a]", "route.group_by: label 'a' is there twice"),
         ("group_by: [a, '...']", "route.group_by: ... groups by all labels"),
@@ -270,13 +270,13 @@ receivers: [{name: r}]
         ("labels: {'': b}", "route.labels: invalid label name ''"),
     ],
 )
-def test_a_route_that_cannot_be_used_is_refused(body: str, said: str) -> None:
+def test_a_route_that_cannot_be_used_is_refused(body: str, message: str) -> None:
     (line,) = errors(f"route: {{receiver: r, {body}}}\n{RECEIVER}")
-    assert line.split(": ", 1)[1].startswith(said)
+    assert line.split(": ", 1)[1].startswith(message)
 
 
 @pytest.mark.parametrize(
-    ("body", "said"),
+    ("body", "message"),
     [
         ("equal: [a, '']", ":25: inhibit_rules[0].equal: invalid label name ''"),
         ("equal: a", ":25: inhibit_rules[0].equal: expected a list, found a single value"),
@@ -294,9 +294,9 @@ def test_a_route_that_cannot_be_used_is_refused(body: str, said: str) -> None:
         ("target_machers: []", ':18: inhibit_rules[0].target_machers: unknown key, did you mean "target_m'),
     ],
 )
-def test_an_inhibition_rule_that_cannot_be_used_is_refused(body: str, said: str) -> None:
+def test_an_inhibition_rule_that_cannot_be_used_is_refused(body: str, message: str) -> None:
     (line,) = errors(f"route: {{receiver: r}}\n{RECEIVER}inhibit_rules: [{{{body}}}]\n")
-    assert line.startswith(f"am.yml:4{said}")
+    assert line.startswith(f"am.yml:4{message}")
 
 
 def test_all_forms_of_an_inhibition_rule_come_to_the_same() -> None:
@@ -320,7 +320,7 @@ inhibit_rules:
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("", "am.yml:1:1: a configuration needs a route"),
         ("~", "am.yml:1:1: a configuration needs a route"),
@@ -349,9 +349,9 @@ inhibit_rules:
         ),
     ],
 )
-def test_a_file_that_cannot_be_used_is_refused(text: str, said: str) -> None:
+def test_a_file_that_cannot_be_used_is_refused(text: str, message: str) -> None:
     (line,) = errors(text)
-    assert line.startswith(said)
+    assert line.startswith(message)
 
 
 def test_lists_that_say_nothing_are_not_refused_even_where_nothing_is_built() -> None:
@@ -361,7 +361,7 @@ def test_lists_that_say_nothing_are_not_refused_even_where_nothing_is_built() ->
 
 
 @pytest.mark.parametrize(
-    ("body", "said"),
+    ("body", "message"),
     [
         ("", "receivers[0].webhook_configs[0]: set one of url and url_file"),
         ("url: ''", "receivers[0].webhook_configs[0]: set one of url and url_file"),
@@ -389,9 +389,9 @@ def test_lists_that_say_nothing_are_not_refused_even_where_nothing_is_built() ->
         ),
     ],
 )
-def test_a_webhook_that_cannot_be_used_is_refused(body: str, said: str) -> None:
+def test_a_webhook_that_cannot_be_used_is_refused(body: str, message: str) -> None:
     (line,) = errors(f"route: {{receiver: r}}\nreceivers: [{{name: r, webhook_configs: [{{{body}}}]}}]")
-    assert line.split(": ", 1)[1].startswith(said)
+    assert line.split(": ", 1)[1].startswith(message)
 
 
 def test_numbers_and_go_durations_have_the_forms_of_yaml_1_1() -> None:
@@ -534,7 +534,7 @@ def test_a_file_beyond_the_limits_is_refused_before_it_is_read_whole(monkeypatch
     assert errors("#" * (2 << 20)) == ["am.yml:1:1: the file is larger than 1 MiB"]
 
 
-def test_a_file_in_which_everything_is_wrong_is_told_about_quickly_and_in_few_lines() -> None:
+def test_a_file_in_which_everything_is_wrong_is_reported_quickly_and_in_few_lines() -> None:
     lines = errors("\n".join(f"reciever{n}: [x, y]" for n in range(20_000)))
     assert lines[0] == 'am.yml:1:1: reciever0: unknown key, did you mean "receivers"?'
     assert (

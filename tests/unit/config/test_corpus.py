@@ -82,7 +82,7 @@ def test_a_case_is_judged_as_it_should_be_and_a_bad_one_in_one_line(case: Case) 
         (line,) = found.splitlines()
         place, _, text = line.partition(": ")
         assert place.startswith("am.yml:")
-        assert text.startswith(case.said)
+        assert text.startswith(case.error)
         assert "SECRET" not in line
 
 

@@ -13,7 +13,7 @@ TEXT = "# größe\nroute: {receiver: r}\nreceivers:\n- name: r\n"
 
 
 @pytest.mark.parametrize(
-    ("data", "said"),
+    ("data", "message"),
     [
         (TEXT.encode("latin-1"), "1:5: not valid YAML: the byte 0xF6 is not UTF-8, save the file as UTF-8"),
         (TEXT.encode()[:5], "1:5: not valid YAML: the byte 0xC3 is not UTF-8, save the file as UTF-8"),
@@ -33,10 +33,10 @@ TEXT = "# größe\nroute: {receiver: r}\nreceivers:\n- name: r\n"
         ),
     ],
 )
-def test_what_is_wrong_with_a_character_is_told_with_its_place(data: bytes, said: str) -> None:
+def test_what_is_wrong_with_a_character_is_reported_with_its_place(data: bytes, message: str) -> None:
     with pytest.raises(ConfigError) as caught:
         loads(data, "am.yml")
-    assert str(caught.value) == f"am.yml:{said}"
+    assert str(caught.value) == f"am.yml:{message}"
 
 
 @pytest.mark.parametrize("codec", ["utf-8-sig", "utf-16"])
@@ -84,12 +84,12 @@ receivers:
 - name: r
   webhook_configs: [{url: 'https://h/${TOKEN}/x'}]
 """
-    said = "variables are not replaced: write the value itself"
+    message = "variables are not replaced: write the value itself"
     assert loads(text, "am.yml").warnings == (
-        f"am.yml:2:23: global.smtp_auth_password: {said}, or use smtp_auth_password_file",
-        f"am.yml:3:18: global.slack_api_url: {said}, or use slack_api_url_file",
-        f"am.yml:4:19: global.smtp_smarthost: {said}",
-        f"am.yml:8:27: receivers[0].webhook_configs[0].url: {said}, or use url_file",
+        f"am.yml:2:23: global.smtp_auth_password: {message}, or use smtp_auth_password_file",
+        f"am.yml:3:18: global.slack_api_url: {message}, or use slack_api_url_file",
+        f"am.yml:4:19: global.smtp_smarthost: {message}",
+        f"am.yml:8:27: receivers[0].webhook_configs[0].url: {message}, or use url_file",
     )
 
 

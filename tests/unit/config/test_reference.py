@@ -123,7 +123,7 @@ templates: []
 
 
 def test_the_headers_of_a_mail_are_printed_with_those_of_every_mail_if_a_route_names_its_receiver() -> None:
-    """As Alertmanager 0.34 does, which fills them in when it makes the receiver."""
+    """Alertmanager 0.34 fills them in when it makes the receiver."""
     mails = "[{to: t, headers: {subject: s, x-ID: i, X10: a, x9: b}}, {to: u}]"
     config = f"""
 global: {{smtp_smarthost: "h:25", smtp_from: f}}

@@ -1,4 +1,4 @@
-"""Which files of --web.config.file are taken, and what is said of those that are wrong."""
+"""Which files of --web.config.file are taken, and what is reported of those that are wrong."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ IS_ABOUT_HTTP2 = {"a suite that HTTP/2 does not allow", "suites of TLS 1.3 only"
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """With the certificates that the files name."""
+    """A folder with the certificates that the files name."""
     return folder_of(tmp_path_factory.mktemp("web"))
 
 
@@ -42,7 +42,7 @@ def test_a_file_is_taken_that_alertmanager_takes_and_no_other(folder: Path, case
         Settings(str(path), LOG)
 
 
-def said(text: str) -> list[str]:
+def messages(text: str) -> list[str]:
     """Errors or, if there are none, warnings."""
     try:
         warnings = parse_web_config(text.encode(), Path("web.yml"))[1]
@@ -62,8 +62,8 @@ def said(text: str) -> list[str]:
         f"{PAIR}basic_auth_users: {{ops: {HASH}}}\nrate_limit: {{interval: 1s, burst: 3}}\n",
     ],
 )
-def test_of_a_file_that_is_right_nothing_is_said(text: str) -> None:
-    assert said(text) == []
+def test_a_file_that_is_right_gets_no_message(text: str) -> None:
+    assert messages(text) == []
 
 
 @pytest.mark.parametrize(
@@ -99,5 +99,5 @@ def test_of_a_file_that_is_right_nothing_is_said(text: str) -> None:
         ),
     ],
 )
-def test_what_is_wrong_is_said_with_its_place_and_no_secret_told(text: str, line: str) -> None:
-    assert said(text) == [line]
+def test_an_error_is_reported_with_its_place_and_without_a_secret(text: str, line: str) -> None:
+    assert messages(text) == [line]

@@ -1,4 +1,4 @@
-"""Labels counted for who types a matcher, words looked for, and alerts counted by silence, against plain twins."""
+"""Completion of labels, search for words, and counts of alerts by silence, against plain twins."""
 
 from __future__ import annotations
 
@@ -36,8 +36,8 @@ def some_alerts(seed: int, count: int = 300) -> list[Alert]:
     ]
 
 
-def is_said(one: Alert, word: str) -> bool:
-    """What the search promises, in plain words."""
+def has_word(one: Alert, word: str) -> bool:
+    """Whether the search must find a word in an alert."""
     notes = [text for text in one.annotations.values() if not text.startswith("https://")]
     return any(word.lower() in text.lower() for text in (*one.labels.values(), *notes))
 
@@ -55,7 +55,7 @@ def test_words_are_found_in_labels_and_annotations_in_any_case(words: list[str])
         listed = json.loads(b"".join(side.queries.alerts(AlertFilter(words=words))))
         return sorted(one["labels"]["alertname"] for one in listed)
 
-    wanted = [one.labels["alertname"] for one in alerts if all(is_said(one, word) for word in words)]
+    wanted = [one.labels["alertname"] for one in alerts if all(has_word(one, word) for word in words)]
     assert run_virtual(scenario) == sorted(wanted)
 
 
@@ -126,7 +126,7 @@ def test_each_silence_is_shown_with_the_alerts_that_it_matches() -> None:
         return ids, of_all, of_some
 
     ids, of_all, of_some = run_virtual(scenario)
-    for counted, looked_at in ((of_all, alerts), (of_some, [one for one in alerts if is_said(one, "db")])):
+    for counted, looked_at in ((of_all, alerts), (of_some, [one for one in alerts if has_word(one, "db")])):
         assert counted == {
             ids["web"]: sum(one.labels.get("team") == "Web" for one in looked_at),
             ids["later"]: sum(one.labels.get("part") == "db" for one in looked_at),

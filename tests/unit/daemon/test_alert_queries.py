@@ -68,7 +68,7 @@ def test_a_portion_asks_about_few_alerts_though_it_shows_none(
 
 
 def test_alerts_that_are_few_among_many_come_in_few_portions() -> None:
-    """Or what lies between them would be gone through again and again."""
+    """Otherwise the alerts between them would be gone through again and again."""
 
     async def scenario(clock: VirtualClock) -> None:
         side, many = AlertSide(clock), 45_000
@@ -109,7 +109,7 @@ def test_a_portion_holds_few_alerts_with_large_labels(what: str) -> None:
 
 
 def test_alerts_that_have_a_silence_each_are_counted_in_slices() -> None:
-    """Each has a status of its own, which has to be written."""
+    """Each alert has a status of its own, which has to be written."""
 
     async def scenario(clock: VirtualClock) -> None:
         side, now_ns = AlertSide(clock), clock.now_ns()
@@ -168,7 +168,7 @@ def test_groups_are_summed_up_in_slices(monkeypatch: pytest.MonkeyPatch) -> None
 
 
 def test_many_more_alerts_may_come_while_a_summary_is_made(monkeypatch: pytest.MonkeyPatch) -> None:
-    """More than there is room for among those that it looks at. The next one counts them."""
+    """More alerts come than the summary has room for. The next summary counts them."""
 
     async def scenario(clock: VirtualClock) -> None:
         side = AlertSide(clock)
@@ -275,7 +275,7 @@ def test_a_list_that_the_cycle_collector_ends_lets_go_of_the_group_it_was_showin
         groups.append(listing)
         del groups, listing
         gc.collect()
-        await clock.sleep(1000)  # their ends are told
+        await clock.sleep(1000)  # their resolutions are notified
         await side.store.collect_garbage()
         assert side.store.table.held == 0
         await side.dispatcher.stop()
@@ -363,7 +363,7 @@ def test_a_filter_that_is_asked_again_takes_no_alert_for_the_one_that_had_its_ro
 
 @pytest.mark.parametrize("seed", range(10))
 def test_a_list_shows_what_silences_and_rules_say_whatever_came_before(seed: int) -> None:
-    """It asks only about alerts with a pair that somebody asks for."""
+    """A list checks only the alerts with a label pair that a silence or a rule names."""
     rng = random.Random(seed)
     texts = ("1.*", "x.+", "(1|3)", ".*y", "2", "[a-z][.]y")
     rule = "{source_matchers: ['a=~\"x.+\"'], target_matchers: ['b=~\"1.*|.*y\"'], equal: [c]}"

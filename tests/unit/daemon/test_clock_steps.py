@@ -80,7 +80,9 @@ inhibit_rules: [{source_matchers: [s=source], target_matchers: [s=target], equal
 """
 
 
-def test_however_the_clock_steps_the_rules_know_what_fires_once_it_is_right_and_all_was_said_again() -> None:
+def test_however_the_clock_steps_the_rules_know_what_fires_once_it_is_right_and_all_alerts_were_posted_again() -> (
+    None
+):
     """Repeat a failure by setting SEED to the number in its message."""
     rng = random.Random(SEED)
 
@@ -156,14 +158,14 @@ def test_a_silence_that_was_begun_or_ended_by_a_clock_ahead_has_begun_or_ended_o
 
 
 async def fire(life: Life, clock: VirtualClock, for_s: int, *names: str) -> None:
-    """Say these alerts once a minute, as Prometheus does: each ends four minutes later unless it is said again."""
+    """Post these alerts once a minute, as Prometheus does: each ends four minutes later unless it is repeated."""
     for _ in range(for_s // 60):
         life.post(*(alert(i=name, ends=clock.elapsed_s + 240) for name in names))
         await clock.sleep(60)
 
 
 @STEPS
-def test_a_new_alert_is_told_in_time_by_a_node_that_began_with_a_wrong_clock(
+def test_a_new_alert_is_notified_in_time_by_a_node_that_began_with_a_wrong_clock(
     tmp_path: Path, wrong_ns: int
 ) -> None:
     async def main(clock: VirtualClock) -> None:
@@ -178,14 +180,14 @@ def test_a_new_alert_is_told_in_time_by_a_node_that_began_with_a_wrong_clock(
         await fire(again, clock, 600, "1")
         people.news()
         await fire(again, clock, 360, "1", "2")
-        assert [told for _, *told in people.news()] == [["1 2", ""]]
+        assert [names for _, *names in people.news()] == [["1 2", ""]]
         await again.crash()
 
     run_virtual(main)
 
 
 @STEPS
-def test_what_a_peer_tells_is_believed_over_alerts_that_were_saved_by_a_wrong_clock(
+def test_a_peers_log_entry_is_trusted_over_alerts_that_were_saved_by_a_wrong_clock(
     tmp_path: Path, wrong_ns: int
 ) -> None:
     async def main(clock: VirtualClock) -> None:
@@ -259,7 +261,7 @@ def test_nothing_is_forgotten_for_good_while_the_clock_is_years_ahead_for_a_whil
 
 
 @STEPS
-def test_a_notification_is_repeated_in_time_whatever_the_clock_said_when_it_was_sent(wrong_ns: int) -> None:
+def test_a_notification_is_repeated_in_time_whatever_the_clock_showed_when_it_was_sent(wrong_ns: int) -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook)

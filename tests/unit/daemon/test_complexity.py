@@ -54,7 +54,7 @@ def listed(portions: Iterable[bytes]) -> list[int]:
     return sorted(int(one["labels"]["instance"][5:]) for one in json.loads(b"".join(portions)))
 
 
-def test_one_alert_said_in_thousands_of_ways_by_one_body_is_noted_once() -> None:
+def test_one_alert_posted_in_thousands_of_ways_by_one_body_is_noted_once() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock)
         ways = json.dumps(
@@ -128,15 +128,15 @@ def test_values_that_match_no_route_are_placed_without_a_call_of_python(matcher:
     run_virtual(main)
 
 
-def test_inhibition_hears_only_of_alerts_that_match_an_expression_of_its_sources() -> None:
+def test_inhibition_observes_only_alerts_that_match_an_expression_of_its_sources() -> None:
     async def main(clock: VirtualClock) -> None:
         rules = [{"source_matchers": ["instance=~.*-0+7"], "target_matchers": ["alertname=Slow"]}]
         config = {"route": {"receiver": "a"}, "receivers": [{"name": "a"}], "inhibit_rules": rules}
-        side, heard = AlertSide(clock, json.dumps(config)), []
-        side.store.on_news = heard.append
+        side, observed = AlertSide(clock, json.dumps(config)), []
+        side.store.on_news = observed.append
         post(side, range(1000), 100)
-        assert [one.labels["instance"] for one in heard] == ["host-000007"]
-        assert [one.labels async for one in side.store.sources()] == [heard[0].labels]
+        assert [one.labels["instance"] for one in observed] == ["host-000007"]
+        assert [one.labels async for one in side.store.sources()] == [observed[0].labels]
 
     run_virtual(main)
 
@@ -150,7 +150,7 @@ def test_alerts_that_fire_again_are_not_searched_for_one_by_one() -> None:
         await clock.sleep(15)
         assert [len(group) for group in side.dispatcher.sorted_members()] == [
             count
-        ]  # the other has told the end
+        ]  # the other group has notified the resolution
         before = side.store.places.searched
         for first in range(0, count, 100):
             post(side, range(first, first + 100), 1000)
@@ -196,7 +196,7 @@ def memory_of_a_storm(count: int) -> tuple[int, int]:
         for first in range(100, count, 1000):
             post(side, range(first, first + 1000), 5)
         taken = resident_bytes() - before
-        await clock.sleep(400)  # their ends have been told
+        await clock.sleep(400)  # their resolutions have been notified
         assert await side.store.collect_garbage() == count
         held = resident_bytes() - before
         await side.dispatcher.stop()

@@ -79,13 +79,13 @@ templates: ['t/*.tmpl']
 
 
 class Sink:
-    """Takes everything that is posted."""
+    """An HTTP client that accepts everything that is posted."""
 
     def __init__(self) -> None:
         self.posts: list[tuple[str, str]] = []
 
     def check(self, _config: object) -> None:
-        """Everything can be sent."""
+        """Accept all settings."""
 
     async def request(self, _method: str, url: str, *, body: bytes, **_: object) -> Answer:
         self.posts.append((url, body.decode().strip()))
@@ -285,7 +285,7 @@ def test_route_labels_that_cannot_be_rendered_are_left_out_and_logged(
     assert "can't evaluate field Nothing in type *template.Data" in errors[2]
 
 
-def test_texts_that_can_never_be_rendered_are_told_when_the_configuration_is_read(
+def test_texts_that_can_never_be_rendered_are_logged_when_the_configuration_is_read(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     async def main(clock: VirtualClock) -> None:
@@ -368,7 +368,7 @@ STEPS = [
     *(f"store.{name}" for name in ("sources", "place_all")),
     *(f"dispatcher.{name}" for name in ("halt", "begin", "place", "succeed", "let_go", "record_all", "run")),
 ]
-"""All that a reload asks of others, in this order."""
+"""The steps of a reload that call other parts, in their order."""
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["at_once", "after_its_work"])
@@ -381,8 +381,8 @@ def test_a_reload_that_fails_at_any_step_leaves_the_old_configuration_in_force(
     async def main(clock: VirtualClock) -> None:
         node = Node(clock)
         await node.reload(old)
-        told, ending = (alert(ends=600, a=a, s="x") for a in ("told", "ending"))
-        post(node.store, told, ending)
+        notified, ending = (alert(ends=600, a=a, s="x") for a in ("told", "ending"))
+        post(node.store, notified, ending)
         await clock.sleep(6)
         assert sorted(node.http.taken()) == [("http://h/old", f'"firing {a}"') for a in ("ending", "told")]
         post(node.store, replace(ending, ends_at=at(6)), alert(starts=6, ends=600, a="waiting", s="x"))
@@ -415,7 +415,7 @@ def test_a_reload_that_fails_at_any_step_leaves_the_old_configuration_in_force(
         ]
         await node.reload(new)
         assert node.value("config_last_reload_successful") == 1
-        post(node.store, replace(told, ends_at=at(30)))
+        post(node.store, replace(notified, ends_at=at(30)))
         await clock.sleep(20)
         assert sorted(node.http.taken()) == [
             ("http://h/new", '"firing muted"'),
@@ -599,7 +599,7 @@ def test_the_time_after_which_alerts_end_is_that_of_the_configuration_in_force()
     run_virtual(main)
 
 
-def test_intervals_that_do_not_go_together_are_told(caplog: pytest.LogCaptureFixture) -> None:
+def test_intervals_that_do_not_go_together_are_warned_of(caplog: pytest.LogCaptureFixture) -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock)
         await node.reload(ROUTE)

@@ -66,17 +66,17 @@ def rank_in(alert: dict[str, Any]) -> int:
 
 def twin_of_group(group: dict[str, Any]) -> dict[str, Any]:
     alerts = group["alerts"]
-    telling = [one for one in alerts if state_of(one) == "active"] or alerts
+    deciding = [one for one in alerts if state_of(one) == "active"] or alerts
     common = shared([one["labels"] for one in alerts]), shared([one["annotations"] for one in alerts])
-    rank = max(map(rank_in, telling))
-    worst = [one for one in telling if rank_in(one) == rank]
+    rank = max(map(rank_in, deciding))
+    worst = [one for one in deciding if rank_in(one) == rank]
     oldest = min(one["startsAt"] for one in worst)
     return {
         "labels": group["labels"],
         "receiver": group["receiver"],
         "alerts": counts(map(state_of, alerts)),
         "rank": rank,
-        "startsAt": min(one["startsAt"] for one in telling),
+        "startsAt": min(one["startsAt"] for one in deciding),
         "commonLabels": common[0],
         "commonAnnotations": common[1],
         "oldest": [
@@ -218,7 +218,7 @@ def test_the_summary_is_right_while_alerts_come_and_go_groups_are_flushed_and_th
         seen: set[int] = set()
         for _ in range(60):
             now_s = clock.elapsed_s + clock.skew_ns / NS
-            said = [
+            posted = [
                 alert(
                     alertname=rng.choice("xyz"),
                     instance=rng.choice("1234"),
@@ -229,8 +229,8 @@ def test_the_summary_is_right_while_alerts_come_and_go_groups_are_flushed_and_th
                 )
                 for _ in range(rng.randint(0, 4))
             ]
-            if said:
-                post(side.store, *said)
+            if posted:
+                post(side.store, *posted)
             if rng.random() < 0.1:
                 now_ns, specs = clock.now_ns(), (MatcherSpec(0, "instance", rng.choice("1234")),)
                 begins, lasts = rng.choice((0, 5)), rng.choice((5, 40))
@@ -272,7 +272,7 @@ def test_what_open_pages_with_different_filters_share_says_what_each_would_find(
         await side.dispatcher.run()
         totals = set()
         for step in range(40):
-            said = [
+            posted = [
                 alert(
                     alertname=rng.choice("xyz"),
                     pod=f"pod-{step % 30}{rng.randrange(9)}",  # rows get other labels all the time
@@ -282,8 +282,8 @@ def test_what_open_pages_with_different_filters_share_says_what_each_would_find(
                 )
                 for _ in range(rng.randint(0, 6))
             ]
-            if said:
-                post(side.store, *said)
+            if posted:
+                post(side.store, *posted)
             if rng.random() < 0.2:
                 now_ns, specs = clock.now_ns(), (MatcherSpec(1, "pod", f".*{rng.randrange(9)}"),)
                 times = now_ns, now_ns + rng.choice((5, 40)) * NS
@@ -322,7 +322,7 @@ def test_an_alert_that_fires_again_as_the_clock_was_set_back_counts_only_where_i
     run_virtual(scenario)
 
 
-def test_all_who_ask_for_the_same_page_get_one_answer_until_something_changes() -> None:
+def test_all_clients_of_the_same_page_get_one_answer_until_something_changes() -> None:
     async def scenario(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         await side.dispatcher.run()
@@ -356,7 +356,7 @@ def test_all_who_ask_for_the_same_page_get_one_answer_until_something_changes() 
     run_virtual(scenario)
 
 
-def test_all_who_were_told_of_a_change_get_one_answer_though_more_changes_meanwhile() -> None:
+def test_all_clients_that_learn_of_a_change_get_one_answer_though_more_changes_meanwhile() -> None:
     async def scenario(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         await side.dispatcher.run()
@@ -373,14 +373,12 @@ def test_all_who_were_told_of_a_change_get_one_answer_though_more_changes_meanwh
             assert (newer := await ask(is_live=False)) != first
             assert await ask() == newer
         await clock.sleep(60)
-        assert await ask() != newer, "nobody seems to be told any more"
+        assert await ask() != newer, "nobody seems to learn of changes any more"
 
     run_virtual(scenario)
 
 
-def test_an_answer_that_takes_long_is_made_once_for_all_who_wait_and_again_for_who_comes_after_a_change() -> (
-    None
-):
+def test_a_slow_answer_is_made_once_for_all_waiting_clients_and_again_after_a_change() -> None:
     async def scenario(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         await side.dispatcher.run()
@@ -403,7 +401,7 @@ def test_an_answer_that_takes_long_is_made_once_for_all_who_wait_and_again_for_w
     run_virtual(scenario)
 
 
-def test_who_gives_up_waiting_for_an_answer_leaves_it_to_the_next() -> None:
+def test_a_client_that_gives_up_leaves_the_answer_to_the_next() -> None:
     async def scenario(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         await side.dispatcher.run()

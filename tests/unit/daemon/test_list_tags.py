@@ -114,7 +114,7 @@ def test_a_list_that_others_are_sent_again_for_keeps_its_tag() -> None:
 
 
 def test_a_silence_that_came_and_went_while_a_list_was_written_changes_its_tag() -> None:
-    """The list may show it in one part and not in another."""
+    """The list may show the silence in one part and not in another."""
 
     async def scenario(clock: VirtualClock) -> None:
         side = AlertSide(clock)

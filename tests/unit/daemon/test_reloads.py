@@ -33,19 +33,22 @@ STEPS = 60
 WAITS_S = (0, 5, 20)
 INTERVALS_S = (10, 30, 60)
 REPEAT_S = 60
-"""After so long, whoever posts alerts says them again."""
+"""The sender repeats its alerts after this time."""
 ANSWER_S = 1.0
-"""How long what is being sent may go on when a configuration comes to its end."""
-TOLD_S = REPEAT_S + max(WAITS_S) + 2 * max(INTERVALS_S) + ANSWER_S
-"""When all works again: until it is heard of, its group is due, and a flush that hangs has been given up."""
+"""How long an attempt may go on when its configuration is replaced."""
+NOTIFIED_S = REPEAT_S + max(WAITS_S) + 2 * max(INTERVALS_S) + ANSWER_S
+"""The longest wait for a notification once all works again.
+
+The alert is repeated, its group becomes due, and a flush that hangs is given up.
+"""
 MENDED_S = ANSWER_S + 0.5
-"""From a reload on, for what was tried before and did not work."""
+"""After a reload, a notification that has failed before is delivered within this time."""
 MATCHERS = ("", 'x="a"', 'x=~"a|b"', 'y="a"', 'x!="a"')
 ALERTS = {f"{x}{y}{i}": {"x": x, "y": y} for x in "abc" for y in "ab" for i in "12"}
 
 
 class Configuration:
-    """A configuration by chance, which changes by chance."""
+    """A random configuration, which changes at random."""
 
     def __init__(self, rng: random.Random) -> None:
         self._rng = rng
@@ -94,7 +97,7 @@ class Configuration:
 
 
 class Receivers(People):
-    """Three receivers that work, are slow, refuse, fail or hang, and what they were told."""
+    """Three receivers that work, are slow, refuse, fail or hang, and what they were notified of."""
 
     def __init__(self, clock: VirtualClock, rng: random.Random) -> None:
         super().__init__(clock)
@@ -103,16 +106,16 @@ class Receivers(People):
         self.accounts = Accounts()
         self.wrong: list[str] = []
         self.versions: set[int] = {0}
-        """Of the configurations that may speak now."""
+        """The versions of the configurations that may notify now."""
         self.twins: set[Group] = set()
-        """Groups of two routes, which both tell of them, as in Alertmanager."""
+        """The groups that two routes share. Both routes notify them, as in Alertmanager."""
 
     async def request(self, _method: str, url: str, *, body: bytes, **_options: object) -> Answer:
-        told = json.loads(body)
-        receiver, version = told["receiver"], int(url.rpartition("/")[2])
-        group = receiver, told["groupKey"]
+        message = json.loads(body)
+        receiver, version = message["receiver"], int(url.rpartition("/")[2])
+        group = receiver, message["groupKey"]
         firing, resolved = (
-            [one["labels"]["i"] for one in told["alerts"] if one["status"] == status]
+            [one["labels"]["i"] for one in message["alerts"] if one["status"] == status]
             for status in ("firing", "resolved")
         )
         what = f"{self._clock.elapsed_s}: {group} of {version}, firing {firing}, resolved {resolved}"
@@ -131,12 +134,12 @@ class Receivers(People):
                 return Answer(400, b"", {})
             case _:
                 await self._clock.sleep(self._rng.choice((0, 0.01)))
-        self.accounts.tell(group, firing, resolved)
+        self.accounts.record(group, firing, resolved)
         return Answer(200, b"", {})
 
 
 class World:
-    """One node after the other, who posts alerts to them, and who changes their configuration."""
+    """One node after the other, the sender of their alerts, and the changes of their configuration."""
 
     def __init__(self, seed: int, clock: VirtualClock, folder: Path) -> None:
         self.rng = random.Random(seed)
@@ -145,9 +148,9 @@ class World:
         self.config = Configuration(self.rng)
         self.receivers = Receivers(clock, self.rng)
         self.firing: dict[str, float] = {}
-        """Since when each fires."""
+        """Since when each alert fires."""
         self.ended: dict[str, tuple[float, float]] = {}
-        """From when to when others did."""
+        """From when to when each resolved alert fired."""
         self.life = Life(folder, self.receivers, clock, self.config.text())
         self.reloading: set[asyncio.Task[None]] = set()
         self.gone: list[weakref.ref[object]] = []
@@ -216,7 +219,7 @@ class World:
             await asyncio.wait(self.reloading)
 
     def look(self) -> None:
-        """See which configuration is in force, and whom it tells of what."""
+        """See which configuration is in force, and to which groups it routes the alerts."""
         assert self.life._running is not None
         config = self.life._running.config
         if config is not self.in_force:
@@ -264,17 +267,17 @@ class World:
             await act()
             await self.clock.sleep(self.rng.choice((0, 0.1, 1, 5, 20)))
         if self.rng.random() < 0.5:
-            await self.clock.sleep(TOLD_S)
+            await self.clock.sleep(NOTIFIED_S)
             self.receivers.moods = dict.fromkeys(self.receivers.moods, "works")
             reloading = asyncio.create_task(self.reload())
             await self.clock.sleep(MENDED_S)
             assert reloading.done()
         else:
             self.receivers.moods = dict.fromkeys(self.receivers.moods, "works")
-            await self.clock.sleep(TOLD_S)
+            await self.clock.sleep(NOTIFIED_S)
         repeating.cancel()
         assert self.receivers.wrong == []
-        assert self.receivers.accounts.untold(self.firing, self.routed()) == set()
+        assert self.receivers.accounts.missing(self.firing, self.routed()) == set()
         assert [ref() for ref in self.gone if ref() is not None] == []
         await self.life.stop()
 
@@ -289,7 +292,7 @@ def _group(route: Route, name: str) -> Group:
 
 @contextmanager
 def without_collector() -> Iterator[None]:
-    """What is left in a circle of references stays."""
+    """Turn off the cycle collector, so that whatever is left in a cycle of references stays."""
     gc.disable()
     try:
         yield
@@ -298,7 +301,7 @@ def without_collector() -> Iterator[None]:
 
 
 @pytest.mark.parametrize("seed", range(RUNS))
-def test_whatever_happens_everybody_is_told_once_by_the_configuration_in_force(
+def test_whatever_happens_everybody_is_notified_once_by_the_configuration_in_force(
     seed: int, tmp_path: Path
 ) -> None:
     with without_collector():

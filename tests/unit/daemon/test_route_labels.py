@@ -38,7 +38,7 @@ def owner_in(portions: Iterator[bytes]) -> tuple[str, int]:
 
 
 def end_of(steps: Generator[None, None, bytes]) -> bytes:
-    """What steps come to."""
+    """Run steps to their end, and give their result."""
     try:
         while True:
             next(steps)

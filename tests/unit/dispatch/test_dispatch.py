@@ -37,7 +37,7 @@ def route(
 
 
 class Recorder:
-    """A pipeline that notes every flush and can be told to fail or to take its time."""
+    """A pipeline that notes every flush and can be set to fail or to take its time."""
 
     has_receivers = True
 
@@ -112,7 +112,7 @@ TREE = build_routes(
         ({"team": "x"}, ["root"]),
     ],
 )
-def test_an_alert_takes_the_deepest_match_and_goes_on_only_where_it_is_told(
+def test_an_alert_takes_the_deepest_match_and_goes_on_only_with_continue(
     labels: dict[str, str], receivers: list[str]
 ) -> None:
     assert [found.options.receiver for found in TREE.match(labels)] == receivers
@@ -181,7 +181,7 @@ def test_a_group_is_flushed_after_its_wait_and_then_at_every_interval() -> None:
     run_virtual(main)
 
 
-def test_who_is_flushed_a_little_early_is_flushed_once() -> None:
+def test_a_group_that_is_flushed_a_little_early_is_flushed_once() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         put(alert(team="t", i="1"))
@@ -280,7 +280,7 @@ def test_a_few_large_groups_are_let_go_while_other_things_go_on(monkeypatch: pyt
     run_virtual(main)
 
 
-def test_a_resolved_alert_is_told_once_and_the_empty_group_goes() -> None:
+def test_a_resolved_alert_is_notified_once_and_the_empty_group_goes() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         put(alert(team="t", i="1", ends=10))
@@ -310,7 +310,7 @@ def test_a_failed_flush_keeps_the_resolved_alert_for_the_next_one() -> None:
     run_virtual(main)
 
 
-def test_an_alert_that_fires_again_while_its_end_is_told_stays() -> None:
+def test_an_alert_that_fires_again_while_its_resolution_is_notified_stays() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         recorder.takes_s = 4
@@ -326,13 +326,13 @@ def test_an_alert_that_fires_again_while_its_end_is_told_stays() -> None:
 
 def test_a_flush_that_looks_again_sees_what_has_come_and_gone_meanwhile() -> None:
     async def main(clock: VirtualClock) -> None:
-        _, recorder, hear = await build(clock)
+        _, recorder, put = await build(clock)
         recorder.takes_s, recorder.looks_again = 8, True
-        hear(alert(team="x", i="1"))
-        hear(alert(team="x", i="2"))
+        put(alert(team="x", i="1"))
+        put(alert(team="x", i="2"))
         await clock.sleep(10)
-        hear(alert(team="x", i="2", ends=10))
-        hear(alert(team="x", i="3", starts=10))
+        put(alert(team="x", i="2", ends=10))
+        put(alert(team="x", i="3", starts=10))
         await clock.sleep(5)
         assert recorder.flushes == [(5, ["1", "2"], [False, False])]
         assert recorder.renewed == [(13, ["1", "2", "3"], [False, True, False])]
@@ -459,7 +459,7 @@ def test_nothing_is_flushed_before_the_start_delay_is_over() -> None:
     run_virtual(main)
 
 
-def test_a_start_delay_changes_when_a_group_is_flushed_first_but_not_its_beat() -> None:
+def test_a_start_delay_changes_when_a_group_is_flushed_first_but_not_its_phase() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock, not_before_us=clock.us_at(12))
         put(alert(team="t", i="1"))
@@ -470,7 +470,9 @@ def test_a_start_delay_changes_when_a_group_is_flushed_first_but_not_its_beat() 
     run_virtual(main)
 
 
-def test_what_came_due_before_the_start_is_flushed_at_once_and_then_in_the_beat_of_the_life_before() -> None:
+def test_a_flush_that_came_due_before_the_start_is_made_at_once_and_then_keeps_the_phase_of_the_last_process() -> (
+    None
+):
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         put(alert(team="t", i="1"))
@@ -498,7 +500,7 @@ def test_a_timer_that_a_wrong_clock_saved_holds_a_group_up_no_longer_than_a_wait
     run_virtual(main)
 
 
-def test_a_flush_that_is_under_way_is_made_again_in_the_next_life_in_the_same_beat() -> None:
+def test_a_flush_that_is_under_way_is_made_again_by_the_next_process_in_the_same_phase() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         recorder.takes_s = 8
@@ -513,7 +515,7 @@ def test_a_flush_that_is_under_way_is_made_again_in_the_next_life_in_the_same_be
     run_virtual(main)
 
 
-def test_who_told_at_the_same_moment_as_another_node_takes_up_the_beat_of_that_turn() -> None:
+def test_a_group_that_collides_with_another_node_moves_to_another_phase() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         met: set[str] = {'{}:{team="t"}'}
@@ -532,7 +534,7 @@ def test_who_told_at_the_same_moment_as_another_node_takes_up_the_beat_of_that_t
     run_virtual(main)
 
 
-def test_groups_that_keep_the_beat_of_one_that_met_another_node_take_up_another_with_it() -> None:
+def test_groups_in_phase_with_one_that_has_collided_move_with_it() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         collided_us = [0]
@@ -543,7 +545,7 @@ def test_groups_that_keep_the_beat_of_one_that_met_another_node_take_up_another_
         await clock.sleep(8)
         put(alert(team="c", i="1"))
         await clock.sleep(1)
-        collided_us[0] = clock.us_at(8.2)  # as its turn comes three seconds after a flush
+        collided_us[0] = clock.us_at(8.2)  # as its peer wait ends three seconds after a flush
         await clock.sleep(80)
         times: dict[str, list[float]] = {"a": [], "b": [], "c": []}
         for flush in recorder.whole:

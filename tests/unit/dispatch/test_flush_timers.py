@@ -118,12 +118,12 @@ def test_there_is_one_timer_however_often_due_comes_before_all_others(
     run_virtual(main)
 
 
-def test_who_fails_is_called_again_later_and_holds_up_nobody() -> None:
+def test_a_call_that_fails_is_made_again_later_and_holds_up_no_other() -> None:
     async def main(clock: VirtualClock) -> None:
-        asyncio.get_running_loop().set_exception_handler(lambda _loop, context: heard.append(context))
+        asyncio.get_running_loop().set_exception_handler(lambda _loop, context: errors.append(context))
         flush_timers = FlushTimers(clock, FEW)
         called: list[tuple[str, float]] = []
-        heard: list[object] = []
+        errors: list[object] = []
 
         def call(name: str, fails: int) -> None:
             called.append((name, clock.monotonic_us() / 1e6 - start_s))
@@ -135,13 +135,13 @@ def test_who_fails_is_called_again_later_and_holds_up_nobody() -> None:
             flush_timers.put(clock.monotonic_us() + 1_000_000, Due(partial(call, name, fails)))
         await clock.sleep(30)
         assert called == [("failing", 1), ("next", 1), ("failing", 11)]
-        assert len(heard) == 1
+        assert len(errors) == 1
 
     run_virtual(main)
 
 
 def test_thousands_of_cancelled_timers_are_let_go_some_at_a_turn() -> None:
-    """Each may be the last to refer to a group that has ended."""
+    """Each timer may be the last to refer to a group that has ended."""
 
     async def main(clock: VirtualClock) -> None:
         flush_timers, gone = FlushTimers(clock, FEW), []

@@ -14,7 +14,7 @@ BYTES_MAX = 850
 
 
 def test_a_group_takes_less_than_a_kilobyte() -> None:
-    """There may be tens of thousands, many of them with a single alert."""
+    """There may be tens of thousands of groups, many of them with a single alert."""
 
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)

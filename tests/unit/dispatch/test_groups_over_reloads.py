@@ -29,7 +29,7 @@ async def rounds(work: Coroutine[Any, Any, None]) -> int:
 
 
 class Reloaded:
-    """A dispatcher whose configuration is replaced, as ``Running`` does it."""
+    """A dispatcher whose configuration is replaced, as ``Coordinator`` does it."""
 
     def __init__(self, clock: VirtualClock) -> None:
         self.clock = clock
@@ -38,7 +38,7 @@ class Reloaded:
         self.dispatcher: Dispatcher | None = None
 
     async def load(self, *children: RouteConfig, slices_s: float = 0.0, **fields: object) -> None:
-        """``slices_s`` is how long it takes to find the places of what is stored."""
+        """Put a configuration in force. ``slices_s`` is how long it takes to group the stored alerts."""
         before = {"group_by": ("team",), "group_wait_ns": 5 * SECOND_NS, "group_interval_ns": 20 * SECOND_NS}
         root = build_routes(route("r", "", *children, **{**before, **fields}))
         old = self.dispatcher
@@ -125,8 +125,8 @@ def test_what_is_answered_soon_is_sent_to_its_end_before_a_reload_and_not_made_a
     run_virtual(main)
 
 
-def test_what_waits_for_its_turn_is_left_to_the_new_configuration_at_once() -> None:
-    """In a last moment it could begin to send, and would be cut off before it hears that somebody has been told."""
+def test_a_flush_in_its_peer_wait_is_left_to_the_new_configuration_at_once() -> None:
+    """The flush could begin an attempt at the last moment, and would be cut off before the answer arrives."""
 
     async def main(clock: VirtualClock) -> None:
         node = Reloaded(clock)
@@ -155,7 +155,7 @@ def test_what_is_not_answered_is_cut_off_by_a_reload_and_made_again_by_the_new_c
         await node.load()
         node.recorder.takes_s = 0
         await clock.sleep(30)
-        assert node.recorder.times == [5, 7, 25], "a second was left to the first; the beat stays"
+        assert node.recorder.times == [5, 7, 25], "a second was left to the first; the phase stays"
         assert node.recorder.ended == [7, 25]
         await node.dispatcher.stop()
 
@@ -179,7 +179,7 @@ def test_a_group_that_a_time_interval_mutes_is_shown_so_after_a_reload_that_keep
     run_virtual(main)
 
 
-def test_what_begins_while_a_configuration_comes_to_its_end_is_told_once_by_the_next() -> None:
+def test_an_alert_that_begins_while_a_configuration_is_replaced_is_notified_once_by_the_next() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Reloaded(clock)
         await node.load()
@@ -214,7 +214,7 @@ def test_what_failed_is_tried_at_once_after_a_reload_which_may_have_mended_it() 
     run_virtual(main)
 
 
-def test_reloads_one_after_the_other_do_not_begin_the_wait_for_ones_turn_anew() -> None:
+def test_reloads_one_after_the_other_do_not_begin_the_peer_wait_anew() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Reloaded(clock)
         await node.load()
@@ -246,7 +246,7 @@ def test_routes_with_the_same_matchers_are_not_taken_for_one_another_in_a_reload
     run_virtual(main)
 
 
-def test_an_end_that_is_still_to_be_told_is_not_lost_in_a_reload() -> None:
+def test_a_resolution_that_is_not_notified_yet_is_not_lost_in_a_reload() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Reloaded(clock)
         await node.load()
@@ -267,7 +267,7 @@ def test_an_end_that_is_still_to_be_told_is_not_lost_in_a_reload() -> None:
     run_virtual(main)
 
 
-def test_an_end_is_not_lost_where_telling_it_fails_in_the_middle_of_a_reload() -> None:
+def test_a_resolution_is_not_lost_if_its_notification_fails_in_the_middle_of_a_reload() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Reloaded(clock)
         await node.load()

@@ -66,7 +66,7 @@ def test_groups_that_have_ended_are_let_go_though_nobody_lists_groups() -> None:
     run_virtual(main)
 
 
-def test_who_goes_through_the_groups_sees_each_that_stays_once_while_others_come_and_go() -> None:
+def test_an_iteration_over_the_groups_sees_each_that_stays_once_while_others_come_and_go() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         await side.dispatcher.run()
@@ -86,7 +86,7 @@ def test_who_goes_through_the_groups_sees_each_that_stays_once_while_others_come
 
 
 @pytest.mark.parametrize("is_reload", [False, True])
-def test_flushes_that_hang_are_cut_off_a_few_at_a_time_the_last_in_line_first(is_reload: bool) -> None:
+def test_flushes_that_hang_are_cut_off_a_few_at_a_time_the_latest_first(is_reload: bool) -> None:
     async def main(clock: VirtualClock) -> None:
         side, receiver = await hanging(clock)
         assert await most_in_a_turn(receiver.cut_off, side.dispatcher.halt(is_reload=is_reload)) <= FEW
@@ -124,7 +124,7 @@ def test_new_alerts_that_a_rule_concerns_are_counted_many_in_a_slice(monkeypatch
     run_virtual(main)
 
 
-def test_the_history_hears_of_thousands_of_ends_in_slices() -> None:
+def test_the_history_records_thousands_of_resolutions_in_slices() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock)
         post(side.store, *[alert(team=str(number), ends=1.0) for number in range(10_000)])

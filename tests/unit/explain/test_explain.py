@@ -27,11 +27,11 @@ RACK = {"alertname": "RackDown", "rack": "7"}
 
 
 def started(route: str = "", nodes: int = 1, **promises: float) -> Nodes:
-    """Nodes for which it is 08:00:30, with more in their root route."""
+    """Start nodes whose clock shows 08:00:30, with more keys in their root route."""
     return Nodes(CONFIG.format(route=route), nodes, "page log", **promises)
 
 
-def said(nodes: Nodes, instance: str = "a", node: int = 0) -> list[str]:
+def explained(nodes: Nodes, instance: str = "a", node: int = 0) -> list[str]:
     """The sentences of one host's alert, without the date."""
     _total, (alert,) = nodes.explain('alertname="HostDown"', f'instance="{instance}"', node=node)
     return without_date(alert["sentences"])
@@ -41,22 +41,22 @@ def without_date(sentences: Sequence[str]) -> list[str]:
     return [sentence.replace("2027-01-15T", "") for sentence in sentences]
 
 
-# What was told, and will be
+# Past and coming notifications
 
 
-def test_a_group_waits_for_others_before_it_is_told_first():
+def test_a_group_waits_for_other_alerts_before_its_first_notification():
     with started() as nodes:
         nodes.post(HOST_A)
-        assert said(nodes) == ["Nobody has been notified yet: the group waits until 08:01:00Z."]
+        assert explained(nodes) == ["Nobody has been notified yet: the group waits until 08:01:00Z."]
 
 
-def test_what_was_told_is_repeated_by_the_first_flush_after_the_interval():
+def test_a_notification_is_repeated_by_the_first_flush_after_the_interval():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
-        assert said(nodes) == ["webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z."]
+        assert explained(nodes) == ["webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z."]
         nodes.pass_s(5 * 3600)
-        assert said(nodes) == ["webhook[0] was notified at 12:06:00Z; this repeats at 16:11:00Z."]
+        assert explained(nodes) == ["webhook[0] was notified at 12:06:00Z; this repeats at 16:11:00Z."]
 
 
 def test_a_repeat_that_a_flush_may_just_miss_has_both_times():
@@ -64,43 +64,43 @@ def test_a_repeat_that_a_flush_may_just_miss_has_both_times():
         nodes.receivers["page"].mode = "late"  # but by nothing, so that it answers within milliseconds
         nodes.post(HOST_A)
         nodes.pass_s(60)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "webhook[0] was notified at 08:01:00Z; this repeats at 12:01:00Z or 12:06:00Z."
         ]
 
 
-def test_who_joins_a_group_waits_for_its_next_flush_and_has_the_others_told_again():
+def test_an_alert_that_joins_a_group_waits_for_its_next_flush_which_notifies_the_others_again():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.post(HOST_B)
-        assert said(nodes, "b") == [
+        assert explained(nodes, "b") == [
             "Nobody has been notified yet: changes of the group are sent every 5m, next at 08:06:00Z."
         ]
-        assert said(nodes, "a") == [
+        assert explained(nodes, "a") == [
             "webhook[0] was notified at 08:01:00Z, and is again at 08:06:00Z, as the group has changed."
         ]
 
 
-def test_the_end_of_an_alert_is_told_with_the_next_flush():
+def test_a_resolution_is_notified_with_the_next_flush():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.post(HOST_A, ends_in_s=0)
-        assert said(nodes) == ["Ended at 08:01:30Z; webhook[0] is notified at 08:06:00Z."]
+        assert explained(nodes) == ["Ended at 08:01:30Z; webhook[0] is notified at 08:06:00Z."]
         nodes.pass_s(300)
-        assert said(nodes) == ["Ended at 08:01:30Z; webhook[0] was notified at 08:06:00Z."]
+        assert explained(nodes) == ["Ended at 08:01:30Z; webhook[0] was notified at 08:06:00Z."]
 
 
-def test_what_is_over_before_anybody_was_told_is_never_told():
+def test_an_alert_that_resolves_before_its_first_notification_is_never_notified():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(10)
         nodes.post(HOST_A, ends_in_s=0)
-        assert said(nodes) == ["Ended at 08:00:40Z; webhook[0] was never notified of it."]
+        assert explained(nodes) == ["Ended at 08:00:40Z; webhook[0] was never notified of it."]
 
 
-def test_of_an_end_that_the_log_no_longer_names_nothing_is_left_to_tell():
+def test_a_resolution_that_the_log_no_longer_names_has_no_notification_to_come():
     with started() as nodes:
         nodes.post(HOST_A, HOST_B)
         nodes.pass_s(60)
@@ -108,10 +108,10 @@ def test_of_an_end_that_the_log_no_longer_names_nothing_is_left_to_tell():
         nodes.pass_s(300)
         nodes.post({"alertname": "HostDown", "instance": "c"})
         nodes.pass_s(300)
-        assert said(nodes) == ["Ended at 08:01:30Z; webhook[0] has no notification to come."]
+        assert explained(nodes) == ["Ended at 08:01:30Z; webhook[0] has no notification to come."]
 
 
-def test_a_reload_changes_nothing_of_what_is_said():
+def test_a_reload_changes_no_sentence():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
@@ -121,43 +121,43 @@ def test_a_reload_changes_nothing_of_what_is_said():
         assert nodes.explain('alertname="HostDown"') == before
 
 
-def test_an_alert_that_comes_back_is_told_again():
+def test_an_alert_that_comes_back_is_notified_again():
     with started() as nodes:
         nodes.post(HOST_A, HOST_B)
         nodes.pass_s(60)
         nodes.post(HOST_A, ends_in_s=0)
         nodes.pass_s(300)
         nodes.post(HOST_A)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Nobody has been notified yet: changes of the group are sent every 5m, next at 08:11:00Z."
         ]
 
 
-def test_each_way_out_is_named_where_there_are_several():
+def test_each_integration_is_named_where_there_are_several():
     with started(", routes: [{receiver: team, continue: true}, {receiver: page}]") as nodes:
         nodes.post(HOST_A)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "team/webhook[0] has not been notified yet: the group waits until 08:01:00Z.",
             "team/webhook[1] has not been notified yet: the group waits until 08:01:00Z.",
             "page/webhook[0] has not been notified yet: the group waits until 08:01:00Z.",
         ]
 
 
-def test_who_does_not_want_to_hear_of_ends_is_not_told():
+def test_without_send_resolved_no_resolution_is_notified():
     with started(", routes: [{receiver: team}]") as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.post(HOST_A, ends_in_s=0)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Ended at 08:01:30Z; webhook[0] is notified at 08:06:00Z.",
             "Ended at 08:01:30Z; webhook[1] gets no notifications of ends.",
         ]
 
 
-def test_a_receiver_without_integrations_tells_nobody():
+def test_a_receiver_without_integrations_notifies_nobody():
     with started(", routes: [{receiver: nobody}]") as nodes:
         nodes.post(HOST_A)
-        assert said(nodes) == ["It goes to nobody, which has no integrations and notifies nobody."]
+        assert explained(nodes) == ["It goes to nobody, which has no integrations and notifies nobody."]
 
 
 # What mutes it
@@ -167,18 +167,18 @@ def test_a_silence_has_its_end_its_author_and_why():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.silence('instance="a"', for_s=3600)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Silenced until 09:00:30Z by ops@example.org (node drain).",
             "webhook[0] is notified at 09:01:00Z, if the alert fires then.",
         ]
 
 
-def test_what_was_told_before_it_was_silenced_is_repeated_after_the_silence():
+def test_an_alert_that_was_notified_before_it_was_silenced_is_repeated_after_the_silence():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.silence('instance="a"', for_s=5 * 3600)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Silenced until 13:01:30Z by ops@example.org (node drain).",
             "webhook[0] was notified at 08:01:00Z; this repeats at 13:06:00Z.",
         ]
@@ -188,7 +188,7 @@ def test_a_silence_that_is_still_to_begin_is_named():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.silence('instance="a"', from_s=600, for_s=3600)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Silenced from 08:10:30Z until 09:10:30Z by ops@example.org (node drain).",
             "Nobody has been notified yet: the group waits until 08:01:00Z.",
         ]
@@ -199,21 +199,21 @@ def test_of_two_silences_both_are_named_and_the_later_end_counts():
         nodes.post(HOST_A)
         nodes.silence('instance="a"', for_s=600)
         nodes.silence('rack="7"', for_s=1200)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Silenced until 08:10:30Z by ops@example.org (node drain).",
             "Silenced until 08:20:30Z by ops@example.org (node drain).",
             "webhook[0] is notified at 08:21:00Z, if the alert fires then.",
         ]
 
 
-def test_the_end_of_what_was_told_is_owed_until_the_silence_is_over():
+def test_the_resolution_of_a_notified_alert_is_pending_until_the_silence_is_over():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.silence('instance="a"', for_s=3600)
         nodes.post(HOST_A, ends_in_s=0)
         nodes.pass_s(600)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Silenced until 09:01:30Z by ops@example.org (node drain).",
             "Ended at 08:01:30Z; webhook[0] is notified at 09:06:00Z.",
         ]
@@ -222,24 +222,24 @@ def test_the_end_of_what_was_told_is_owed_until_the_silence_is_over():
 def test_what_inhibits_an_alert_is_named_with_the_rule():
     with started() as nodes:
         nodes.post(HOST_A, RACK)
-        assert said(nodes) == ['Inhibited as long as RackDown{rack="7"} fires, by the rule racks.']
+        assert explained(nodes) == ['Inhibited as long as RackDown{rack="7"} fires, by the rule racks.']
 
 
 def test_a_rule_without_a_name_is_known_by_its_matchers():
     with started() as nodes:
         nodes.post(HOST_B, {"alertname": "Maintenance"})
-        assert said(nodes, "b") == [
+        assert explained(nodes, "b") == [
             'Inhibited as long as Maintenance fires, as {alertname="Maintenance"} inhibits {rack="8"}.'
         ]
 
 
-def test_what_ended_while_it_was_inhibited_is_told_later():
+def test_an_alert_that_resolves_while_it_is_inhibited_is_notified_later():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.post(RACK)
         nodes.post(HOST_A, ends_in_s=0)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             'Inhibited as long as RackDown{rack="7"} fires, by the rule racks.',
             "Ended at 08:01:30Z; webhook[0] is notified when nothing mutes the alert any more.",
         ]
@@ -248,16 +248,16 @@ def test_what_ended_while_it_was_inhibited_is_told_later():
 def test_a_time_interval_that_mutes_has_its_end():
     with started(", routes: [{matchers: [rack=7], mute_time_intervals: [night]}]") as nodes:
         nodes.post(HOST_A)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Muted until 09:00:00Z by the time interval night.",
             "webhook[0] is notified at 09:01:00Z, if the alert fires then.",
         ]
 
 
-def test_outside_an_active_time_interval_it_is_said_when_that_begins():
+def test_outside_an_active_time_interval_its_next_beginning_is_named():
     with started(", routes: [{matchers: [rack=7], active_time_intervals: [office]}]") as nodes:
         nodes.post(HOST_A)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Muted until 10:00:00Z, outside office.",
             "webhook[0] is notified at 10:01:00Z, if the alert fires then.",
         ]
@@ -269,7 +269,9 @@ def test_a_repeat_that_falls_into_a_muted_time_comes_after_it():
     ) as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(3 * 3600)
-        assert said(nodes) == ["webhook[0] was notified at 09:01:00Z; this repeats at 2027-01-16T09:01:00Z."]
+        assert explained(nodes) == [
+            "webhook[0] was notified at 09:01:00Z; this repeats at 2027-01-16T09:01:00Z."
+        ]
 
 
 # Receivers that fail
@@ -280,7 +282,9 @@ def test_a_receiver_that_does_not_answer_is_named():
         nodes.receivers["page"].mode = "hangs"
         nodes.post(HOST_A)
         nodes.pass_s(35)
-        assert said(nodes) == ["webhook[0] has not been notified yet: it has not answered since 08:01:00Z."]
+        assert explained(nodes) == [
+            "webhook[0] has not been notified yet: it has not answered since 08:01:00Z."
+        ]
 
 
 def test_a_receiver_that_fails_has_its_error_and_the_next_attempt():
@@ -288,38 +292,38 @@ def test_a_receiver_that_fails_has_its_error_and_the_next_attempt():
         nodes.receivers["page"].mode = "fails"
         nodes.post(HOST_A)
         nodes.pass_s(60)
-        (sentence,) = said(nodes)
+        (sentence,) = explained(nodes)
         assert sentence.startswith(
             "webhook[0] has not been notified yet: "
             "it fails (unexpected status code 503), the next attempt is at 08:01:3"
         )
 
 
-def test_what_is_over_before_a_failing_receiver_took_it_is_said_so():
+def test_an_alert_that_resolves_before_a_failing_receiver_got_it_is_explained():
     with started() as nodes:
         nodes.receivers["page"].mode = "fails"
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.post(HOST_A, ends_in_s=0)
-        (sentence,) = said(nodes)
+        (sentence,) = explained(nodes)
         assert sentence.startswith("Ended at 08:01:30Z; webhook[0] fails (unexpected status code 503)")
         assert sentence.endswith("so it does not know yet that the alert fired.")
 
 
-def test_who_comes_while_a_receiver_fails_waits_for_the_next_flush():
+def test_an_alert_that_comes_while_a_receiver_fails_waits_for_the_next_flush():
     with started() as nodes:
         nodes.receivers["page"].mode = "fails"
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.post(HOST_B)
-        (sentence,) = said(nodes, "b")
+        (sentence,) = explained(nodes, "b")
         assert sentence.startswith(
             "Nobody has been notified yet: changes of the group are sent every 5m, next at 08:06:00Z; "
             "at present webhook[0] fails "
         )
 
 
-def test_where_nothing_gets_through_it_is_said_that_attempts_wait_in_line():
+def test_attempts_that_wait_at_a_tripped_circuit_breaker_are_explained():
     integration = Integration(
         "slack", 0, True, None, NextNotification(True, 0, "first notification"), None, True
     )
@@ -333,84 +337,88 @@ def test_where_nothing_gets_through_it_is_said_that_attempts_wait_in_line():
 # After a start
 
 
-def test_what_a_node_knows_from_before_its_start_is_not_repeated_until_it_is_heard_again():
+def test_a_restored_alert_is_not_repeated_until_it_is_received_again():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.restart(0)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "This node has not heard of it since it started.",
             "webhook[0] was notified at 08:01:00Z.",
         ]
         nodes.post(HOST_A)
-        assert said(nodes)[0] == "webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z."
+        assert explained(nodes)[0] == "webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z."
 
 
 def test_a_node_that_knows_nothing_from_before_waits_for_what_may_inhibit():
     with started() as nodes:
         nodes.post(HOST_A, began_s=3600)
-        assert said(nodes) == [
+        assert explained(nodes) == [
             "Nobody has been notified yet: until 08:02:00Z, this node waits for alerts that may inhibit it."
         ]
         nodes.pass_s(100)
-        assert said(nodes) == ["webhook[0] was notified at 08:02:00Z; this repeats at 12:05:30Z."]
+        assert explained(nodes) == ["webhook[0] was notified at 08:02:00Z; this repeats at 12:05:30Z."]
 
 
-def test_nothing_is_told_before_the_start_delay_is_over():
+def test_nothing_is_notified_before_the_start_delay_is_over():
     with started(start_delay_s=200) as nodes:
         nodes.post(HOST_A)
-        assert said(nodes) == ["Nobody has been notified yet: the group waits until 08:03:20Z."]
+        assert explained(nodes) == ["Nobody has been notified yet: the group waits until 08:03:20Z."]
 
 
-def test_nobody_is_told_before_the_cluster_has_settled():
+def test_nobody_is_notified_before_the_cluster_has_settled():
     with started(settle_timeout_s=60) as nodes:
         nodes.post(HOST_A)
         nodes.restart(0)
         nodes.post(HOST_A)
-        assert said(nodes)[1:] == ["The cluster has not settled yet, and nobody is notified before that."]
+        assert explained(nodes)[1:] == [
+            "The cluster has not settled yet, and nobody is notified before that."
+        ]
 
 
 # In a cluster
 
 
-def test_who_speaks_first_in_a_cluster_is_named():
+def test_the_node_that_notifies_first_in_a_cluster_is_named():
     with started(nodes=3) as nodes:
         nodes.post(HOST_A)
         waits = "Nobody has been notified yet: the group waits until 08:01:00Z."
-        assert said(nodes, node=0) == [waits]
-        assert said(nodes, node=2) == [
+        assert explained(nodes, node=0) == [waits]
+        assert explained(nodes, node=2) == [
             waits,
             "node0 and node1 notify first; this node does so 33s later if they have not.",
         ]
 
 
-def test_a_node_that_waits_for_its_turn_says_when_that_comes():
+def test_a_node_in_its_peer_wait_says_when_that_ends():
     with started(nodes=2) as nodes:
         nodes.receivers["page"].cut_off.add(0)
         nodes.post(HOST_A)
         nodes.pass_s(35)
-        assert said(nodes, node=0) == [
+        assert explained(nodes, node=0) == [
             "webhook[0] has not been notified yet: it has not answered since 08:01:00Z."
         ]
-        assert said(nodes, node=1) == [
+        assert explained(nodes, node=1) == [
             "webhook[0] has not been notified yet: node0 may notify first, until 08:01:16Z."
         ]
 
 
-def test_a_node_that_waits_for_its_turn_does_not_hold_back_what_was_told():
+def test_a_node_in_its_peer_wait_shows_what_was_notified_already():
     with started(nodes=2) as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(35)
-        assert said(nodes, node=1) == ["webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z."]
+        assert explained(nodes, node=1) == [
+            "webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z."
+        ]
 
 
-def test_what_one_node_told_all_of_them_know():
+def test_all_nodes_know_what_one_of_them_has_notified():
     with started(nodes=2) as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         for node in (0, 1):
             assert (
-                said(nodes, node=node)[0]
+                explained(nodes, node=node)[0]
                 == "webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z."
             )
 
@@ -442,7 +450,7 @@ def test_an_alert_that_is_not_there_would_be_silenced():
         ]
 
 
-def test_the_log_knows_what_was_told_of_an_alert_that_is_forgotten():
+def test_the_log_knows_what_was_notified_of_an_alert_that_is_forgotten():
     with started() as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)

@@ -43,7 +43,7 @@ def kinds(entries: list[Entry]) -> list[str]:
 
 
 def long_text(size: int, seed: int) -> str:
-    """One that cannot be packed much."""
+    """A text that cannot be compressed much."""
     return random.Random(seed).randbytes(size // 2).hex()
 
 
@@ -54,7 +54,7 @@ def instances(entry: Entry) -> list[str]:
 # What is kept
 
 
-def test_the_history_of_an_alert_says_when_it_fired_and_who_was_told(tmp_path: Path) -> None:
+def test_the_history_of_an_alert_says_when_it_fired_and_who_was_notified(tmp_path: Path) -> None:
     async def main(node: Node) -> None:
         post(node.app.store, alert(ends=600, alertname="HostDown", instance="a"))
         await node.clock.sleep(HOUR_S)
@@ -66,14 +66,16 @@ def test_the_history_of_an_alert_says_when_it_fired_and_who_was_told(tmp_path: P
             "first notification",
             None,
         ]
-        told_end, _, told, fired = entries
-        assert told["group"]["labels"] == {"alertname": "HostDown"}
-        assert told["group"]["receiver"] == {"name": "team"}
-        assert told["integration"] == {"name": "webhook", "index": 0}
-        assert (told["firing"], told["resolved"], told["alerts"][0]["state"]) == (1, 0, "firing")
-        assert (told_end["firing"], told_end["resolved"]) == (0, 1)
-        assert [body["status"] for _, body in node.people.told] == ["firing", "resolved"]
-        assert fired["alerts"][0]["fingerprint"] == node.people.told[0][1]["alerts"][0]["fingerprint"]
+        notified_resolved, _, notified, fired = entries
+        assert notified["group"]["labels"] == {"alertname": "HostDown"}
+        assert notified["group"]["receiver"] == {"name": "team"}
+        assert notified["integration"] == {"name": "webhook", "index": 0}
+        assert (notified["firing"], notified["resolved"], notified["alerts"][0]["state"]) == (1, 0, "firing")
+        assert (notified_resolved["firing"], notified_resolved["resolved"]) == (0, 1)
+        assert [body["status"] for _, body in node.people.notifications] == ["firing", "resolved"]
+        assert (
+            fired["alerts"][0]["fingerprint"] == node.people.notifications[0][1]["alerts"][0]["fingerprint"]
+        )
 
     run_node(main, tmp_path)
 
@@ -130,7 +132,7 @@ def test_a_silence_has_one_entry_for_all_alerts_that_it_muted_whatever_others_di
     assert [found[name].at_ns for name in "abc"] == [0, 0, 3]
 
 
-def test_a_question_hears_of_what_the_database_has_not_been_told(tmp_path: Path) -> None:
+def test_a_query_sees_what_is_not_written_to_the_database_yet(tmp_path: Path) -> None:
     async def main(node: Node) -> None:
         await node.clock.sleep(60)
         for number in range(3):
@@ -166,7 +168,7 @@ def test_an_alert_that_is_sent_again_makes_no_entry(tmp_path: Path) -> None:
     run_node(main, tmp_path)
 
 
-def test_a_failure_is_told_once_with_its_words_and_once_when_it_is_given_up(tmp_path: Path) -> None:
+def test_a_failure_is_recorded_once_with_its_words_and_once_when_it_is_given_up(tmp_path: Path) -> None:
     async def main(node: Node) -> None:
         node.people.status = 503
         post(node.app.store, alert(ends=HOUR_S, alertname="HostDown", instance="a"))
@@ -182,7 +184,7 @@ def test_a_failure_is_told_once_with_its_words_and_once_when_it_is_given_up(tmp_
     run_node(main, tmp_path)
 
 
-def test_what_a_silence_keeps_back_is_told_once_with_who_made_it(tmp_path: Path) -> None:
+def test_what_a_silence_keeps_back_is_recorded_once_with_who_made_it(tmp_path: Path) -> None:
     async def main(node: Node) -> None:
         its_id = silence(node, "instance", "a")
         post(
@@ -216,7 +218,7 @@ def test_what_is_inhibited_names_the_alert_that_does_it(tmp_path: Path) -> None:
     run_node(main, tmp_path)
 
 
-def test_a_group_that_time_intervals_mute_is_told_once(tmp_path: Path) -> None:
+def test_a_group_that_time_intervals_mute_is_recorded_once(tmp_path: Path) -> None:
     async def main(node: Node) -> None:
         post(node.app.store, alert(ends=2 * HOUR_S, alertname="Disk", team="night"))
         await node.clock.sleep(HOUR_S)
@@ -227,7 +229,7 @@ def test_a_group_that_time_intervals_mute_is_told_once(tmp_path: Path) -> None:
     run_node(main, tmp_path)
 
 
-def test_a_reload_and_a_restart_tell_nothing_again(tmp_path: Path) -> None:
+def test_a_reload_and_a_restart_record_nothing_again(tmp_path: Path) -> None:
     async def first(node: Node) -> None:
         silence(node, "instance", "b", 9)
         await node.clock.sleep(2)
@@ -278,11 +280,11 @@ def test_entries_are_found_by_labels_receiver_group_kind_and_time(tmp_path: Path
         assert kinds(await node.entries('filter=instance=~"a|b"&event=notified')) == ["notified"]
         assert kinds(await node.entries("since=90m")) == ["muted", "fired"]
         assert kinds(await node.entries("until=90m")) == ["notified", "fired"]
-        (told,) = await node.entries("event=notified")
-        assert instances(told) == ["a", "b"]
+        (notified,) = await node.entries("event=notified")
+        assert instances(notified) == ["a", "b"]
         (of_b,) = await node.entries("event=notified&filter=instance!=a")
         assert (instances(of_b), of_b["firing"]) == (["b"], 1)
-        of_group = await node.entries(f"group={told['group']['id']}")
+        of_group = await node.entries(f"group={notified['group']['id']}")
         assert kinds(of_group) == ["notified", "fired"]
         assert await node.entries("filter=alertname=None") == []
 
@@ -407,8 +409,8 @@ def test_a_file_that_cannot_be_used_is_set_aside(
         assert file.with_name("history.db.aside").read_bytes() == before
 
     run_node(main, tmp_path)
-    (said,) = [record for record in caplog.records if "history" in record.message]
-    assert why in str(vars(said)["attrs"])
+    (logged,) = [record for record in caplog.records if "history" in record.message]
+    assert why in str(vars(logged)["attrs"])
 
 
 def test_a_file_that_is_damaged_while_the_node_runs_is_replaced_and_knows_what_fires(tmp_path: Path) -> None:
@@ -449,7 +451,7 @@ def test_a_disk_that_fails_costs_entries_and_one_line_and_is_tried_again(
             await node.clock.sleep(60)
         assert node.metric("failing") == 1
         assert node.metric("entries_lost_total") == 5
-        assert len(node.people.told) == 5
+        assert len(node.people.notifications) == 5
         with pytest.raises(NoHistory, match="disk is full"):
             await node.entries()
         is_full = False
@@ -507,7 +509,7 @@ def test_nobody_waits_for_a_disk_that_hangs_and_what_waits_is_bounded(
         for number in range(9):
             post(node.app.store, alert(ends=9 * HOUR_S, alertname=f"A{number}"))
             await node.clock.sleep(60)
-        assert len(node.people.told) == 9
+        assert len(node.people.notifications) == 9
         assert node.metric("failing") == 1
         assert node.metric("entries_lost_total") == 6
         with pytest.raises(NoHistory, match="slow"):

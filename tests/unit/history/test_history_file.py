@@ -112,8 +112,8 @@ def ended(at_ns: int, *alerts: int) -> Changes:
     return Changes(at_ns, b"", b"", b"", hash_bytes(alerts), number_bytes([at_ns] * len(alerts)))
 
 
-def told(at_ns: int, firing: Iterable[int] = (), resolved: Iterable[int] = (), size: int = 40_000) -> Row:
-    """It is so long that the next entry begins another row."""
+def notified(at_ns: int, firing: Iterable[int] = (), resolved: Iterable[int] = (), size: int = 40_000) -> Row:
+    """The entry of a notification, so long that the next entry begins another row."""
     return Row(at_ns, "notified", GROUP, f',"reason":"{"x" * size}"', tuple(firing), tuple(resolved))
 
 
@@ -141,21 +141,21 @@ def database(tmp_path: Path) -> Iterable[Database]:
 
 
 def test_what_an_alert_says_stays_as_long_as_it_fires_or_an_entry_is_about_it(database: Database) -> None:
-    database.write([fired(1, 10, 11, 12), told(2, [10, 11, 12])], 0)
-    database.write([ended(3, 11), told(4, [10, 12], [11])], 0)
+    database.write([fired(1, 10, 11, 12), notified(2, [10, 11, 12])], 0)
+    database.write([ended(3, 11), notified(4, [10, 12], [11])], 0)
     database.write([ended(5, 10)], 0)
-    database.write([told(6, [12], [10])], 0)
-    database.write([told(7, [12])], 5)
+    database.write([notified(6, [12], [10])], 0)
+    database.write([notified(7, [12])], 5)
     assert entries(database, 5) == [("notified", ["12"]), ("notified", ["10", "12"]), ("ended", ["10"])]
     assert known(database) == 2
-    database.write([told(8, [12])], 7)
+    database.write([notified(8, [12])], 7)
     assert entries(database, 7) == [("notified", ["12"])] * 2
     assert known(database) == 1
 
 
 def test_an_alert_that_comes_and_goes_for_ever_is_kept_once_of_the_past(database: Database) -> None:
     for at_ns in range(10, 1000, 10):
-        database.write([ended(at_ns, 5), fired(at_ns + 1, 5), told(at_ns + 2, [5])], at_ns - 50)
+        database.write([ended(at_ns, 5), fired(at_ns + 1, 5), notified(at_ns + 2, [5])], at_ns - 50)
     assert known(database) < 15
 
 
@@ -166,7 +166,7 @@ def test_what_alerts_say_is_kept_of_so_many_that_searches_stay_quick(
     monkeypatch.setattr("amfast.history.database.ALERTS_MAX", 50)
     database = Database(tmp_path / "history.db", ROOM)
     for at_ns in range(10, 3000, 10):
-        database.write([fired(at_ns, at_ns, text="x" * 40_000), told(at_ns, [at_ns])], 0)
+        database.write([fired(at_ns, at_ns, text="x" * 40_000), notified(at_ns, [at_ns])], 0)
         if ends:
             database.write([ended(at_ns + 1, at_ns)], 0)
         assert known(database) < 100
@@ -180,7 +180,7 @@ def test_forgetting_costs_what_goes_and_not_what_stays(tmp_path: Path) -> None:
     for count in (20, 400):
         database = Database(tmp_path / f"{count}.db", ROOM)
         for at_ns in range(1, count):
-            database.write([fired(at_ns, at_ns), told(at_ns, [at_ns], size=33_000)], 0)
+            database.write([fired(at_ns, at_ns), notified(at_ns, [at_ns], size=33_000)], 0)
         steps[count] = 0
 
         def step(count: int = count) -> int:
@@ -188,7 +188,7 @@ def test_forgetting_costs_what_goes_and_not_what_stays(tmp_path: Path) -> None:
             return 0
 
         database.connection.set_progress_handler(step, 1)
-        database.write([told(count, [1])], 3)
+        database.write([notified(count, [1])], 3)
         database.close()
     assert steps[400] < 1.2 * steps[20]
 

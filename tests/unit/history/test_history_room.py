@@ -18,7 +18,7 @@ from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
 from tests.unit.history.test_history import HOUR_S, long_text
-from tests.unit.history.test_history_file import ask, ended, fired, known, told
+from tests.unit.history.test_history_file import ask, ended, fired, known, notified
 
 MIB = 1 << 20
 
@@ -92,7 +92,7 @@ def test_all_files_keep_to_the_size_and_to_half_of_the_disk_at_every_moment(
                 firing += alerts
                 # Old alerts end at random, so that forgetting has to write many old rows anew.
                 over = [firing.pop(dice.randrange(len(firing))) for _ in range(len(alerts) // 2)]
-                batch += [*parts, ended(at_ns, *over), told(at_ns, firing[-500:], size=100)]
+                batch += [*parts, ended(at_ns, *over), notified(at_ns, firing[-500:], size=100)]
             store.write(batch, 0)
         assert newest(store) == str(number - 1)
     allowed = min(size_max, disk_size // 2)
@@ -103,9 +103,9 @@ def test_forgetting_that_writes_every_row_anew_keeps_to_the_size(disk: Disk) -> 
     """Each row has alerts that go on to fire, and one that has ended."""
     with opened(disk, MIB) as store:
         store.write([fired(1, one, text=long_text(8000, one)) for one in range(150)], 0)
-        store.write([ended(2, *range(0, 150, 5)), told(2)], 0)
+        store.write([ended(2, *range(0, 150, 5)), notified(2)], 0)
         assert disk.used() > MIB // 2
-        store.write([told(4, [one for one in range(150) if one % 5], size=10)], 3)
+        store.write([notified(4, [one for one in range(150) if one % 5], size=10)], 3)
         (entry,) = ask(store, "alerts=1000")["entries"]
         assert sum("labels" in one for one in entry["alerts"]) == known(store._opened()) == 120
     assert disk.most <= MIB

@@ -144,7 +144,7 @@ def test_help_names_every_flag(capsys):
         assert f"--{name}" in text
 
 
-def test_two_servers_are_compared_three_times_unless_told_otherwise():
+def test_two_servers_are_compared_three_times_by_default():
     versus = parse(["--target=a:1", "--against=b:2", "--cores=0,1", "--settle=0s"]).versus
     assert versus is not None
     assert (versus.server, versus.against, versus.pairs) == ("a:1", "b:2", 3)

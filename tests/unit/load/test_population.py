@@ -88,7 +88,7 @@ def test_churn_is_sent_at_once_and_the_bodies_follow():
     assert after == [[new["labels"]["instance"], before[0][1]], *before[1:]]
 
 
-def test_the_resent_alert_began_when_it_was_said_to_have_begun_at_first():
+def test_the_resent_alert_keeps_its_first_start():
     population = Population(1, START_NS)
     sender = sender_of(Plan(alerts=1), population)
     first = json.loads(sender.current(0, NEW).body)[0]["startsAt"]

@@ -33,7 +33,7 @@ receivers:
 
 
 class Server(Sink):
-    """Answers 200, or for a group what it is told to, one after the other; 0 is no answer at all."""
+    """Answers 200, or for a group the given statuses one after the other; 0 is no answer at all."""
 
     def __init__(self, clock: VirtualClock) -> None:
         super().__init__()
@@ -89,7 +89,7 @@ def run(main: Any, config: str = CONFIG) -> None:
     run_virtual(context)
 
 
-def test_who_has_never_sent_says_so_and_all_that_are_configured_are_there() -> None:
+def test_all_configured_integrations_are_shown_even_if_they_have_never_sent() -> None:
     async def main(shown: Shown) -> None:
         assert shown.one() == IntegrationStatus("webhook", 0, send_resolved=True)
         assert list(shown.queries.integrations("unused")) == [
@@ -115,7 +115,7 @@ def test_an_attempt_that_fails_says_why_and_when_the_next_one_comes_until_one_wo
     run(main)
 
 
-def test_who_has_given_up_tries_again_with_the_next_flush() -> None:
+def test_a_notification_that_was_given_up_is_retried_with_the_next_flush() -> None:
     async def main(shown: Shown) -> None:
         shown.fire("x", 400)
         await shown.clock.sleep(6)
@@ -128,7 +128,7 @@ def test_who_has_given_up_tries_again_with_the_next_flush() -> None:
     run(main)
 
 
-def test_a_node_that_waits_for_its_turn_tries_again_after_that_wait() -> None:
+def test_a_later_peer_retries_after_its_peer_wait() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("no", retry=False)]
@@ -142,7 +142,7 @@ def test_a_node_that_waits_for_its_turn_tries_again_after_that_wait() -> None:
     run_virtual(main)
 
 
-def test_who_is_to_be_left_alone_beyond_the_end_of_a_flush_is_asked_with_the_next_one() -> None:
+def test_a_retry_after_beyond_the_end_of_a_flush_is_left_to_the_next_flush() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("too many", retry=True, after_s=600)]
@@ -157,7 +157,7 @@ def test_who_is_to_be_left_alone_beyond_the_end_of_a_flush_is_asked_with_the_nex
     run_virtual(main)
 
 
-def test_who_waits_in_line_at_a_dead_receiver_has_not_tried() -> None:
+def test_a_notification_queued_at_a_circuit_breaker_shows_no_attempt() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Pipeline(clock, FakeIntegration(clock))
         for _ in range(FREE):
@@ -187,7 +187,7 @@ def test_what_works_for_another_group_hides_no_failure_that_goes_on() -> None:
 
 
 @pytest.mark.parametrize("is_muted", [False, True])
-def test_a_failure_is_over_when_there_is_nothing_left_to_say_of_its_group(*, is_muted: bool) -> None:
+def test_a_failure_is_over_when_there_is_nothing_left_to_send_for_its_group(*, is_muted: bool) -> None:
     async def main(shown: Shown) -> None:
         shown.fire("x", *[400] * 9, s="warning")
         await shown.clock.sleep(10)

@@ -1,4 +1,4 @@
-"""Attempts to send begin in turn where a receiver has not answered lately."""
+"""Attempts queue at the circuit breaker of a receiver that has not answered lately."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.support.virtual import VirtualClock, run_virtual
 
 
 class Receiver:
-    """Somebody to whom many groups have something to say, until it works."""
+    """A receiver that many groups try to notify until it works."""
 
     def __init__(
         self, clock: VirtualClock, breakers: CircuitBreakers, *, takes_s: float = 0.0, works: bool = False
@@ -30,8 +30,8 @@ class Receiver:
         self.began_s: list[float] = []
         self.done_s: list[float] = []
 
-    async def tell(self) -> None:
-        """Try every second."""
+    async def notify(self) -> None:
+        """Make an attempt every second until one succeeds."""
         while not await self._try():
             await self.clock.sleep(1)
         self.done_s.append(self._now_s())
@@ -62,15 +62,15 @@ async def ended(*tasks: asyncio.Task[None]) -> None:
     await asyncio.gather(*tasks, return_exceptions=True)
 
 
-def told(receiver: Receiver, count: int) -> list[asyncio.Task[None]]:
-    return [asyncio.ensure_future(receiver.tell()) for _ in range(count)]
+def notifying(receiver: Receiver, count: int) -> list[asyncio.Task[None]]:
+    return [asyncio.ensure_future(receiver.notify()) for _ in range(count)]
 
 
 def test_nobody_waits_where_attempts_work() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, CircuitBreakers(clock), works=True)
         for _ in range(FREE * 5):
-            await receiver.tell()
+            await receiver.notify()
         assert receiver.began_s == [0.0] * FREE * 5
 
     run_virtual(main)
@@ -79,7 +79,7 @@ def test_nobody_waits_where_attempts_work() -> None:
 def test_a_crowd_at_a_receiver_that_works_waits_for_nothing_but_its_answers() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, CircuitBreakers(clock), takes_s=0.001, works=True)
-        await asyncio.gather(*told(receiver, 20 * FREE))
+        await asyncio.gather(*notifying(receiver, 20 * FREE))
         assert clock.elapsed_s < 0.025
 
     run_virtual(main)
@@ -88,7 +88,7 @@ def test_a_crowd_at_a_receiver_that_works_waits_for_nothing_but_its_answers() ->
 def test_few_groups_try_a_dead_receiver_as_often_as_they_like() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, CircuitBreakers(clock))
-        tasks = told(receiver, 20)
+        tasks = notifying(receiver, 20)
         await clock.sleep(30.5)
         assert receiver.begun(0, 30.5) >= 20 * 27
         await ended(*tasks)
@@ -100,12 +100,12 @@ def test_thousands_of_groups_try_a_dead_receiver_so_many_times_a_second_and_dela
     async def main(clock: VirtualClock) -> None:
         breakers = CircuitBreakers(clock)
         dead, healthy = Receiver(clock, breakers), Receiver(clock, breakers, works=True)
-        tasks = told(dead, 3000)
+        tasks = notifying(dead, 3000)
         await clock.sleep(0.5)
         for second in range(1, 11):
             await clock.sleep(1)
             assert dead.begun(second, second + 1) <= 1e6 / SPACING_US + 1
-            await asyncio.gather(*told(healthy, 10))
+            await asyncio.gather(*notifying(healthy, 10))
             assert healthy.done_s[-1] == clock.elapsed_s
         assert dead.begun(1, 11) >= 0.9 * 9.5e6 / SPACING_US
         await ended(*tasks)
@@ -123,7 +123,7 @@ def test_the_first_attempt_that_works_lets_in_all_that_wait_some_at_a_time(
         monkeypatch.setattr(
             receiver.breaker, "admit", lambda count: at_once.append(admit(count)) or at_once[-1]
         )
-        tasks = told(receiver, 2000)
+        tasks = notifying(receiver, 2000)
         await clock.sleep(3)
         receiver.works = True
         await clock.sleep(1.6)
@@ -134,11 +134,11 @@ def test_the_first_attempt_that_works_lets_in_all_that_wait_some_at_a_time(
     run_virtual(main)
 
 
-def test_a_receiver_that_recovers_hears_at_once_of_all_that_waits_while_another_stays_dead() -> None:
+def test_a_receiver_that_recovers_gets_all_that_is_queued_at_once_while_another_stays_dead() -> None:
     async def main(clock: VirtualClock) -> None:
         breakers = CircuitBreakers(clock)
         dead, back = Receiver(clock, breakers), Receiver(clock, breakers, takes_s=0.001)
-        tasks = [*told(dead, 3000), *told(back, 2000)]
+        tasks = [*notifying(dead, 3000), *notifying(back, 2000)]
         await clock.sleep(3)
         back.works = True
         await clock.sleep(1.6)
@@ -156,9 +156,9 @@ def test_dead_receivers_take_turns() -> None:
     async def main(clock: VirtualClock) -> None:
         breakers = CircuitBreakers(clock)
         large, small = Receiver(clock, breakers), Receiver(clock, breakers)
-        tasks = told(large, 5000)
+        tasks = notifying(large, 5000)
         await clock.sleep(2)
-        tasks += told(small, FREE * 2)
+        tasks += notifying(small, FREE * 2)
         await clock.sleep(10)
         assert abs(large.begun(4, 12) - small.begun(4, 12)) <= 8
         await ended(*tasks)
@@ -166,15 +166,15 @@ def test_dead_receivers_take_turns() -> None:
     run_virtual(main)
 
 
-def test_who_gives_up_waiting_costs_no_turn() -> None:
+def test_an_attempt_that_gives_up_waiting_costs_no_turn() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, CircuitBreakers(clock))
-        first = told(receiver, FREE)
+        first = notifying(receiver, FREE)
         await clock.sleep(0.01)
-        await ended(*first, *told(receiver, 1000))
-        await ended(*(waiting := told(receiver, 1000)))
+        await ended(*first, *notifying(receiver, 1000))
+        await ended(*(waiting := notifying(receiver, 1000)))
         assert all(task.cancelled() for task in waiting)
-        last = told(receiver, 1)
+        last = notifying(receiver, 1)
         await clock.sleep(2 * SPACING_US / 1e6)
         assert len(receiver.began_s) == FREE + 1
         await ended(*last)
@@ -186,10 +186,10 @@ def test_a_receiver_that_hangs_holds_so_many_connections_and_no_other_counts_the
     async def main(clock: VirtualClock) -> None:
         breakers = CircuitBreakers(clock)
         hanging, healthy = Receiver(clock, breakers, takes_s=1e6), Receiver(clock, breakers, works=True)
-        tasks = told(hanging, UNDER_WAY_MAX * 2)
+        tasks = notifying(hanging, UNDER_WAY_MAX * 2)
         await clock.sleep(60)
         assert breakers.under_way == UNDER_WAY_MAX
-        await healthy.tell()
+        await healthy.notify()
         assert healthy.done_s == [60.0]
         await ended(*tasks[:10])
         await clock.sleep(1)
@@ -201,13 +201,13 @@ def test_a_receiver_that_hangs_holds_so_many_connections_and_no_other_counts_the
     run_virtual(main)
 
 
-def test_nobody_looks_at_the_doors_while_nothing_can_begin(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_breakers_are_not_polled_while_no_attempt_can_begin(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
         turns: list[None] = []
         turn = CircuitBreakers._admit
         monkeypatch.setattr(CircuitBreakers, "_admit", lambda breakers: turns.append(turn(breakers)))
         hanging = Receiver(clock, CircuitBreakers(clock), takes_s=1e6)
-        tasks = told(hanging, UNDER_WAY_MAX * 2)
+        tasks = notifying(hanging, UNDER_WAY_MAX * 2)
         await clock.sleep(60)
         assert len(hanging.began_s) == UNDER_WAY_MAX
         turns.clear()
@@ -222,11 +222,11 @@ def test_nobody_looks_at_the_doors_while_nothing_can_begin(monkeypatch: pytest.M
     run_virtual(main)
 
 
-def test_one_that_hangs_with_all_there_is_to_have_does_not_keep_another_from_being_tried() -> None:
+def test_a_receiver_that_holds_all_connections_does_not_keep_another_from_being_tried() -> None:
     async def main(clock: VirtualClock) -> None:
         breakers = CircuitBreakers(clock)
         hanging, back = Receiver(clock, breakers, takes_s=10**6), Receiver(clock, breakers)
-        tasks = told(hanging, UNDER_WAY_MAX + FREE)
+        tasks = notifying(hanging, UNDER_WAY_MAX + FREE)
         await clock.sleep(60)
         assert breakers.under_way == UNDER_WAY_MAX
         for _ in range(FREE):  # it was down for a moment
@@ -234,35 +234,35 @@ def test_one_that_hangs_with_all_there_is_to_have_does_not_keep_another_from_bei
             back.breaker.end(is_delivered=False)
         back.works = True
         asked_s = clock.elapsed_s
-        await asyncio.wait_for(back.tell(), 60)
+        await asyncio.wait_for(back.notify(), 60)
         assert back.done_s[0] <= asked_s + 2 * SPACING_US / 1e6
         await ended(*tasks)
 
     run_virtual(main)
 
 
-def test_those_in_line_are_let_in_however_many_come_after_them() -> None:
+def test_queued_attempts_are_admitted_however_many_come_after_them() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, CircuitBreakers(clock), works=True)
-        tasks = told(receiver, 2 * FREE)
+        tasks = notifying(receiver, 2 * FREE)
         for _ in range(10 * FREE):
             await clock.sleep(0)  # one round of the event loop, as a backlog of flushes takes
-            tasks += told(receiver, 1)
+            tasks += notifying(receiver, 1)
         assert len(receiver.done_s) > 11 * FREE
         await ended(*tasks)
 
     run_virtual(main)
 
 
-def test_a_receiver_is_found_to_be_back_though_the_line_is_longer_than_a_flush_may_take() -> None:
-    """The first in such a line is always about to be given up, and cannot wait for an answer."""
+def test_a_receiver_is_found_to_be_back_though_the_queue_is_longer_than_a_flush_may_take() -> None:
+    """The first in such a queue is always about to be given up, and cannot wait for an answer."""
 
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, CircuitBreakers(clock), takes_s=0.1)
         tasks = []
         while clock.elapsed_s < 10:
             receiver.works = clock.elapsed_s > 8
-            tasks += told(receiver, 1)
+            tasks += notifying(receiver, 1)
             clock.call_later(2, tasks[-1].cancel)
             await clock.sleep(SPACING_US / 3e6)
         await ended(*tasks)

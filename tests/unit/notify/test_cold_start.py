@@ -1,4 +1,4 @@
-"""The first minutes of a process that knows nothing of before: who inhibits an old alert may be heard after it."""
+"""The first minutes of a process without saved alerts: the inhibitor of an old alert may be received after it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def old(i: str, severity: str, group: str = "a") -> Alert:
     return alert(i=i, s=severity, group=group, starts=-600)
 
 
-def test_an_old_alert_is_not_told_before_its_source_had_time_to_be_heard(tmp_path: Path) -> None:
+def test_an_old_alert_is_not_notified_before_its_source_had_time_to_arrive(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         people = People(clock)
         life = await Life(tmp_path, people, clock).start()
@@ -29,7 +29,7 @@ def test_an_old_alert_is_not_told_before_its_source_had_time_to_be_heard(tmp_pat
     run_virtual(main)
 
 
-def test_it_is_told_as_soon_as_its_source_would_have_been_heard(tmp_path: Path) -> None:
+def test_an_old_alert_is_notified_as_soon_as_its_source_would_have_arrived(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         people = People(clock)
         life = await Life(tmp_path, people, clock).start()
@@ -42,7 +42,7 @@ def test_it_is_told_as_soon_as_its_source_would_have_been_heard(tmp_path: Path) 
     run_virtual(main)
 
 
-def test_what_no_rule_could_hold_back_is_told_at_once_and_so_is_what_is_new(tmp_path: Path) -> None:
+def test_new_alerts_and_those_that_no_rule_could_inhibit_are_notified_at_once(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         people = People(clock)
         life = await Life(tmp_path, people, clock).start()
@@ -58,7 +58,7 @@ def test_what_no_rule_could_hold_back_is_told_at_once_and_so_is_what_is_new(tmp_
     run_virtual(main)
 
 
-def test_who_knows_the_alerts_of_an_earlier_life_waits_for_nothing(tmp_path: Path) -> None:
+def test_a_node_with_saved_alerts_waits_for_nothing(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         people = People(clock)
         life = await Life(tmp_path, people, clock).start()
@@ -71,8 +71,8 @@ def test_who_knows_the_alerts_of_an_earlier_life_waits_for_nothing(tmp_path: Pat
     run_virtual(main)
 
 
-def test_what_the_log_knows_to_have_been_told_stays_told(tmp_path: Path) -> None:
-    """Or the end of another alert of its group would be told as the end of all."""
+def test_an_alert_that_the_log_has_as_notified_is_not_held_back(tmp_path: Path) -> None:
+    """Otherwise the resolution of another alert of its group would be notified as that of all."""
 
     async def main(clock: VirtualClock) -> None:
         people = People(clock)

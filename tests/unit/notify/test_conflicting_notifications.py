@@ -1,6 +1,6 @@
-"""Two nodes that do not hear each other send contradicting notifications at the same moment.
+"""Two nodes that cannot reach each other send contradicting notifications at the same moment.
 
-The log believes the one that was confirmed last; the receiver may have taken the other one last.
+The log keeps the one that was confirmed last; the receiver may have taken the other one last.
 """
 
 from __future__ import annotations
@@ -15,15 +15,15 @@ from tests.unit.notify.test_pipeline import FakeIntegration, Node
 FIRES, IS_OVER, OTHER = alert(i="1"), alert(i="1", ends=0), alert(i="2")
 
 
-async def crossed(clock: VirtualClock, *words: tuple[Alert, ...]) -> tuple[list[Node], FakeIntegration]:
-    """Nodes that were told the first, say one of the others each, and then hear each other again."""
+async def crossed(clock: VirtualClock, *alert_sets: tuple[Alert, ...]) -> tuple[list[Node], FakeIntegration]:
+    """Nodes that notify the first alerts together, then one of the other sets each, and then reconnect."""
     webhook = FakeIntegration(clock)
-    nodes = [Node(clock, webhook) for _ in words[1:]]
-    await nodes[0].flush(*words[0])
+    nodes = [Node(clock, webhook) for _ in alert_sets[1:]]
+    await nodes[0].flush(*alert_sets[0])
     for node in nodes[1:]:
         node.nflog.merge(nodes[0].nflog.marshal())
     await clock.sleep(300)
-    for node, word in zip(nodes, words[1:], strict=True):
+    for node, word in zip(nodes, alert_sets[1:], strict=True):
         await node.flush(*word)
         await clock.sleep(0.2)
     logs = [node.nflog.marshal() for node in nodes]
@@ -41,12 +41,12 @@ async def crossed(clock: VirtualClock, *words: tuple[Alert, ...]) -> tuple[list[
 
 
 @pytest.mark.parametrize("now", [FIRES, IS_OVER])
-@pytest.mark.parametrize("said", [(FIRES, IS_OVER), (IS_OVER, FIRES)])
-def test_what_they_contradicted_each_other_about_is_told_again_once(
-    said: tuple[Alert, Alert], now: Alert
+@pytest.mark.parametrize("crossing", [(FIRES, IS_OVER), (IS_OVER, FIRES)])
+def test_an_alert_on_which_they_contradicted_each_other_is_notified_again_once(
+    crossing: tuple[Alert, Alert], now: Alert
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        nodes, webhook = await crossed(clock, (FIRES,), *((one, OTHER) for one in said))
+        nodes, webhook = await crossed(clock, (FIRES,), *((one, OTHER) for one in crossing))
         for _ in range(2):
             for node in nodes:
                 await node.flush(now, OTHER)
@@ -56,7 +56,7 @@ def test_what_they_contradicted_each_other_about_is_told_again_once(
     run_virtual(main)
 
 
-def test_what_they_agreed_about_is_not_told_again() -> None:
+def test_an_alert_on_which_they_agreed_is_not_notified_again() -> None:
     async def main(clock: VirtualClock) -> None:
         nodes, webhook = await crossed(clock, (FIRES,), (FIRES, OTHER), (FIRES, OTHER))
         for node in nodes:
@@ -66,7 +66,7 @@ def test_what_they_agreed_about_is_not_told_again() -> None:
     run_virtual(main)
 
 
-def test_what_was_told_since_is_not_doubted() -> None:
+def test_an_alert_that_was_notified_since_is_not_doubted() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         here, there, third = (Node(clock, webhook) for _ in range(3))

@@ -1,4 +1,4 @@
-"""Each row of the table of reasons to notify, but for the end of all that was told by others.
+"""Each row of the table of reasons to notify, and the resolution of alerts that the entry omits.
 
 See docs/alertmanager/notify.md, Deduplication.
 """
@@ -63,7 +63,7 @@ def test_the_first_row_that_applies_decides(
         ({2}, {1}, True, "first notification"),
     ],
 )
-def test_the_end_of_what_was_told_to_fire_and_the_entry_leaves_out_is_told(
+def test_the_resolution_of_a_notified_alert_that_the_entry_omits_is_notified(
     left_out: set[int], firing: set[int], send_resolved: bool, reason: str | None
 ) -> None:
     found = reason_to_notify(

@@ -41,7 +41,7 @@ def test_an_entry_travels_to_a_peer_as_one_record() -> None:
 
 
 def test_what_fires_is_remembered_until_it_is_to_be_repeated_however_long_that_is() -> None:
-    """Else it would repeat with every retention. What is over is nothing to repeat."""
+    """Otherwise it would repeat with every retention. A resolved alert needs no repeat."""
 
     async def main(clock: VirtualClock) -> None:
         log = build(clock)
@@ -74,7 +74,7 @@ def test_the_later_entry_wins_in_whatever_order_they_come() -> None:
     run_virtual(main)
 
 
-def test_what_is_over_or_known_hides_nothing_that_a_peer_says_after_it() -> None:
+def test_an_expired_or_known_entry_hides_none_that_a_peer_sends_after_it() -> None:
     async def main(clock: VirtualClock) -> None:
         changes: list[bytes] = []
         here, peer = build(clock), build(clock, changes)
@@ -109,11 +109,11 @@ def test_what_was_sent_last_wins_everywhere_even_against_an_entry_from_the_futur
     run_virtual(main)
 
 
-def test_two_nodes_that_told_at_one_moment_notice_once_and_nobody_else_does() -> None:
+def test_two_nodes_that_collide_notice_it_once_and_no_other_node_does() -> None:
     async def main(clock: VirtualClock) -> None:
         changes: list[bytes] = []
         first, second, third = build(clock, changes), build(clock, changes), build(clock)
-        told_us = clock.monotonic_us()
+        notified_us = clock.monotonic_us()
         first.record(KEY, {1}, set(), HOUR_NS, is_on_time=True)
         await clock.sleep(0.1)
         second.record(KEY, {1}, set(), HOUR_NS, is_on_time=True)
@@ -121,14 +121,18 @@ def test_two_nodes_that_told_at_one_moment_notice_once_and_nobody_else_does() ->
         for log in (first, second, third):
             for record in changes:
                 log.merge(record)
-        assert [log.collided_us() for log in (first, second, third)] == [told_us, told_us + 100_000, 0]
+        assert [log.collided_us() for log in (first, second, third)] == [
+            notified_us,
+            notified_us + 100_000,
+            0,
+        ]
         assert [log.take_collision("{}:{}") for log in (first, second, third)] == [True, True, False]
         assert not first.take_collision("{}:{}")
 
     run_virtual(main)
 
 
-def test_that_two_nodes_met_is_forgotten_with_what_they_told() -> None:
+def test_a_collision_is_forgotten_with_its_entry() -> None:
     async def main(clock: VirtualClock) -> None:
         here, there = build(clock), build(clock)
         there.on_change = here.merge
@@ -144,7 +148,9 @@ def test_that_two_nodes_met_is_forgotten_with_what_they_told() -> None:
 
 
 @pytest.mark.parametrize(("at_turn", "later_s"), [(False, 0.1), (True, 3)])
-def test_who_tells_after_another_or_only_in_the_end_has_met_nobody(*, at_turn: bool, later_s: float) -> None:
+def test_a_notification_after_another_or_after_retries_is_no_collision(
+    *, at_turn: bool, later_s: float
+) -> None:
     async def main(clock: VirtualClock) -> None:
         changes: list[bytes] = []
         here, there = build(clock), build(clock, changes)
@@ -157,7 +163,7 @@ def test_who_tells_after_another_or_only_in_the_end_has_met_nobody(*, at_turn: b
     run_virtual(main)
 
 
-def test_what_an_entry_leaves_out_of_what_fired_is_known_until_it_is_named_again_or_was_looked_at() -> None:
+def test_an_omitted_alert_is_known_until_it_is_named_again_or_a_flush_has_seen_it() -> None:
     async def main(clock: VirtualClock) -> None:
         here, there = build(clock), build(clock)
         there.on_change = here.merge
@@ -173,7 +179,7 @@ def test_what_an_entry_leaves_out_of_what_fired_is_known_until_it_is_named_again
     run_virtual(main)
 
 
-def test_what_entries_of_peers_leave_out_takes_no_more_room_than_one_entry_and_goes_with_it() -> None:
+def test_alerts_omitted_by_peers_take_no_more_room_than_one_entry_and_go_with_it() -> None:
     async def main(clock: VirtualClock) -> None:
         here, there = build(clock), build(clock)
         there.on_change = here.merge
@@ -247,7 +253,7 @@ def test_what_is_found_in_a_damaged_file_is_an_entry_if_it_says_whom_about_what_
     run_virtual(main)
 
 
-def test_questions_are_counted_and_those_without_an_answer() -> None:
+def test_queries_and_misses_are_counted() -> None:
     async def main(clock: VirtualClock) -> None:
         log = build(clock)
         log.query(KEY)

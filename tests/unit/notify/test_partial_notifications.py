@@ -160,7 +160,7 @@ def test_each_node_of_a_cluster_mails_the_others_once(boxes: Mailboxes) -> None:
         assert boxes.subjects == {ANN: ["1 firing"], BOB: ["1 firing"] * 3}
 
 
-def test_who_has_the_mail_of_a_group_that_is_gone_is_forgotten_in_the_end(boxes: Mailboxes) -> None:
+def test_a_partial_notification_of_a_group_that_is_gone_is_forgotten_in_the_end(boxes: Mailboxes) -> None:
     with Nodes(CONFIG) as nodes:
         log = nodes.nodes[0].app.nflog
         fire(nodes, ONE)

@@ -1,4 +1,4 @@
-"""The end of an alert that was told to fire, and is muted when it ends: nothing meanwhile, and the end afterwards."""
+"""An alert was notified as firing and resolves while it is muted: its resolution is notified after the mute."""
 
 from __future__ import annotations
 
@@ -38,12 +38,12 @@ class Whole:
         post(self.side.store, alert(i=name, team=team, starts=starts, ends=ends))
 
     @property
-    def told(self) -> list[tuple[float, list[str]]]:
-        """When, and of which alerts."""
+    def notified(self) -> list[tuple[float, list[str]]]:
+        """The time and the alerts of each notification."""
         return [(at, names) for at, _, names in self.webhook.sent]
 
 
-def test_the_end_is_told_after_the_silence_also_when_the_log_has_forgotten_the_beginning() -> None:
+def test_a_resolution_is_notified_after_the_silence_even_if_the_log_has_forgotten_the_firing() -> None:
     async def main(clock: VirtualClock) -> None:
         whole = Whole(clock)
         await whole.start()
@@ -56,11 +56,11 @@ def test_the_end_is_told_after_the_silence_also_when_the_log_has_forgotten_the_b
             await clock.sleep(3600)
             whole.node.nflog.collect_garbage()
             await whole.side.store.collect_garbage()
-        assert whole.told == [(30, ["1"])]
+        assert whole.notified == [(30, ["1"])]
         assert whole.node.nflog.marshal() == b""
         whole.node.muted = set()
         await clock.sleep(3600)
-        assert [names for _, names in whole.told] == [["1"], ["1"]]
+        assert [names for _, names in whole.notified] == [["1"], ["1"]]
         assert whole.webhook.sent[1][1] == "all alerts resolved"
         assert not whole.side.dispatcher._groups, "and then the group goes"
         assert len(whole.node.nflog.pending_resolved) == 0
@@ -68,7 +68,7 @@ def test_the_end_is_told_after_the_silence_also_when_the_log_has_forgotten_the_b
     run_virtual(main)
 
 
-def test_what_nobody_was_told_of_before_it_was_muted_ends_in_silence() -> None:
+def test_an_alert_that_was_muted_before_its_first_notification_resolves_without_one() -> None:
     async def main(clock: VirtualClock) -> None:
         whole = Whole(clock)
         await whole.start()
@@ -80,12 +80,12 @@ def test_what_nobody_was_told_of_before_it_was_muted_ends_in_silence() -> None:
         await clock.sleep(600)
         whole.node.muted = set()
         await clock.sleep(600)
-        assert whole.told == [(30, ["1"])]
+        assert whole.notified == [(30, ["1"])]
 
     run_virtual(main)
 
 
-def test_an_alert_that_fires_again_before_the_silence_is_over_has_no_end_to_tell() -> None:
+def test_an_alert_that_fires_again_before_the_silence_is_over_has_no_resolution_to_notify() -> None:
     async def main(clock: VirtualClock) -> None:
         whole = Whole(clock)
         await whole.start()
@@ -97,12 +97,12 @@ def test_an_alert_that_fires_again_before_the_silence_is_over_has_no_end_to_tell
         whole.say("1", starts=640)
         whole.node.muted = set()
         await clock.sleep(600)
-        assert whole.told == [(30, ["1"])]
+        assert whole.notified == [(30, ["1"])]
 
     run_virtual(main)
 
 
-def test_alerts_that_come_while_an_end_is_owed_wait_once_however_many_follow() -> None:
+def test_alerts_that_come_while_a_resolution_is_pending_wait_once_however_many_follow() -> None:
     async def main(clock: VirtualClock) -> None:
         whole = Whole(clock)
         await whole.start()
@@ -114,12 +114,12 @@ def test_alerts_that_come_while_an_end_is_owed_wait_once_however_many_follow() -
         for name in "234":
             whole.say(name, starts=clock.elapsed_s)
             await clock.sleep(14)
-        assert whole.told == [(30, ["1"]), (670, ["2", "3", "4"])]
+        assert whole.notified == [(30, ["1"]), (670, ["2", "3", "4"])]
 
     run_virtual(main)
 
 
-def test_an_end_that_was_told_while_the_node_was_away_is_owed_no_more() -> None:
+def test_a_resolution_that_was_notified_while_the_node_was_away_is_no_longer_pending() -> None:
     async def main(clock: VirtualClock) -> None:
         log, key = NotificationLog(clock=clock, retention_ns=10**15), LogKey(b"{}:{}", "team", "webhook", 0)
         log.record(key, {1}, {2}, 10**15)
@@ -129,7 +129,7 @@ def test_an_end_that_was_told_while_the_node_was_away_is_owed_no_more() -> None:
     run_virtual(main)
 
 
-def test_a_node_that_hears_that_another_has_told_the_end_does_not_tell_it_again() -> None:
+def test_a_node_does_not_notify_a_resolution_again_that_a_peer_has_notified() -> None:
     async def main(clock: VirtualClock) -> None:
         here, there = Whole(clock), Whole(clock)
         for one, other in ((here, there), (there, here)):
@@ -146,12 +146,12 @@ def test_a_node_that_hears_that_another_has_told_the_end_does_not_tell_it_again(
         await clock.sleep(600)
         here.node.muted = there.node.muted = set()
         await clock.sleep(600)
-        assert [names for _, names in sorted(here.told + there.told)] == [["1", "2"], ["2"], ["1"]]
+        assert [names for _, names in sorted(here.notified + there.notified)] == [["1", "2"], ["2"], ["1"]]
 
     run_virtual(main)
 
 
-def test_an_alert_that_joins_what_only_waits_for_the_end_of_a_mute_waits_as_the_first_of_its_group() -> None:
+def test_an_alert_that_joins_a_group_of_pending_resolutions_waits_as_the_first_of_its_group() -> None:
     async def main(clock: VirtualClock) -> None:
         whole = Whole(clock)
         await whole.start()
@@ -162,12 +162,12 @@ def test_an_alert_that_joins_what_only_waits_for_the_end_of_a_mute_waits_as_the_
         await clock.sleep(400)
         whole.say("2", starts=440)
         await clock.sleep(600)
-        assert whole.told == [(30, ["1"]), (470, ["2"])]
+        assert whole.notified == [(30, ["1"]), (470, ["2"])]
 
     run_virtual(main)
 
 
-def test_a_reload_forgets_no_end_that_is_owed() -> None:
+def test_a_reload_forgets_no_pending_resolution() -> None:
     async def main(clock: VirtualClock) -> None:
         whole = Whole(clock)
         await whole.start()
@@ -185,15 +185,15 @@ def test_a_reload_forgets_no_end_that_is_owed() -> None:
         await new.run()
         whole.say("2", starts=440)
         await clock.sleep(60)
-        assert whole.told == [(30, ["1"]), (470, ["2"])]
+        assert whole.notified == [(30, ["1"]), (470, ["2"])]
         whole.node.muted = set()
         await clock.sleep(600)
-        assert whole.told[2:] == [(770, ["1", "2"])]
+        assert whole.notified[2:] == [(770, ["1", "2"])]
 
     run_virtual(main)
 
 
-def test_that_an_alert_is_over_is_recorded_once_and_when_it_was() -> None:
+def test_a_resolution_is_recorded_once_and_with_its_time() -> None:
     events: list[Event] = []
 
     async def main(clock: VirtualClock) -> None:
@@ -218,8 +218,8 @@ def test_that_an_alert_is_over_is_recorded_once_and_when_it_was() -> None:
     run_virtual(main)
 
 
-def test_a_restart_forgets_no_end_that_is_owed(tmp_path: Path) -> None:
-    """Though the log names only the alert that was told since."""
+def test_a_restart_forgets_no_pending_resolution(tmp_path: Path) -> None:
+    """The log names only the alert that was notified since."""
 
     async def main(clock: VirtualClock) -> None:
         people = People(clock)
@@ -239,13 +239,13 @@ def test_a_restart_forgets_no_end_that_is_owed(tmp_path: Path) -> None:
         assert people.news() == []
         life.post(alert(i="2", s="critical", group="b", team="x", ends=1240))
         await clock.sleep(400)
-        assert {told[1:] for told in people.news()} == {("", "2"), ("3", "1")}
+        assert {one[1:] for one in people.news()} == {("", "2"), ("3", "1")}
         await life.stop()
 
     run_virtual(main)
 
 
-def test_what_is_owed_to_a_group_that_is_flushed_no_more_is_forgotten_after_a_day() -> None:
+def test_pending_resolutions_of_a_group_that_is_no_longer_flushed_are_forgotten_after_a_day() -> None:
     async def main(clock: VirtualClock) -> None:
         pending_resolved = PendingResolved(clock)
         key = LogKey(b"{}:{}", "d", "webhook", 0)
@@ -260,7 +260,7 @@ def test_what_is_owed_to_a_group_that_is_flushed_no_more_is_forgotten_after_a_da
     run_virtual(main)
 
 
-def test_what_is_owed_is_read_again_as_it_was_written_and_one_bad_row_costs_that_row() -> None:
+def test_pending_resolutions_are_read_as_they_were_written_and_one_bad_row_costs_that_row() -> None:
     async def main(clock: VirtualClock) -> None:
         before, after = PendingResolved(clock), PendingResolved(clock)
         keys = [LogKey('{}:{team="ü"}'.encode(), "d", "webhook", index) for index in range(2)]

@@ -58,7 +58,7 @@ class Renewing(DetachedGroup):
 
 
 class FakeIntegration:
-    """Records what it is given; fails as often as it is told."""
+    """Records the notifications that it gets, and fails as often as the test asks."""
 
     kind = "webhook"
 
@@ -160,7 +160,7 @@ def test_an_attempt_without_a_limit_of_its_own_leaves_time_for_another() -> None
     assert min(limits) == limits[-1] == 10, "who is slow but alive must not be cut off for ever"
 
 
-def test_the_same_state_is_told_once() -> None:
+def test_the_same_state_is_notified_once() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook)
@@ -195,7 +195,7 @@ def test_a_lasting_state_is_repeated_after_the_repeat_interval() -> None:
     run_virtual(main)
 
 
-def test_the_next_peer_stays_quiet_when_it_hears_of_the_notification_in_time() -> None:
+def test_the_next_peer_stays_quiet_when_it_learns_of_the_notification_in_time() -> None:
     async def main(clock: VirtualClock) -> None:
         first_hook, second_hook = FakeIntegration(clock), FakeIntegration(clock)
         first, second = Node(clock, first_hook), Node(clock, second_hook, wait_s=15)
@@ -206,7 +206,7 @@ def test_the_next_peer_stays_quiet_when_it_hears_of_the_notification_in_time() -
     run_virtual(main)
 
 
-def test_the_end_of_one_alert_does_not_hide_that_of_another_which_somebody_else_told_to_fire() -> None:
+def test_the_resolution_of_one_alert_does_not_hide_that_of_another_which_a_peer_notified_as_firing() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         first, second = Node(clock, webhook), Node(clock, webhook)
@@ -223,7 +223,7 @@ def test_the_end_of_one_alert_does_not_hide_that_of_another_which_somebody_else_
 
 
 @pytest.mark.parametrize("failures", [0, 5])
-def test_only_turns_meet_not_what_works_in_the_end(failures: int) -> None:
+def test_a_delivery_after_retries_is_no_collision(failures: int) -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("down", retry=True)] * failures
@@ -237,7 +237,7 @@ def test_only_turns_meet_not_what_works_in_the_end(failures: int) -> None:
     run_virtual(main)
 
 
-def test_who_asks_to_be_left_alone_is_left_alone_for_so_long() -> None:
+def test_a_retry_waits_as_long_as_the_server_asks() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("too many", retry=True, reason="rateLimited", after_s=40)]
@@ -247,7 +247,7 @@ def test_who_asks_to_be_left_alone_is_left_alone_for_so_long() -> None:
     run_virtual(main)
 
 
-def test_the_next_peer_notifies_after_its_wait_when_it_hears_nothing() -> None:
+def test_the_next_peer_notifies_after_its_wait_when_no_entry_arrives() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         await Node(clock, webhook, wait_s=15).flush(alert(i="1"), later=(alert(i="1"),))
@@ -256,7 +256,7 @@ def test_the_next_peer_notifies_after_its_wait_when_it_hears_nothing() -> None:
     run_virtual(main)
 
 
-def test_an_end_is_told_though_a_peer_that_had_not_heard_of_the_alert_told_that_all_is_resolved() -> None:
+def test_a_resolution_is_notified_though_a_peer_without_the_alert_notified_that_all_is_resolved() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         old, new = Node(clock, webhook), Node(clock, webhook)
@@ -270,7 +270,7 @@ def test_an_end_is_told_though_a_peer_that_had_not_heard_of_the_alert_told_that_
     run_virtual(main)
 
 
-def test_the_end_of_what_was_told_to_fire_and_muted_since_is_told_when_it_is_not_muted_any_more() -> None:
+def test_the_resolution_of_an_alert_that_was_notified_and_then_muted_is_notified_after_the_mute() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook)
@@ -288,12 +288,12 @@ def test_the_end_of_what_was_told_to_fire_and_muted_since_is_told_when_it_is_not
     run_virtual(main)
 
 
-def test_who_had_to_wait_tells_what_is_true_when_its_turn_comes() -> None:
+def test_a_node_notifies_the_state_at_the_end_of_its_peer_wait() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook, wait_s=15)
         await node.flush(alert(i="1"), later=(alert(i="1", ends=5),))
-        assert webhook.sent == [], "it is over, and nobody was told that it fired"
+        assert webhook.sent == [], "it is over, and nobody was notified that it fired"
         await node.flush(alert(i="1"), later=(alert(i="1"), alert(i="2")))
         node.muted = {"1"}
         await node.flush(alert(i="1"), alert(i="3"), later=(alert(i="1"), alert(i="3")))
@@ -318,13 +318,13 @@ def test_what_is_muted_is_counted_once_a_flush_also_if_it_looks_again() -> None:
     run_virtual(main)
 
 
-def test_of_two_whose_turn_comes_at_one_moment_the_first_in_the_order_speaks() -> None:
+def test_of_two_nodes_whose_waits_end_together_the_first_in_the_order_notifies() -> None:
     async def main(clock: VirtualClock) -> None:
         second_hook, third_hook = FakeIntegration(clock), FakeIntegration(clock)
         second, third = Node(clock, second_hook, wait_s=15), Node(clock, third_hook, wait_s=30)
         second.nflog.on_change = third.nflog.merge
         flushing = asyncio.ensure_future(third.flush(alert(i="1"), later=(alert(i="1"),)))
-        await clock.sleep(15)  # out of step by just so much that both turns come at 30
+        await clock.sleep(15)  # out of step by just so much that both waits end at 30
         await second.flush(alert(i="1"), later=(alert(i="1"),))
         await flushing
         assert (len(second_hook.sent), len(third_hook.sent)) == (1, 0)
@@ -332,7 +332,7 @@ def test_of_two_whose_turn_comes_at_one_moment_the_first_in_the_order_speaks() -
     run_virtual(main)
 
 
-def test_who_had_to_wait_and_hears_that_all_is_said_does_not_look_again_for_more() -> None:
+def test_a_node_that_finds_everything_notified_after_its_wait_does_not_take_the_alerts_anew() -> None:
     async def main(clock: VirtualClock) -> None:
         first_hook, second_hook = FakeIntegration(clock), FakeIntegration(clock)
         first, second = Node(clock, first_hook), Node(clock, second_hook, wait_s=15)
@@ -343,7 +343,7 @@ def test_who_had_to_wait_and_hears_that_all_is_said_does_not_look_again_for_more
     run_virtual(main)
 
 
-def test_no_attempt_follows_once_somebody_else_has_told_the_same() -> None:
+def test_no_attempt_follows_once_a_peer_has_notified_the_same() -> None:
     async def main(clock: VirtualClock) -> None:
         first_hook, second_hook = FakeIntegration(clock), FakeIntegration(clock)
         first, second = Node(clock, first_hook), Node(clock, second_hook)
@@ -358,7 +358,7 @@ def test_no_attempt_follows_once_somebody_else_has_told_the_same() -> None:
     run_virtual(main)
 
 
-def test_who_is_overtaken_goes_on_with_what_is_left_to_tell() -> None:
+def test_a_node_that_a_peer_overtakes_notifies_what_is_left() -> None:
     async def main(clock: VirtualClock) -> None:
         first_hook, second_hook = FakeIntegration(clock), FakeIntegration(clock)
         first, second = Node(clock, first_hook), Node(clock, second_hook)
@@ -374,7 +374,7 @@ def test_who_is_overtaken_goes_on_with_what_is_left_to_tell() -> None:
     run_virtual(main)
 
 
-def test_silenced_alerts_are_left_out_and_a_group_of_only_those_says_nothing() -> None:
+def test_silenced_alerts_are_left_out_and_a_group_of_only_those_notifies_nobody() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook)
@@ -408,7 +408,7 @@ def test_a_retryable_failure_is_tried_again_with_growing_pauses() -> None:
     run_virtual(main)
 
 
-def test_a_line_tells_of_a_failure_that_is_not_like_the_one_before_and_of_success_in_the_end(
+def test_a_failure_is_logged_if_it_differs_from_the_last_and_so_is_the_final_success(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     caplog.set_level(logging.INFO)
@@ -427,7 +427,7 @@ def test_a_line_tells_of_a_failure_that_is_not_like_the_one_before_and_of_succes
     assert [vars(record)["attrs"]["attempts"] for record in caplog.records if record.msg == "Notified"] == [5]
 
 
-def test_a_receiver_that_answers_is_told_at_once_however_often() -> None:
+def test_a_receiver_that_answers_is_notified_at_once_however_often() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook)
@@ -470,7 +470,7 @@ def test_what_waits_for_a_dead_receiver_is_cut_off_by_the_deadline_and_counted()
     run_virtual(main)
 
 
-def test_what_waits_for_a_dead_receiver_is_not_told_once_somebody_else_has_told_it() -> None:
+def test_a_notification_queued_for_a_dead_receiver_is_dropped_once_a_peer_has_delivered_it() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook, other = FakeIntegration(clock), FakeIntegration(clock)
         node, peer = Node(clock, webhook), Node(clock, other)
@@ -489,10 +489,10 @@ def test_what_waits_for_a_dead_receiver_is_not_told_once_somebody_else_has_told_
     run_virtual(main)
 
 
-def test_the_log_hears_of_a_permanent_failure_while_another_integration_is_still_trying(
+def test_a_permanent_failure_is_logged_while_another_integration_is_still_retrying(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    """That one may be cut off in the end, and with it the flush."""
+    """The other integration may be cut off in the end, and with it the flush."""
 
     async def main(clock: VirtualClock) -> None:
         slack, mail = FakeIntegration(clock), FakeIntegration(clock, index=1)
@@ -523,7 +523,7 @@ def test_a_permanent_failure_ends_the_flush_and_nothing_is_logged_as_sent() -> N
     run_virtual(main)
 
 
-def test_a_traced_flush_keeps_back_tells_and_fails_as_any_other() -> None:
+def test_a_traced_flush_mutes_notifies_and_fails_as_any_other() -> None:
     exporter = InMemorySpanExporter()
 
     async def main(clock: VirtualClock) -> None:
@@ -582,7 +582,7 @@ def test_one_failing_integration_stops_no_other_and_is_tried_alone_next_time() -
     run_virtual(main)
 
 
-def test_without_send_resolved_the_end_is_logged_but_not_sent() -> None:
+def test_without_send_resolved_the_resolution_is_logged_but_not_sent() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock, send_resolved=False)
         node = Node(clock, webhook)
@@ -595,7 +595,7 @@ def test_without_send_resolved_the_end_is_logged_but_not_sent() -> None:
     run_virtual(main)
 
 
-def test_what_is_inhibited_is_not_told_and_not_counted_as_silenced_too() -> None:
+def test_an_inhibited_alert_is_not_notified_and_not_counted_as_silenced_too() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook)
@@ -639,7 +639,7 @@ class SlowKeeper:
         return self.clock.sleep(10)
 
 
-def test_an_end_that_was_told_is_on_disk_before_the_group_forgets_it_and_gossip_does_not_wait() -> None:
+def test_a_notified_resolution_is_on_disk_before_the_group_forgets_it_and_gossip_does_not_wait() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock, FakeIntegration(clock))
         persistence = node.nflog.persistence = SlowKeeper(clock)
@@ -651,6 +651,6 @@ def test_an_end_that_was_told_is_on_disk_before_the_group_forgets_it_and_gossip_
         await node.flush(over)
         assert (clock.elapsed_s, gossiped, len(persistence.records)) == (10, [0, 0], 2)
         await node.flush(over)
-        assert clock.elapsed_s == 10, "nothing was said, so there is nothing to wait for"
+        assert clock.elapsed_s == 10, "nothing was notified, so there is nothing to wait for"
 
     run_virtual(main)

@@ -108,7 +108,7 @@ def test_what_was_kept_by_attempts_that_failed_is_there_for_the_next_and_in_the_
     run_virtual(main)
 
 
-def test_what_an_alertmanager_kept_is_used_by_the_node_that_tells_next() -> None:
+def test_what_an_alertmanager_kept_is_used_by_the_node_that_notifies_next() -> None:
     async def main(clock: VirtualClock) -> None:
         slack = Remembering(clock)
         slack.kind = "slack"

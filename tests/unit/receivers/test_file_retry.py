@@ -72,14 +72,16 @@ def test_a_file_that_is_not_there_for_a_moment_is_read_a_moment_later(tmp_path: 
 
 
 @pytest.mark.parametrize("first", ["", "old"])
-def test_who_is_refused_with_a_token_that_is_being_replaced_tries_again(tmp_path: Path, first: str) -> None:
+def test_an_attempt_that_is_refused_with_a_token_that_is_being_replaced_tries_again(
+    tmp_path: Path, first: str
+) -> None:
     file = tmp_path / "file"
     file.write_text(first)
     change = {30.005 if first else 31: lambda: file.write_text("new")}
     assert delivered_at(tmp_path, TOKEN_IN_FILE, change, Guard) == [pytest.approx(31, abs=1)]
 
 
-def test_who_is_refused_with_a_token_that_stays_gives_up(
+def test_an_attempt_that_is_refused_with_a_token_that_stays_gives_up(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     file = tmp_path / "file"
@@ -97,8 +99,8 @@ def test_the_log_names_the_file(tmp_path: Path, caplog: pytest.LogCaptureFixture
     assert trying == f"unexpected status code 401 ({file} is empty)"
 
 
-def test_who_is_to_wait_for_long_because_of_an_old_password_does_not(tmp_path: Path) -> None:
-    """A mail server that refuses it is left alone for minutes."""
+def test_a_long_wait_because_of_an_old_password_ends_when_it_is_replaced(tmp_path: Path) -> None:
+    """A mail server that refuses the password is otherwise left alone for minutes."""
 
     class Refusing:
         kind, index, send_resolved = "email", 0, True

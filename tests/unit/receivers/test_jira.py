@@ -47,7 +47,7 @@ def send(*answers: Answer | HttpError, **more: Any) -> list[dict[str, Any]]:
 def send_with_trouble(
     *answers: Answer | HttpError, about: Alert = FIRING, **config: Any
 ) -> tuple[list[dict[str, Any]], str]:
-    """As ``send``, with what did not work."""
+    """Make one attempt, and return the requests that it took and its warning."""
     given = {"api_url": Url("https://j.example/rest/api/2"), "project": "OPS", "issue_type": "Task"} | config
     http = GivenHttp(answers)
     try:

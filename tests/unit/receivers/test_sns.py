@@ -196,7 +196,7 @@ def test_a_role_that_ends_soon_is_taken_on_anew_while_others_go_on(monkeypatch: 
 
 @pytest.mark.filterwarnings("ignore:Unverified HTTPS request")
 @pytest.mark.parametrize(("is_known", "tls"), [(True, {}), (False, {"insecure_skip_verify": True})])
-def test_who_gives_roles_is_trusted_as_all_other_servers_are(
+def test_the_server_that_gives_roles_is_trusted_as_all_other_servers_are(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, is_known: bool, tls: dict[str, Any]
 ) -> None:
     authority = Authority(tmp_path)

@@ -1,4 +1,4 @@
-"""What the parts tell a recorder, and that they tell nothing while there is none."""
+"""The events that the parts report to a recorder, and that they report none while there is no recorder."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ HOUR_NS = 3600 * 10**9
 
 
 class Receiver:
-    """An integration that takes everything, or fails when it is told to."""
+    """An integration that accepts everything, unless it is set to fail."""
 
     kind = "webhook"
 
@@ -72,7 +72,7 @@ class Receiver:
 
 
 class Node:
-    """A node without a network that keeps what it is told to record."""
+    """A node without a network that keeps the events that are recorded."""
 
     def __init__(self, clock: VirtualClock, *receivers: Receiver, is_recording: bool = True) -> None:
         self.clock = clock
@@ -131,18 +131,18 @@ class Node:
             )
         )
 
-    def told(self, *kinds: type[Event]) -> list[Event]:
+    def recorded(self, *kinds: type[Event]) -> list[Event]:
         """The events of these kinds since the last call; the others are forgotten, too."""
         found = [event for event in self.events if isinstance(event, kinds)]
         self.events.clear()
         return found
 
 
-def test_a_new_alert_is_created_and_grouped_and_one_that_is_said_again_is_grouped_only() -> None:
+def test_a_new_alert_is_created_and_grouped_and_one_that_is_posted_again_is_grouped_only() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock)
         node.post(alert(t="1", a="x", ends=100), alert(also="yes", ends=100))
-        first, second, *grouped = node.told(AlertCreated, AlertGrouped)
+        first, second, *grouped = node.recorded(AlertCreated, AlertGrouped)
         assert isinstance(first, AlertCreated)
         assert isinstance(second, AlertCreated)
         assert first.alert.labels == {"a": "x", "t": "1"}
@@ -157,19 +157,19 @@ def test_a_new_alert_is_created_and_grouped_and_one_that_is_said_again_is_groupe
             ({"also": "yes"}, {"also": "yes"}, "nobody", ""),
         ]
         node.post(alert(t="1", a="x", ends=200))
-        (again,) = node.told(AlertCreated, AlertGrouped)
+        (again,) = node.recorded(AlertCreated, AlertGrouped)
         assert isinstance(again, AlertGrouped)
         assert again.alert.ends_at == at(200)
 
     run_virtual(main)
 
 
-def test_an_alert_that_is_said_twice_in_one_body_is_told_as_it_was_said_each_time() -> None:
+def test_an_alert_that_is_posted_twice_in_one_body_is_recorded_as_it_was_posted_each_time() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock)
         node.post(alert(t="1", ends=100), alert(t="1", ends=200))
-        told = node.told(AlertCreated, AlertGrouped)
-        assert [(type(event), event.alert.ends_at) for event in told] == [
+        recorded = node.recorded(AlertCreated, AlertGrouped)
+        assert [(type(event), event.alert.ends_at) for event in recorded] == [
             (AlertCreated, at(100)), (AlertGrouped, at(100)), (AlertGrouped, at(200)),
         ]  # fmt: skip
 
@@ -183,12 +183,12 @@ def test_an_alert_that_was_forgotten_is_created_again() -> None:
         await clock.sleep(2)
         assert await node.store.collect_garbage() == 1
         node.post(alert(t="1", starts=2, ends=100))
-        assert len(node.told(AlertCreated)) == 2
+        assert len(node.recorded(AlertCreated)) == 2
 
     run_virtual(main)
 
 
-def test_a_notification_is_told_after_it_was_sent_with_all_that_its_group_knew() -> None:
+def test_a_notification_is_recorded_after_it_was_sent_with_all_that_its_group_knew() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock, Receiver(), Receiver(1, send_resolved=False))
         node.silence("i", "quiet")
@@ -196,9 +196,9 @@ def test_a_notification_is_told_after_it_was_sent_with_all_that_its_group_knew()
         quiet, over = alert(t="1", i="quiet", ends=1000), alert(t="1", i="over", ends=3)
         await node.dispatcher.run()
         node.post(high, low, quiet, over)
-        node.told()
+        node.recorded()
         await clock.sleep(6)
-        inhibited, silenced, *notified, resolved = node.told(
+        inhibited, silenced, *notified, resolved = node.recorded(
             InhibitionMuted, SilenceMuted, Notified, AlertResolved
         )
         assert isinstance(inhibited, InhibitionMuted)
@@ -225,7 +225,7 @@ def test_a_notification_is_told_after_it_was_sent_with_all_that_its_group_knew()
     run_virtual(main)
 
 
-def test_a_notification_that_waited_for_its_turn_is_told_with_what_is_muted_by_then() -> None:
+def test_a_notification_after_a_peer_wait_is_recorded_with_what_is_muted_by_then() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock, Receiver())
         node.wait_s = 4
@@ -235,7 +235,7 @@ def test_a_notification_that_waited_for_its_turn_is_told_with_what_is_muted_by_t
         await clock.sleep(6)
         node.silence("i", "quiet")
         await clock.sleep(6)
-        (event,) = node.told(Notified)
+        (event,) = node.recorded(Notified)
         assert isinstance(event, Notified)
         assert [one.labels for one in event.alerts] == [loud.labels]
         assert (event.firing, event.muted) == ((alert_hash(loud.labels),), (alert_hash(quiet.labels),))
@@ -253,7 +253,7 @@ def test_a_group_counts_its_flushes() -> None:
         await clock.sleep(20)
         node.post(alert(t="1", i="2", starts=20, ends=1000))
         await clock.sleep(10)
-        assert [event.flush_id for event in node.told(Notified) if isinstance(event, Notified)] == [1, 3]
+        assert [event.flush_id for event in node.recorded(Notified) if isinstance(event, Notified)] == [1, 3]
         await node.dispatcher.stop()
 
     run_virtual(main)
@@ -267,23 +267,25 @@ def test_what_could_not_be_sent_is_neither_notified_nor_resolved() -> None:
         await node.dispatcher.run()
         node.post(alert(t="1", ends=1000), alert(t="1", i="2", ends=1))
         await clock.sleep(6)
-        assert node.told(Notified, AlertResolved) == []
+        assert node.recorded(Notified, AlertResolved) == []
         receiver.error = None
         await clock.sleep(10)
-        assert [type(event) for event in node.told(Notified, AlertResolved)] == [Notified, AlertResolved]
+        assert [type(event) for event in node.recorded(Notified, AlertResolved)] == [Notified, AlertResolved]
         await node.dispatcher.stop()
 
     run_virtual(main)
 
 
-def test_a_group_without_receivers_tells_of_what_is_resolved_too() -> None:
+def test_a_group_without_receivers_records_resolutions_too() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock)
         await node.dispatcher.run()
         node.post(alert(i="1", ends=1000), alert(i="2", ends=1))
         await clock.sleep(6)
         assert [
-            event.alert.labels["i"] for event in node.told(AlertResolved) if isinstance(event, AlertResolved)
+            event.alert.labels["i"]
+            for event in node.recorded(AlertResolved)
+            if isinstance(event, AlertResolved)
         ] == ["2"]
         await node.dispatcher.stop()
 
@@ -294,17 +296,19 @@ def test_after_a_reload_all_that_is_stored_is_grouped_again() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock)
         node.post(alert(t="1", ends=1000), alert(also="yes", ends=1000))
-        node.told()
+        node.recorded()
         await node.dispatcher.record_all()
-        told = node.told(AlertGrouped)
-        assert [event.group.receiver for event in told if isinstance(event, AlertGrouped)] == [
+        recorded = node.recorded(AlertGrouped)
+        assert [event.group.receiver for event in recorded if isinstance(event, AlertGrouped)] == [
             "r", "nobody", "nobody",
         ]  # fmt: skip
 
     run_virtual(main)
 
 
-def test_silences_that_are_made_or_changed_here_are_told_and_those_of_peers_or_ended_ones_are_not() -> None:
+def test_silences_that_are_made_or_changed_here_are_recorded_and_those_of_peers_or_ended_ones_are_not() -> (
+    None
+):
     async def main(clock: VirtualClock) -> None:
         node, peer = Node(clock), Node(clock)
         node.silences.on_change = peer.silences.merge  # type: ignore[assignment]
@@ -320,32 +324,32 @@ def test_silences_that_are_made_or_changed_here_are_told_and_those_of_peers_or_e
         )
         node.silence("a", "c", id=silence_id, comment="3")
         node.silences.expire(silence_id)
-        told = node.told(SilenceCreated, SilenceUpdated)
+        recorded = node.recorded(SilenceCreated, SilenceUpdated)
         assert [
             (type(event), event.silence.comment)
-            for event in told
+            for event in recorded
             if isinstance(event, SilenceCreated | SilenceUpdated)
         ] == [(SilenceCreated, "1"), (SilenceUpdated, "2"), (SilenceCreated, "3")]
         assert peer.silences.get(silence_id) is not None
-        assert peer.told(SilenceCreated, SilenceUpdated) == []
+        assert peer.recorded(SilenceCreated, SilenceUpdated) == []
 
     run_virtual(main)
 
 
-def test_questions_of_listings_are_not_told() -> None:
+def test_questions_of_listings_are_not_recorded() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock)
         node.silence("t", "1")
         node.post(alert(t="1", s="high", ends=1000), alert(t="1", s="low", ends=1000))
         assert node.silences.silencing({"t": "1"}) == ("s",)
         assert node.inhibitor.inhibiting({"t": "1", "s": "low"})
-        assert node.told(SilenceMuted, InhibitionMuted) == []
+        assert node.recorded(SilenceMuted, InhibitionMuted) == []
 
     run_virtual(main)
 
 
 @pytest.mark.parametrize("is_recording", [False, True])
-def test_the_table_keeps_what_it_is_told_only_while_somebody_records(*, is_recording: bool) -> None:
+def test_the_table_keeps_posted_alerts_only_while_somebody_records(*, is_recording: bool) -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock, Receiver(), is_recording=is_recording)
         await node.dispatcher.run()

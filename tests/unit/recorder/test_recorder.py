@@ -44,7 +44,7 @@ S = 10**9
 
 @dataclass
 class Server:
-    """Takes posts, each after some seconds, and answers what it is told to; then all is well."""
+    """Takes posts, each after some seconds, and gives the prepared answers; after them it accepts all."""
 
     clock: Any
     takes_s: float = 0.0
@@ -105,7 +105,7 @@ def counted(recorder: Recorder) -> dict[tuple[str, ...], float]:
 
 
 def lines(path: Path) -> list[str]:
-    """The versions that the events in a file tell of."""
+    """The versions that the events in a file name."""
     read = [json.loads(line) for line in path.read_text().splitlines()]
     return [one["data"]["alertmanagerStartupEvent"]["version"] for one in read]
 
@@ -460,7 +460,7 @@ def test_the_name_of_a_webhook_shows_no_secret(url, shown):
 
 @dataclass
 class Producer:
-    """What stands in for ``aiokafka.AIOKafkaProducer``: takes records, or says what it is told to say."""
+    """Stands in for ``aiokafka.AIOKafkaProducer``: takes records, or fails as the test has prepared."""
 
     starts: list[Exception | None]
     sends: list[Exception | None] = field(default_factory=list)

@@ -1,4 +1,4 @@
-"""Replays: held to what whole nodes told, and what they say of another configuration."""
+"""Replays: compared with the notifications of whole nodes, and what they report about another configuration."""
 
 from __future__ import annotations
 
@@ -34,15 +34,15 @@ OTHER = (
 SEVERITIES = ("critical", "warning", "info")
 
 
-Heard = tuple[str, tuple[str, ...], tuple[str, ...], float]
-"""Who heard of which alerts that fire and are resolved, by their fingerprints, and after how many seconds."""
+Notified = tuple[str, tuple[str, ...], tuple[str, ...], float]
+"""The receiver, the fingerprints of the firing and the resolved alerts, and the seconds since the start."""
 
 
 async def live(node: Node, seed: int) -> None:
     """Some hours with alerts that come and go."""
     draw = random.Random(seed)
     firing: dict[tuple[str, str, str], tuple[float, int]] = {}
-    """Since when, and up to which minute."""
+    """For each alert, since when it fires, and up to which minute."""
     for minute in range(300):
         now_s = node.clock.elapsed_s
         if minute == 100:
@@ -59,20 +59,20 @@ async def live(node: Node, seed: int) -> None:
         await node.clock.sleep(60)
 
 
-def took(people: People) -> list[Heard]:
-    """What was posted."""
-    heard = []
-    for (url, body), at_s in zip(people.told, people.told_at_s, strict=True):
+def took(people: People) -> list[Notified]:
+    """The notifications that the node has posted."""
+    found = []
+    for (url, body), at_s in zip(people.notifications, people.notified_at_s, strict=True):
         by_status = [
             tuple(sorted(one["fingerprint"] for one in body["alerts"] if one["status"] == status))
             for status in ("firing", "resolved")
         ]
-        heard.append((url.split("/")[2], by_status[0], by_status[1], at_s))
-    return sorted(heard)
+        found.append((url.split("/")[2], by_status[0], by_status[1], at_s))
+    return sorted(found)
 
 
-def would_take(config: str, past: Past) -> list[Heard]:
-    """What a replay says."""
+def would_take(config: str, past: Past) -> list[Notified]:
+    """The notifications that a replay yields."""
     names = {alert_hash(one.labels): f"{label_fingerprint(one.labels):016x}" for one in past.changes}
     return sorted(
         (
@@ -87,23 +87,23 @@ def would_take(config: str, past: Past) -> list[Heard]:
 
 @pytest.mark.parametrize("config", [CONFIG, OTHER], ids=["this", "other"])
 @pytest.mark.parametrize("seed", [1, 2])
-def test_a_replay_tells_what_a_node_with_that_configuration_told(
+def test_a_replay_yields_the_notifications_of_a_node_with_that_configuration(
     seed: int, config: str, tmp_path: Path
 ) -> None:
     entries: list[Entry] = []
-    told: list[Heard] = []
+    notifications: list[Notified] = []
 
     async def main(node: Node) -> None:
         await live(node, seed)
-        told.extend(took(node.people))
+        notifications.extend(took(node.people))
         entries.extend(await node.entries("limit=1000&alerts=1000"))
 
     run_node(main, tmp_path, config=config)
     past = of_node(entries, (), (), START_NS, START_NS + 300 * 60 * NS)
     replayed = would_take(config, past)
-    assert len(told) > 20
-    assert [one[:3] for one in replayed] == [one[:3] for one in told]
-    assert max(abs(one[3] - other[3]) for one, other in zip(replayed, told, strict=True)) < 2
+    assert len(notifications) > 20
+    assert [one[:3] for one in replayed] == [one[:3] for one in notifications]
+    assert max(abs(one[3] - other[3]) for one, other in zip(replayed, notifications, strict=True)) < 2
 
 
 def day(seed: int, alerts: int = 120) -> Past:
@@ -146,15 +146,15 @@ def test_flushes_that_are_skipped_would_have_notified_nothing(
 
 def differences(before: str, after: str, *changes: Change) -> dict[str, Difference]:
     past = Past(BEGIN_NS, BEGIN_NS + 3 * HOUR_S * NS, changes)
-    told = [replay(loads(config, "x"), past) for config in (before, after)]
-    return {one.whom: one for one in compare(past, *told)}
+    notifications = [replay(loads(config, "x"), past) for config in (before, after)]
+    return {one.whom: one for one in compare(past, *notifications)}
 
 
 def fires(after_s: int, **labels: str) -> Change:
     return Change(BEGIN_NS + after_s * NS, labels, BEGIN_NS + after_s * NS)
 
 
-def test_who_is_told_more_less_and_later_is_named() -> None:
+def test_receivers_that_are_notified_more_less_or_later_are_named() -> None:
     after = CONFIG.replace("group_wait: 30s", "group_wait: 2m").replace('team="night"', 'alertname="Disk"')
     after = after.replace(", mute_time_intervals: [always]", "")
     found = differences(CONFIG, after, fires(60, alertname="Disk"), fires(90, alertname="HostDown"))
@@ -203,7 +203,7 @@ def recorded(minute: int, ends: str, *, resolved: bool = False) -> str:
     return json.dumps(event)
 
 
-def test_recorded_events_are_taken_and_an_end_that_nobody_told_too() -> None:
+def test_recorded_events_are_read_and_an_alert_without_a_recorded_resolution_times_out() -> None:
     lines = [
         recorded(1, "2026-12-18T09:05:00Z"),
         recorded(2, "2026-12-18T09:06:00Z"),
@@ -251,14 +251,14 @@ def test_the_tool_says_what_changes_and_so_does_its_status(
         "    2026-12-18 09:01:00  a=2\n"
     )
     assert main(["replay", *files, f"--present={tmp_path / 'old.yml'}", "--json"]) == 2
-    said = json.loads(capsysbinary.readouterr().out)
-    assert [one["name"] for one in said["receivers"]] == ["team"]
+    report = json.loads(capsysbinary.readouterr().out)
+    assert [one["name"] for one in report["receivers"]] == ["team"]
 
 
 @pytest.mark.parametrize("more_ns", [0, 1, 499, 999, 123_456_789])
-def test_an_end_at_any_nanosecond_is_told(more_ns: int) -> None:
+def test_a_resolution_at_any_nanosecond_is_notified(more_ns: int) -> None:
     ends_ns = BEGIN_NS + 600 * NS + more_ns
     begins = fires(60, alertname="Disk")
     changes = (begins, Change(ends_ns, begins.labels, begins.starts_ns, ends_ns))
-    told = replay(loads(CONFIG, "x"), Past(BEGIN_NS, BEGIN_NS + 9 * HOUR_S * NS, changes))
-    assert [(len(one.firing), len(one.resolved)) for one in told] == [(1, 0), (0, 1)]
+    notifications = replay(loads(CONFIG, "x"), Past(BEGIN_NS, BEGIN_NS + 9 * HOUR_S * NS, changes))
+    assert [(len(one.firing), len(one.resolved)) for one in notifications] == [(1, 0), (0, 1)]

@@ -14,6 +14,6 @@ def test_packages_are_installed_where_amfast_is() -> None:
     assert extras.way_to("aws") == f"{sys.executable} -m pip install 'amfast[aws]'"
 
 
-def test_who_cannot_install_packages_is_not_told_to(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_program_that_cannot_install_packages_does_not_advise_it(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(extras, "__file__", "/bundle/amfast/runtime/extras.py")
     assert extras.way_to("aws").startswith("this program comes without it, ")

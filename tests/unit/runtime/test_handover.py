@@ -103,7 +103,7 @@ def test_a_peer_that_ends_the_handshake_at_once_leaves_no_socket_behind(loop) ->
 
 
 @LOOPS
-def test_who_is_cancelled_during_the_handover_leaves_no_socket_behind(loop) -> None:
+def test_a_task_that_is_cancelled_during_the_handover_leaves_no_socket_behind(loop) -> None:
     def work() -> socket.socket:
         near, far = pair()
 

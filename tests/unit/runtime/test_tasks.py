@@ -1,4 +1,4 @@
-"""Work in the background: what fails there is heard, and goes on."""
+"""Work in the background: a failure is reported, and the work goes on."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from amfast.runtime.tasks import PAUSE_S, Tasks, attempt
 from tests.support.virtual import VirtualClock, run_virtual
 
 
-def heard_in(main: Callable[[VirtualClock, Tasks], Coroutine[Any, Any, None]]) -> list[str]:
-    """What the event loop is told of while ``main`` runs."""
-    heard: list[str] = []
+def errors_in(main: Callable[[VirtualClock, Tasks], Coroutine[Any, Any, None]]) -> list[str]:
+    """The errors that are reported to the event loop while ``main`` runs."""
+    errors: list[str] = []
 
     async def run(clock: VirtualClock) -> None:
         loop = asyncio.get_running_loop()
-        loop.set_exception_handler(lambda _loop, context: heard.append(repr(context["exception"])))
+        loop.set_exception_handler(lambda _loop, context: errors.append(repr(context["exception"])))
         tasks = Tasks(clock)
         await main(clock, tasks)
         await tasks.cancel()
         assert asyncio.all_tasks() == {asyncio.current_task()}
 
     run_virtual(run)
-    return heard
+    return errors
 
 
 async def _wait_for_what_is_cancelled() -> None:
@@ -37,7 +37,7 @@ async def _wait_for_what_is_cancelled() -> None:
 
 
 @pytest.mark.parametrize("own", [False, True], ids=["error", "cancelled_from_within"])
-def test_work_that_fails_is_heard_and_begins_again(own: bool) -> None:
+def test_work_that_fails_is_reported_and_begins_again(own: bool) -> None:
     times = []
 
     async def main(clock: VirtualClock, tasks: Tasks) -> None:
@@ -51,8 +51,8 @@ def test_work_that_fails_is_heard_and_begins_again(own: bool) -> None:
         tasks.keep(work)
         await clock.sleep(3 * 5 + 2 * PAUSE_S + 0.5)
 
-    heard = heard_in(main)
-    assert heard == ["CancelledError()" if own else "ValueError('no such luck')"] * 3
+    errors = errors_in(main)
+    assert errors == ["CancelledError()" if own else "ValueError('no such luck')"] * 3
     assert [later - earlier for earlier, later in itertools.pairwise(times)] == [6 * 10**9] * 2
 
 
@@ -60,7 +60,7 @@ def test_work_that_returns_is_over() -> None:
     async def main(_clock: VirtualClock, tasks: Tasks) -> None:
         await asyncio.wait_for(tasks.keep(lambda: asyncio.sleep(3)), 4)
 
-    assert heard_in(main) == []
+    assert errors_in(main) == []
 
 
 def test_what_is_done_again_and_again_is_done_after_a_failure_too() -> None:
@@ -75,11 +75,11 @@ def test_what_is_done_again_and_again_is_done_after_a_failure_too() -> None:
         tasks.every(10, act)
         await clock.sleep(45)
 
-    assert heard_in(main) == ["ValueError('once')"]
+    assert errors_in(main) == ["ValueError('once')"]
     assert len(done) == 4
 
 
-def test_what_is_done_once_is_heard_when_it_fails_but_not_when_it_is_cancelled() -> None:
+def test_what_is_done_once_is_reported_when_it_fails_but_not_when_it_is_cancelled() -> None:
     async def main(clock: VirtualClock, tasks: Tasks) -> None:
         async def fail() -> None:
             raise ValueError("once")
@@ -89,14 +89,16 @@ def test_what_is_done_once_is_heard_when_it_fails_but_not_when_it_is_cancelled()
         tasks.begin(asyncio.sleep(100)).cancel()
         await clock.sleep(1)
 
-    assert heard_in(main) == [
+    assert errors_in(main) == [
         "ValueError('once')",
         "CancelledError('something that it waited for was cancelled')",
     ]
 
 
 @pytest.mark.parametrize("leaves", [False, True], ids=["waits", "leaves"])
-def test_what_is_to_be_finished_is_and_its_failure_is_for_who_waits_or_else_heard(leaves: bool) -> None:
+def test_work_that_is_to_be_finished_is_and_its_failure_goes_to_the_waiter_or_else_is_reported(
+    leaves: bool,
+) -> None:
     ended = []
 
     async def main(clock: VirtualClock, tasks: Tasks) -> None:
@@ -113,13 +115,13 @@ def test_what_is_to_be_finished_is_and_its_failure_is_for_who_waits_or_else_hear
         with pytest.raises(asyncio.CancelledError if leaves else AmfastError):
             await waiting
 
-    assert heard_in(main) == ["AmfastError('refused')"] * leaves
+    assert errors_in(main) == ["AmfastError('refused')"] * leaves
     assert ended == [1]
 
 
-def test_an_attempt_that_fails_is_heard_and_keeps_nobody_from_going_on() -> None:
+def test_an_attempt_that_fails_is_reported_and_keeps_nobody_from_going_on() -> None:
     async def main(_clock: VirtualClock, _tasks: Tasks) -> None:
         assert attempt(lambda: None)
         assert not attempt(lambda: 1 // 0)
 
-    assert heard_in(main) == ["ZeroDivisionError('integer division or modulo by zero')"]
+    assert errors_in(main) == ["ZeroDivisionError('integer division or modulo by zero')"]

@@ -92,7 +92,7 @@ class TestMemories:
         memories.look(node, {"node1": 2})
         assert violations.count == 0
 
-    def test_who_crashed_may_know_less(self, world):
+    def test_a_node_that_crashed_may_know_less(self, world):
         violations = Violations()
         memories = MembershipChecker(world, violations)
         memories.look(world.nodes[0], {"node1": 5})
@@ -102,7 +102,7 @@ class TestMemories:
 
 
 class Observer:
-    """A node that holds what it is told about node1."""
+    """A node that holds what the test sets for node1."""
 
     index, name = 0, "node0"
 
@@ -143,13 +143,13 @@ class TestRefutations:
         steps = (("suspect", 1, 0), ("alive", 2, 1), ("suspect", 2, 1), ("dead", 2, 5))
         assert self.history(world, *steps) == []
 
-    def test_who_was_forgotten_meanwhile_may_come_back_at_an_old_incarnation(self, world):
+    def test_a_node_that_was_forgotten_meanwhile_may_come_back_at_an_old_incarnation(self, world):
         steps = (("suspect", 1, 0), ("suspect", 2, 0), ("alive", 3, 1), ("suspect", 3, 1), ("dead", 3, 5))
         back = (("join", 2, 40), ("dead", 2, 9))
         assert self.history(world, *steps, *back) == []
         assert len(self.history(world, *steps, ("join", 2, 10), ("dead", 2, 9))) == 1
 
-    def test_who_was_suspected_while_it_was_down_may_die_of_it_later(self, world):
+    def test_a_node_that_was_suspected_while_it_was_down_may_die_of_it_later(self, world):
         world.crash(1)
         violations = Violations()
         checker = Refutations(world, violations)
@@ -160,7 +160,7 @@ class TestRefutations:
         assert violations.count == 0
 
     @pytest.mark.parametrize(("known_to_all", "found"), [(2, 0), (1, 1)])
-    def test_a_refutation_that_most_never_hear_of_is_caught(self, world, known_to_all, found):
+    def test_a_refutation_that_never_reaches_most_nodes_is_caught(self, world, known_to_all, found):
         violations = Violations()
         checker = Refutations(world, violations)
         for node in world.nodes:

@@ -36,7 +36,7 @@ ONCE_FAILED = {
         *("clocks", 3),
         Promises(3, 0, 120, 300, 3, answer_s=2, evaluation_s=15),
     ),
-    "nothing was lost, but gossip missed one node of seven, which told again": (
+    "nothing was lost, but gossip missed one node of seven, which notified again": (
         *("reloads", 2),
         Promises(7, 0, 120, 3600, 5, 10, answer_s=2),
     ),
@@ -44,7 +44,7 @@ ONCE_FAILED = {
         *("receivers", 3),
         Promises(6, 5, 60, 300, 3, evaluation_s=30),
     ),
-    "nodes told what was over by the end of their wait, and corrected each other in turn": (
+    "nodes notified what was resolved by the end of their wait, and corrected each other in turn": (
         *("deaf", 3),
         Promises(9, 30, 300, 900, 5, answer_s=2),
     ),
@@ -56,7 +56,7 @@ ONCE_FAILED = {
         *("reloads", 10),
         Promises(9, 30, 60, 900, 5, answer_s=2, evaluation_s=15),
     ),
-    "a new node told that all is resolved, of the part it had heard of": (
+    "a new node notified that all is resolved, of the part it had received": (
         *("crashes", 3),
         Promises(5, 5, 300, 300, 3, 10, answer_s=2),
     ),
@@ -68,7 +68,7 @@ ONCE_FAILED = {
         *("calm", 22),
         Promises(9, 0, 120, 900, 3, 10, answer_s=2, evaluation_s=30),
     ),
-    "a node died that had just told, and the alert came back before the others told it again": (
+    "a node died that had just notified, and the alert came back before the others notified it again": (
         *("chaos", 1004),
         Promises(3, 5, 120, 900, 5, 10, evaluation_s=30),
     ),
@@ -76,11 +76,11 @@ ONCE_FAILED = {
         *("crashes", 4),
         Promises(9, 30, 30, 3600, 15, 10, 201, evaluation_s=60),
     ),
-    "a word whose teller had died before it was logged was said again long after": (
+    "a notification whose sender had died before it was logged was sent again long after": (
         *("crashes", 18),
         Promises(9, 5, 120, 900, 15, answer_s=2),
     ),
-    "the log was lost with all processes, and an alert told before was told again when its silence ended": (
+    "the log was lost with all processes, and an alert notified before was notified again when its silence ended": (
         *("blackouts", 33),
         Promises(3, 0, 120, 900, 5, start_delay_s=96, evaluation_s=15),
     ),
@@ -88,7 +88,7 @@ ONCE_FAILED = {
         *("chaos", 2028),
         Promises(3, 0, 30, 900, 5, 10, evaluation_s=30),
     ),
-    "all nodes were restarted before they were ready until the log had forgotten that an alert was told": (
+    "all nodes were restarted before they were ready until the log had forgotten that an alert was notified": (
         *("upgrades", 3007),
         Promises(7, 0, 120, 300, 15, 60, 151, 300, answer_s=2, evaluation_s=30),
     ),
@@ -96,7 +96,7 @@ ONCE_FAILED = {
         *("upgrades", 6006),
         Promises(6, 30, 30, 300, 3, 60, 141, 300, answer_s=2, evaluation_s=30),
     ),
-    "a node did not hear that an alert was over while its clock was set back, and told that it fires": (
+    "a node missed a resolution while its clock was set back, and notified the alert as firing": (
         *("clocks", 6019),
         Promises(2, 5, 60, 900, 3, 60, 86, 300, answer_s=2, evaluation_s=15),
     ),
@@ -108,11 +108,11 @@ ONCE_FAILED = {
         *("clocks", 6030),
         Promises(4, 0, 120, 3600, 15, 60, 106, 300, evaluation_s=15),
     ),
-    "words crossed, and the log believed the one that told of fewer new alerts": (
+    "notifications crossed, and the log kept the one with fewer new alerts": (
         *("partitions", 6010),
         Promises(3, 0, 60, 300, 15, 10, 111, evaluation_s=30),
     ),
-    "words crossed, and the log believed the one that told of fewer resolved alerts": (
+    "notifications crossed, and the log kept the one with fewer resolved alerts": (
         *("partitions", 3016),
         Promises(6, 0, 120, 300, 5, answer_s=2),
     ),
@@ -120,7 +120,7 @@ ONCE_FAILED = {
         *("partitions", 6006),
         Promises(2, 0, 30, 3600, 5, start_delay_s=131),
     ),
-    "groups out of step by the difference of their waits told everything twice, as they kept their beat": (
+    "groups out of step by the difference of their waits notified everything twice, as they kept their phase": (
         *("upgrades", 3002),
         Promises(5, 5, 120, 900, 15, 60, 131, 300, 2, evaluation_s=30),
     ),
@@ -132,27 +132,27 @@ ONCE_FAILED = {
         *("upgrades", 9212),
         Promises(9, 0, 300, 3600, 3, 10, 171, 300, 2, evaluation_s=30),
     ),
-    "a node that had forgotten an alert told that all is resolved, of another, and the log forgot that it fires": (
+    "a node that had forgotten an alert notified another as resolved, and the log forgot that the first fires": (
         *("deaf", 20022),
         Promises(3, 5, 120, 3600, 5, 60, 96, 300, answer_s=2, evaluation_s=15),
     ),
-    "a node that had lost its disk told that all is resolved, and nobody told the end of what it had not heard of": (
+    "a node that had lost its disk notified all as resolved, and nobody resolved what it had not received": (
         *("crashes", 10011),
         Promises(6, 30, 60, 3600, 3, 10, answer_s=2, evaluation_s=15),
     ),
-    "the clocks of both nodes were behind when their Prometheus said that an alert was over": (
+    "the clocks of both nodes were behind when their Prometheus resolved an alert": (
         *("clocks", 12081),
         Promises(2, 30, 60, 900, 5, 60, evaluation_s=15),
     ),
-    "words crossed, and the log believed that an alert fires whose end was told last": (
+    "notifications crossed, and the log had an alert as firing whose resolution came last": (
         *("partitions", 71043),
         Promises(3, 0, 300, 900, 3, 60, 141, 300),
     ),
-    "two ends that one node had told at once were told one after the other by another, which had one silenced": (
+    "two resolutions that one node had notified at once came singly from another, which had one silenced": (
         *("partitions", 81020),
         Promises(3, 0, 60, 300, 15, 60, 111, 300, evaluation_s=30),
     ),
-    "a node began to send in the last moment before a reload cut it off, and did not hear the answer": (
+    "a node began to send in the last moment before a reload cut it off, and missed the answer": (
         *("reloads", 210),
         Promises(9, 5, 120, 300, 3, maintenance_s=300),
     ),
@@ -197,7 +197,7 @@ def test_nothing_is_left_of_a_node_that_has_ended(faults):
 
 
 @pytest.mark.parametrize(("apart_s", "violations"), [(1, 0), (5, 1)])
-def test_what_turns_that_met_contradicted_each_other_about_may_be_told_again(apart_s, violations):
+def test_an_alert_on_which_colliding_nodes_contradicted_each_other_may_be_notified_again(apart_s, violations):
     """Later, the nodes know from the log which of them was the last."""
     world, found = World(Promises(3), 1), Violations()
     for index in range(3):
@@ -205,15 +205,15 @@ def test_what_turns_that_met_contradicted_each_other_about_may_be_told_again(apa
     copies = RepeatedNotifications(world, found, 0.0)
     world.receivers["page"].logged |= {1, 2, 3}
     alert, none = frozenset({"0a"}), frozenset()
-    for number, (at_s, node, *said) in enumerate(
+    for number, (at_s, node, *hashes) in enumerate(
         [(2000, 0, alert, none), (2000 + apart_s, 1, none, alert), (2300, 0, none, alert)], 1
     ):
-        copies.on_notification(Notification(number, at_s * MILLION, node, "page", "{}:{}", *said, "any"))
+        copies.on_notification(Notification(number, at_s * MILLION, node, "page", "{}:{}", *hashes, "any"))
     world.close()
     assert found.count == violations
 
 
-def test_a_calm_cluster_says_nothing_twice():
+def test_a_calm_cluster_notifies_nothing_twice():
     result = check("calm", seed=102, nodes=4)
     assert (result.copies, result.told) == (0, result.reasons)
 
@@ -273,7 +273,7 @@ def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
     assert "is not silenced, and has known better" in found("calm", 101)
 
 
-def test_an_end_that_nobody_tells_as_the_alert_was_muted_is_noticed(monkeypatch):
+def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed(monkeypatch):
     monkeypatch.setattr(NotificationLog, "keep_pending", lambda *_: None)
     quick = Promises(2, 5, 30, 3600, 3, answer_s=2, evaluation_s=15)
     texts = [text for seed in (3, 5, 7) for text in run("calm", seed, promises=quick).violation_texts]

@@ -22,7 +22,7 @@ NODES = 30
 SECONDS = 120
 SEEDS = range(1, 11)
 ONCE_FAILED = [
-    ("restart-wave", 30, 1, 120),  # the checkers were not told of orderly ends
+    ("restart-wave", 30, 1, 120),  # the checkers did not know of orderly ends
     ("swarm", 60, 2057, 200),  # a forgotten node came back at an old incarnation that a paused one remembered
     ("swarm", 60, 2062, 200),  # who was suspected while it was down died of that when a paused node woke up
     (
@@ -30,7 +30,7 @@ ONCE_FAILED = [
         60,
         2081,
         200,
-    ),  # most of those who should have heard of a refutation were paused, cut off or dead
+    ),  # most of the nodes that a refutation should have reached were paused, cut off or dead
 ]
 """Scenario, nodes, seed and seconds of every run that ever had a violation."""
 

@@ -1,4 +1,4 @@
-"""Alerts and the timers of their groups over restarts: nothing forgotten, nothing said that no peer would say."""
+"""Alerts and the timers of their groups over restarts: nothing is forgotten, and nothing is notified wrongly."""
 
 from __future__ import annotations
 
@@ -150,7 +150,7 @@ def test_a_wait_that_a_file_makes_too_long_is_no_longer_than_any_wait(tmp_path: 
         clock.skew_ns = -20 * HOUR_NS
         await Life(folder, people, clock).start(life)
         await clock.sleep(302)
-        assert [told for _, *told in people.news()] == [["1", ""]]
+        assert [names for _, *names in people.news()] == [["1", ""]]
 
     run(main, tmp_path)
 
@@ -171,10 +171,10 @@ def test_what_was_being_sent_when_the_node_stopped_is_sent_by_the_next(tmp_path:
     run(main, tmp_path)
 
 
-# Ends
+# Resolutions
 
 
-def test_an_end_that_was_not_told_before_the_stop_is_told_after_it(tmp_path: Path) -> None:
+def test_a_resolution_that_was_not_notified_before_the_stop_is_notified_after_it(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="1", ends=3000))
@@ -191,7 +191,9 @@ def test_an_end_that_was_not_told_before_the_stop_is_told_after_it(tmp_path: Pat
     run(main, tmp_path)
 
 
-def test_an_end_that_the_table_has_forgotten_but_nobody_was_told_of_survives(tmp_path: Path) -> None:
+def test_a_resolution_that_the_table_has_forgotten_but_nobody_was_notified_of_survives(
+    tmp_path: Path,
+) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="1", ends=3000))
@@ -210,7 +212,7 @@ def test_an_end_that_the_table_has_forgotten_but_nobody_was_told_of_survives(tmp
     run(main, tmp_path)
 
 
-def test_an_end_that_was_told_is_not_told_again(tmp_path: Path) -> None:
+def test_a_resolution_that_was_notified_is_not_notified_again(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="1", ends=3000), alert(i="2", ends=9000))
@@ -240,11 +242,11 @@ def test_an_alert_that_nobody_repeats_after_the_start_ends_when_its_time_is_over
         again = await Life(folder, people, clock).start(life)
         await clock.sleep(1)
         assert again.listed() == {"1": "active"}, "its sender has not had a chance to repeat it"
-        assert people.news() == [], "and nothing is said of it before"
+        assert people.news() == [], "and nothing is notified of it before"
         await clock.sleep(141)
         assert again.listed() == {}
         await clock.sleep(300)
-        assert [told for _, *told in people.news()] == [["", "1"]]
+        assert [names for _, *names in people.news()] == [["", "1"]]
 
     run(main, tmp_path)
 
@@ -284,7 +286,7 @@ def test_what_was_left_of_a_long_time_is_not_given_again(tmp_path: Path) -> None
 # Inhibition
 
 
-def test_a_source_inhibits_from_the_start_before_it_is_heard_again(tmp_path: Path) -> None:
+def test_a_source_inhibits_from_the_start_before_it_is_received_again(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="source", s="critical", ends=240), alert(i="target", s="warning", ends=240))
@@ -304,7 +306,7 @@ def test_a_source_inhibits_from_the_start_before_it_is_heard_again(tmp_path: Pat
 # Crashes: the file is older than the log
 
 
-def test_after_a_crash_an_end_that_was_told_does_not_make_the_alert_fire_again(tmp_path: Path) -> None:
+def test_after_a_crash_a_notified_resolution_does_not_make_the_alert_fire_again(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="1", ends=3000), alert(i="2", ends=3000))
@@ -322,12 +324,12 @@ def test_after_a_crash_an_end_that_was_told_does_not_make_the_alert_fire_again(t
         life.post(alert(i="1", ends=clock.elapsed_s + 240))
         again.post(alert(i="1", ends=9000))
         await clock.sleep(301)
-        assert [told for _, *told in people.news()] == [["1 2", ""]], "once it is heard it counts again"
+        assert [names for _, *names in people.news()] == [["1 2", ""]], "once it is received it counts again"
 
     run(main, tmp_path)
 
 
-def test_after_a_crash_what_the_file_has_and_nobody_was_told_is_told(tmp_path: Path) -> None:
+def test_after_a_crash_a_saved_alert_that_was_not_notified_is_notified(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="1", ends=3000))
@@ -342,7 +344,7 @@ def test_after_a_crash_what_the_file_has_and_nobody_was_told_is_told(tmp_path: P
     run(main, tmp_path)
 
 
-def test_what_a_peer_told_meanwhile_is_believed(tmp_path: Path) -> None:
+def test_what_a_peer_notified_meanwhile_is_trusted(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="1", ends=3000))
@@ -353,7 +355,9 @@ def test_what_a_peer_told_meanwhile_is_believed(tmp_path: Path) -> None:
         key = LogKey(b"{}:{}", "r", "webhook", 0)
         resolved = life.nflog.query(key)
         assert resolved is not None
-        life.nflog.record(key, (), resolved.firing, 4 * HOUR_NS)  # the peer heard that it ended, and said so
+        life.nflog.record(
+            key, (), resolved.firing, 4 * HOUR_NS
+        )  # the peer received its resolution, and notified it
         again = await Life(folder, people, clock).start(life)
         await clock.sleep(7000)
         assert people.news() == []
@@ -362,8 +366,8 @@ def test_what_a_peer_told_meanwhile_is_believed(tmp_path: Path) -> None:
     run(main, tmp_path)
 
 
-def test_what_a_peer_told_is_believed_after_another_restart_too(tmp_path: Path) -> None:
-    """The alert lives longer on this node, which was down for a while, than where it was heard once as well."""
+def test_what_a_peer_notified_is_trusted_after_another_restart_too(tmp_path: Path) -> None:
+    """The alert lives longer on this node, which was down for a while, than on a peer that also received it once."""
 
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
@@ -388,12 +392,12 @@ def test_what_a_peer_told_is_believed_after_another_restart_too(tmp_path: Path) 
         assert people.news() == []
         third.post(alert(i="1", ends=2000))
         await clock.sleep(301)
-        assert [told for _, *told in people.news()] == [["1", ""]], "once it is heard it counts again"
+        assert [names for _, *names in people.news()] == [["1", ""]], "once it is received it counts again"
 
     run(main, tmp_path)
 
 
-def test_what_was_never_told_is_told_after_any_number_of_restarts(tmp_path: Path) -> None:
+def test_an_alert_that_was_never_notified_is_notified_after_any_number_of_restarts(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="1", ends=9000))
@@ -409,7 +413,7 @@ def test_what_was_never_told_is_told_after_any_number_of_restarts(tmp_path: Path
     run(main, tmp_path)
 
 
-def test_nothing_is_repeated_of_which_nothing_was_heard(tmp_path: Path) -> None:
+def test_no_notification_is_repeated_for_alerts_that_were_not_received_again(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         life.post(alert(i="1", ends=10**6))
@@ -422,7 +426,7 @@ def test_nothing_is_repeated_of_which_nothing_was_heard(tmp_path: Path) -> None:
         assert people.news() == []
         again.post(alert(i="1", ends=10**6))
         await clock.sleep(301)
-        assert [told for _, *told in people.news()] == [["1", ""]]
+        assert [names for _, *names in people.news()] == [["1", ""]]
 
     run(main, tmp_path)
 
@@ -670,7 +674,7 @@ def test_a_large_file_is_read_while_everything_else_goes_on(
     run(main, tmp_path)
 
 
-def test_who_wants_no_file_of_alerts_has_none(tmp_path: Path) -> None:
+def test_a_node_with_the_file_of_alerts_turned_off_has_none(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
         await life.stop()
@@ -700,19 +704,19 @@ def test_a_group_of_another_configuration_does_not_matter(tmp_path: Path) -> Non
     run(main, tmp_path)
 
 
-def test_what_nobody_has_said_since_a_start_is_not_repeated(tmp_path: Path) -> None:
+def test_an_alert_that_nobody_has_posted_since_a_start_is_not_repeated(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         people = People(clock)
         life = await Life(tmp_path, people, clock).start()
         life.post(alert(i="1", ends=10**6))
         await clock.sleep(60)
-        assert [told for _, *told in people.news()] == [["1", ""]]
+        assert [names for _, *names in people.news()] == [["1", ""]]
         again = await Life(tmp_path, people, clock).start(await life.stop())
         await clock.sleep(5 * 3600)
         assert people.news() == []
         again.post(alert(i="1", ends=10**6))
         await clock.sleep(600)
-        assert [told for _, *told in people.news()] == [["1", ""]]
+        assert [names for _, *names in people.news()] == [["1", ""]]
         await again.crash()
 
     run_virtual(main)

@@ -130,7 +130,7 @@ def varint(number: int) -> bytes:
 
 
 def row(label: int, starts_s: int = 1) -> list[int]:
-    """Of an alert with one label and no annotations that ends in 2096, and was updated in 1970."""
+    """The row of an alert with one label and no annotations that ends in 2096, and was updated in 1970."""
     starts = 2 * starts_s if starts_s >= 0 else -2 * starts_s - 1
     return [0, starts, 0, 0, 2 * 4 * 10**9, 0, 0, 2, 0, 0, 1, label, 0, 0]
 

@@ -85,7 +85,7 @@ def test_silences_and_alerts_are_written_again_and_again_and_at_the_end(tmp_path
     run_virtual(main)
 
 
-def test_who_starts_while_another_one_runs_writes_once_that_one_has_gone(tmp_path: Path) -> None:
+def test_a_node_that_starts_while_another_one_runs_writes_once_that_one_has_gone(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         first = await Process(tmp_path, clock).start()
         await first.add("a")
@@ -130,7 +130,7 @@ def test_a_damaged_file_is_kept_by_whose_it_is(tmp_path: Path) -> None:
     run_virtual(main)
 
 
-def test_who_waits_for_a_folder_keeps_nothing_open(tmp_path: Path) -> None:
+def test_a_node_that_waits_for_a_folder_keeps_nothing_open(tmp_path: Path) -> None:
     taken = take_folder(tmp_path)
     assert taken is not None
     before = open_files()
@@ -139,7 +139,7 @@ def test_who_waits_for_a_folder_keeps_nothing_open(tmp_path: Path) -> None:
     os.close(taken)
 
 
-def test_who_ends_while_another_one_runs_leaves_the_folder_to_it(tmp_path: Path) -> None:
+def test_a_node_that_ends_while_another_one_runs_leaves_the_folder_to_it(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         first = await Process(tmp_path, clock).start()
         second = await Process(tmp_path, clock).start()

@@ -268,7 +268,7 @@ def test_a_snapshot_that_was_begun_before_a_write_failed_does_not_stand_for_it(t
     run_virtual(main)
 
 
-def test_a_full_disk_is_told_once_and_silences_are_taken_all_the_same(
+def test_a_full_disk_is_logged_once_and_silences_are_taken_all_the_same(
     tmp_path: Path, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def refuse(_file: int) -> None:

@@ -46,7 +46,7 @@ def test_what_was_answered_is_there_after_a_crash_without_any_snapshot(tmp_path:
     run_virtual(main)
 
 
-def test_what_peers_said_is_in_the_journal_too(tmp_path: Path) -> None:
+def test_what_peers_sent_is_in_the_journal_too(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         (tmp_path / "there").mkdir()
         there = Life(tmp_path / "there", clock)
@@ -141,7 +141,9 @@ def test_of_two_snapshots_at_one_time_the_second_cuts_nothing_that_the_first_has
     run_virtual(main)
 
 
-def test_who_waits_is_answered_once_it_is_on_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_waiter_is_answered_once_its_change_is_on_disk(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     done: list[str] = []
     write, sync = os.write, os.fdatasync
 
@@ -291,7 +293,7 @@ def test_where_nobody_is_in_a_hurry_writes_keep_a_distance_and_the_first_does_no
     run_virtual(main)
 
 
-def test_who_gives_up_waiting_does_not_end_the_wait_of_others(tmp_path: Path) -> None:
+def test_a_waiter_that_gives_up_does_not_end_the_wait_of_others(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         async def slowly(work: Callable[[], T]) -> T:
             await clock.sleep(1)
@@ -374,7 +376,7 @@ def test_a_record_that_makes_no_sense_costs_none_that_was_written_with_it(
 
 
 @pytest.mark.parametrize("flip", [0x01, 0x55, 0x80])
-def test_a_damaged_byte_anywhere_costs_one_write_at_most_and_is_told(tmp_path: Path, flip: int) -> None:
+def test_a_damaged_byte_anywhere_costs_one_write_at_most_and_is_logged(tmp_path: Path, flip: int) -> None:
     async def main(clock: VirtualClock) -> None:
         (tmp_path / "whole").mkdir()
         life = Life(tmp_path / "whole", clock)

@@ -186,7 +186,7 @@ def test_a_write_waits_for_one_that_another_thread_is_at(
     run_virtual(main)
 
 
-def test_how_long_it_takes_is_told_in_seconds(tmp_path: Path) -> None:
+def test_how_long_it_takes_is_measured_in_seconds(tmp_path: Path) -> None:
     class Busy(VirtualClock):
         """Each look at it takes a quarter of a second."""
 
@@ -334,7 +334,7 @@ def test_only_leftovers_of_our_own_are_removed(tmp_path: Path) -> None:
     assert names(tmp_path) == sorted(others)
 
 
-def test_a_full_disk_is_one_line_and_a_gauge_and_the_end_of_it_is_told(
+def test_a_full_disk_is_one_line_and_a_gauge_and_the_end_of_it_is_logged(
     tmp_path: Path, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     is_full = True
@@ -404,17 +404,17 @@ def test_a_damaged_file_is_set_aside_and_what_can_be_read_is_kept(
         assert aside.read_bytes() == damaged
         assert samples(file)["amfast_nflog_damaged_files_total"] == [((), 1.0)]
         (record,) = (record for record in caplog.records if record.levelname == "ERROR")
-        said = record.attrs  # type: ignore[attr-defined]
-        assert said["first_damage_at"] == len(b"".join(records[:3]))
-        assert (said["records_kept"], said["bytes_lost"]) == (9, len(records[3]))
-        assert said["damaged_file_kept_as"] == str(aside)
+        logged = record.attrs  # type: ignore[attr-defined]
+        assert logged["first_damage_at"] == len(b"".join(records[:3]))
+        assert (logged["records_kept"], logged["bytes_lost"]) == (9, len(records[3]))
+        assert logged["damaged_file_kept_as"] == str(aside)
 
     run_virtual(main)
 
 
 @pytest.mark.parametrize("change", ["length", "byte", "zeros", "cut", "insert"])
 def test_damage_to_one_silence_costs_no_other(tmp_path: Path, change: str) -> None:
-    """Of silences as people make them: with several matchers, annotations and long comments."""
+    """The silences are such as people make: with several matchers, annotations and long comments."""
 
     async def main(clock: VirtualClock) -> None:
         def silences() -> Silences:

@@ -69,7 +69,7 @@ def test_fields_and_methods_are_those_of_the_reference(text: str, rendered: str)
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("{{ .Nothing }}", "can't evaluate field Nothing in type *template.Data"),
         ("{{ .Alerts.Nothing }}", "can't evaluate field Nothing in type template.Alerts"),
@@ -82,10 +82,10 @@ def test_fields_and_methods_are_those_of_the_reference(text: str, rendered: str)
         ("{{ .CommonLabels.Remove }}", "wrong number of args for Remove: want 1 got 0"),
     ],
 )
-def test_errors_call_types_by_the_references_names(text: str, said: str) -> None:
+def test_errors_call_types_by_the_references_names(text: str, message: str) -> None:
     with pytest.raises(TemplateError) as caught:
         renderer().text(text, TWO)
-    assert said in str(caught.value)
+    assert message in str(caught.value)
 
 
 def test_without_alerts_everything_is_resolved_and_nothing_is_common() -> None:

@@ -13,7 +13,7 @@ from amfast.template import content, data, durations, gojson, gotime, printf, qu
 from amfast.template.functions import FUNCTIONS, timed
 from amfast.template.gotime import Time
 from amfast.template.values import FunctionError, Integer, Kind, Mapping, Sequence, Type
-from tests.support.go_values import Pair, told
+from tests.support.go_values import Pair, go_string
 
 VECTORS = Path(__file__).parents[2] / "vectors" / "templates" / "strings.json"
 
@@ -23,7 +23,7 @@ def call(name, *arguments):
 
 
 def outcome(function, given):
-    """What a function gives, as the vectors tell it."""
+    """What a function gives, in the form of the vectors."""
     try:
         result = quoting.unquote(*given) if function == "unquote" else call(function, *given)
     except (FunctionError, ValueError) as error:
@@ -35,7 +35,7 @@ def test_every_function_gives_what_go_gives():
     cases = json.loads(VECTORS.read_text())
     assert len(cases) > 1000
     for case in cases:
-        assert outcome(case["function"], list(map(told, case["given"]))) == told(case["want"]), case
+        assert outcome(case["function"], list(map(go_string, case["given"]))) == go_string(case["want"]), case
 
 
 @pytest.mark.parametrize(

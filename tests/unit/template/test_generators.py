@@ -1,6 +1,6 @@
 """The programs that made the vectors of printing and of strings, run again where there is a Go toolchain.
 
-Those of times are left out: the rules of zones are the machine's, and change.
+The vectors of times are left out: the rules of zones are the machine's, and change.
 """
 
 import shutil
@@ -19,7 +19,7 @@ TESTS = Path(__file__).parents[2]
 )
 def test_go_still_says_what_the_vectors_say(name, arguments):
     program = TESTS / "conformance" / name / "main.go"
-    told = subprocess.run(
+    done = subprocess.run(
         ["go", "run", program, "-seed", "7", *arguments], check=True, timeout=120, capture_output=True
     )
-    assert told.stdout == (TESTS / "vectors" / "templates" / f"{name}.json").read_bytes()
+    assert done.stdout == (TESTS / "vectors" / "templates" / f"{name}.json").read_bytes()

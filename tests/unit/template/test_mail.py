@@ -85,7 +85,7 @@ def test_nothing_is_wider_than_the_screen(tmp_path: Path, width: int) -> None:
 
 
 def widths(folder: Path, width: int) -> tuple[int, int]:
-    """Of a frame of this width with the mail in it, and of what it would take to show all of it."""
+    """The width of a frame with the mail in it, and the width that it would take to show all of the mail."""
     (folder / "frame.html").write_text(
         f'<iframe src="mail.html" style="width:{width}px;height:900px;border:0" onload="'
         "const page = this.contentDocument.documentElement;"

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from amfast.template import gojson, printf, printing, values
 from amfast.template.values import Function, FunctionError, Integer, Kind, Mapping, Sequence, Type
-from tests.support.go_values import PAIR, Pair, told, value
+from tests.support.go_values import PAIR, Pair, go_string, value
 
 VECTORS = Path(__file__).parents[2] / "vectors" / "templates" / "printf.json"
 
@@ -28,7 +28,7 @@ def printed(form, arguments):
         return printf.sprint(arguments)
     if form == "sprintln":
         return printf.sprintln(arguments)
-    return printf.sprintf(told(form.removeprefix("f:")), arguments)
+    return printf.sprintf(go_string(form.removeprefix("f:")), arguments)
 
 
 def test_every_format_gives_what_go_gives():
@@ -36,7 +36,7 @@ def test_every_format_gives_what_go_gives():
     assert len(cases) > 1000
     for case in cases:
         got = printed(case["format"], [value(argument) for argument in case["args"]])
-        assert got == told(case["want"]), case
+        assert got == go_string(case["want"]), case
 
 
 @pytest.mark.parametrize(

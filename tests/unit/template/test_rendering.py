@@ -54,7 +54,9 @@ def test_a_text_without_braces_is_itself_and_an_empty_one_empty() -> None:
         ("a\n{{ .X\n}}\n{{ end }}", "unexpected {{end}} (line 4 of the text)"),
     ],
 )
-def test_what_is_wrong_with_a_text_is_told_without_what_may_be_secret(text: str, reason: str | None) -> None:
+def test_what_is_wrong_with_a_text_is_reported_without_what_may_be_secret(
+    text: str, reason: str | None
+) -> None:
     assert problem(text) == (reason and f"the template cannot be parsed: {reason}")
 
 
@@ -158,7 +160,7 @@ def test_the_time_is_what_was_handed_in(ask: Callable[[Renderer], Any]) -> None:
 def defined(**templates: str) -> Renderer:
     """Where these are defined, and the time goes on by a second each time that somebody looks."""
     seconds = iter(range(100))
-    text = "".join([f'{{{{ define "{name}" }}}}{said}{{{{ end }}}}' for name, said in templates.items()])
+    text = "".join([f'{{{{ define "{name}" }}}}{source}{{{{ end }}}}' for name, source in templates.items()])
     return Renderer([("", text)], lambda: gotime.Time(next(seconds) * 10**9))
 
 
@@ -180,8 +182,8 @@ def test_a_template_is_rendered_once_for_all_texts_about_the_same_data() -> None
 def test_what_a_template_says_of_the_time_or_of_other_data_is_rendered_anew() -> None:
     templates = defined(t="{{ now.Unix }}", u='{{ template "t" . }}', r="{{ .Receiver }}")
     assert templates.text('{{ template "t" . }} {{ template "u" . }} {{ template "u" . }}', Data()) == "0 1 2"
-    said = '{{ template "r" . }} {{ range .Alerts }}{{ template "r" $ }}{{ end }}'
-    assert [templates.text(said, Data(receiver=name)) for name in "ab"] == ["a ", "b "]
+    source = '{{ template "r" . }} {{ range .Alerts }}{{ template "r" $ }}{{ end }}'
+    assert [templates.text(source, Data(receiver=name)) for name in "ab"] == ["a ", "b "]
     twice = '{{ template "n" 1 }}{{ template "n" 2 }}'
     assert defined(n="{{ . }}").text(twice, Data()) == "12"
 

@@ -14,7 +14,7 @@ from amfast.template.floats import format_float
 from amfast.template.gotime import TIME, Time
 from amfast.template.timeparsing import parse
 from amfast.template.values import FunctionError, type_of
-from tests.support.go_values import told
+from tests.support.go_values import go_string
 
 VECTORS = Path(__file__).parents[2] / "vectors" / "templates" / "times.json"
 
@@ -30,7 +30,7 @@ def vectors():
 def moment(description):
     zone = description["zone"]
     if zone.get("fixed"):
-        place = zones.fixed(told(zone.get("name", "")), zone.get("offset", 0))
+        place = zones.fixed(go_string(zone.get("name", "")), zone.get("offset", 0))
     else:
         place = zones.load(zone["name"])
     return Time(description["s"] * NS + description.get("ns", 0), place)
@@ -70,7 +70,7 @@ def formatted(case):
     numbers[4] = text(numbers[4])
     numbers[10] = str(int(numbers[10]))
     return {
-        "want": time.format(told(case["layout"])),
+        "want": time.format(go_string(case["layout"])),
         "string": text(time),
         "go": call(time, "GoString"),
         "json": json_or_error(time),
@@ -93,7 +93,7 @@ def shifted(case):
 
 def parsed(case):
     try:
-        return {"want": text(parse(told(case["layout"]), told(case["value"])))}
+        return {"want": text(parse(go_string(case["layout"]), go_string(case["value"])))}
     except FunctionError as error:
         return {"want": text(gotime.ZERO), "error": str(error)}
 
@@ -133,7 +133,7 @@ def test_times_are_what_they_are_in_go(vectors, sort, check, texts):
     assert len(vectors[sort]) > 80
     for case in filter(is_decided, vectors[sort]):
         got = check(case)
-        wanted = {key: told(case[key]) if key in texts else case[key] for key in got}
+        wanted = {key: go_string(case[key]) if key in texts else case[key] for key in got}
         assert got == wanted, case
         assert ("error" in case) == ("error" in got), case
 

@@ -38,7 +38,7 @@ def serving(say: Say, context: ssl.SSLContext | None = None) -> Iterator[str]:
         do_POST = do_CONNECT = do_GET  # noqa: N815 - as the library wants it
 
         def log_message(self, *_args: object) -> None:
-            """Say nothing."""
+            """Log nothing."""
 
     server = HTTPServer(("127.0.0.1", 0), Handler)
     if context is not None:
@@ -100,7 +100,7 @@ def test_name_and_password_of_the_url_are_sent(run: Run) -> None:
     assert seen[0]["authorization"] == "Basic bWU6c2UgY3JldA=="
 
 
-def test_requests_are_told_on_demand_without_the_password(run: Run) -> None:
+def test_requests_are_printed_on_demand_without_the_password(run: Run) -> None:
     with serving(Seen()) as place:
         _, output, error = run("--verbose", *at(f"me:secret@{place}", "High"))
     assert output.startswith("Alertname ")
@@ -212,7 +212,7 @@ def test_a_token_is_fetched_once(run: Run, tmp_path: Path) -> None:
     assert tokens == ["/token"]
 
 
-def test_redirects_are_followed_and_strangers_hear_no_password(run: Run) -> None:
+def test_redirects_are_followed_and_strangers_get_no_password(run: Run) -> None:
     seen = Seen()
     with serving(seen) as target:
         port = target.rpartition(":")[2]
@@ -226,7 +226,7 @@ def test_redirects_are_followed_and_strangers_hear_no_password(run: Run) -> None
     assert seen[0]["line"].startswith("GET /api/v2/alerts?active=true")
 
 
-def test_who_redirects_for_ever_is_left(run: Run) -> None:
+def test_a_server_that_redirects_for_ever_is_left(run: Run) -> None:
     with serving(lambda request: (302, {"Location": request.path}, b"")) as place:
         assert run(*at(place))[2].endswith(f"http://{place} redirected 10 times\n\n")
 

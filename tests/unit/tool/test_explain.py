@@ -49,15 +49,15 @@ class Nodes:
             def do_GET(self) -> None:
                 url, host = urlsplit(self.path), str(self.server.server_address[0])
                 nodes.asked.append((host, url.path, parse_qsl(url.query), self.headers["Authorization"]))
-                said = nodes.status() if url.path.endswith("/status") else nodes.answer
-                body = json.dumps(said).encode()
+                answer = nodes.status() if url.path.endswith("/status") else nodes.answer
+                body = json.dumps(answer).encode()
                 self.send_response(nodes.code)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
 
             def log_message(self, *_args: object) -> None:
-                """Say nothing."""
+                """Log nothing."""
 
         first = ThreadingTCPServer(("127.0.0.1", 0), Handler)
         self.port = first.server_address[1]
@@ -104,9 +104,9 @@ def explain(nodes: Nodes, capsysbinary: Any, *words: str, user: str = "") -> tup
 
 
 def test_sentences_have_the_time_of_the_reader_and_a_date_unless_it_is_today(nodes, capsysbinary):
-    status, said, _error = explain(nodes, capsysbinary, "HostDown", "instance=a", "--limit=1")
+    status, output, _error = explain(nodes, capsysbinary, "HostDown", "instance=a", "--limit=1")
     assert status == 0
-    assert said == (
+    assert output == (
         'alertname="HostDown" instance="a" fires since 03:50:30\n'
         "  slack[0] was notified at 03:51:07; this repeats at 2026-12-19 07:56.\n"
         "\n"
@@ -117,47 +117,47 @@ def test_sentences_have_the_time_of_the_reader_and_a_date_unless_it_is_today(nod
 
 
 def test_more_is_said_of_the_way_to_the_receiver_if_asked(nodes, capsysbinary):
-    said = explain(nodes, capsysbinary, "HostDown", "--output=extended")[1]
+    output = explain(nodes, capsysbinary, "HostDown", "--output=extended")[1]
     assert (
         '  Not to db, as it wants team="db".\n'
         '  To web, by {team="web"}, in the group alertname="HostDown".\n'
         "  This group is due at 03:56:07.\n"
-    ) in said
+    ) in output
 
 
-def test_every_node_of_the_cluster_is_asked_and_strangers_hear_no_password(nodes, capsysbinary):
-    status, said, _error = explain(nodes, capsysbinary, "HostDown", "--all-nodes", user="me:secret@")
+def test_every_node_of_the_cluster_is_asked_and_strangers_get_no_password(nodes, capsysbinary):
+    status, output, _error = explain(nodes, capsysbinary, "HostDown", "--all-nodes", user="me:secret@")
     assert status == 0
-    assert f"http://127.0.0.2:{nodes.port}/am (am-1)\n\n" in said
-    assert "secret" not in said
-    assert said.count("slack[0] was notified") == 2
-    told = {(host, authorization is not None) for host, _path, _query, authorization in nodes.asked}
-    assert told == {("127.0.0.1", True), ("127.0.0.2", False)}
+    assert f"http://127.0.0.2:{nodes.port}/am (am-1)\n\n" in output
+    assert "secret" not in output
+    assert output.count("slack[0] was notified") == 2
+    authorized = {(host, authorization is not None) for host, _path, _query, authorization in nodes.asked}
+    assert authorized == {("127.0.0.1", True), ("127.0.0.2", False)}
 
 
 def test_other_nodes_can_be_named_and_one_that_is_down_hides_no_other(nodes, capsysbinary):
     nodes.servers[1].socket.close()
-    status, said, error = explain(nodes, capsysbinary, "HostDown", f"--node=http://127.0.0.2:{nodes.port}")
+    status, output, error = explain(nodes, capsysbinary, "HostDown", f"--node=http://127.0.0.2:{nodes.port}")
     assert status == 1
-    assert said.count("slack[0] was notified") == 1
+    assert output.count("slack[0] was notified") == 1
     assert error.startswith(f"http://127.0.0.2:{nodes.port}: cannot talk to")
 
 
 def test_of_several_nodes_json_has_the_answers_by_their_names(nodes, capsysbinary):
-    said = explain(nodes, capsysbinary, "HostDown", "--all-nodes", "--output=json")[1]
+    output = explain(nodes, capsysbinary, "HostDown", "--all-nodes", "--output=json")[1]
     here = f"http://127.0.0.1:{nodes.port}/am"
-    assert json.loads(said) == {here: ANSWER, f"http://127.0.0.2:{nodes.port}/am (am-1)": ANSWER}
+    assert json.loads(output) == {here: ANSWER, f"http://127.0.0.2:{nodes.port}/am (am-1)": ANSWER}
     assert json.loads(explain(nodes, capsysbinary, "HostDown", "--output=json")[1]) == ANSWER
 
 
 def test_another_alertmanager_is_said_to_be_one(nodes, capsysbinary):
     nodes.code = 404
-    status, _said, error = explain(nodes, capsysbinary, "HostDown")
+    status, _output, error = explain(nodes, capsysbinary, "HostDown")
     assert (status, "this node is another Alertmanager" in error) == (1, True)
 
 
-def test_who_names_no_alert_is_told_how(nodes, capsysbinary):
-    status, _said, error = explain(nodes, capsysbinary)
+def test_a_call_that_names_no_alert_explains_how_to(nodes, capsysbinary):
+    status, _output, error = explain(nodes, capsysbinary)
     assert (status, "which alert? Give its labels" in error, nodes.asked) == (1, True, [])
 
 

@@ -51,7 +51,7 @@ def test_a_receiver_is_sent_a_made_up_alert(
     assert [event["request"] for event in outside.seen] == ["POST /hook/TOKEN"]
 
 
-def test_what_failed_is_told_without_secrets_and_ends_with_an_error(
+def test_what_failed_is_reported_without_secrets_and_ends_with_an_error(
     capsysbinary: Capture, config: str
 ) -> None:
     run(capsysbinary, config, "chat")
@@ -92,7 +92,7 @@ def test_what_would_be_sent_is_shown_without_secrets_and_nothing_is_sent(
     assert "TOKEN" not in out
 
 
-def test_a_template_that_fails_is_told_and_a_key_out_of_a_template_is_not(
+def test_a_template_that_fails_is_reported_and_a_key_out_of_a_template_is_not(
     capsysbinary: Capture, tmp_path: Path, outside: RecordingServer
 ) -> None:
     file = tmp_path / "am.yml"
@@ -174,7 +174,7 @@ def test_what_cannot_be_tried_is_said(
     assert why.format(tmp=tmp_path) in error
 
 
-def test_a_receiver_that_tells_nobody_says_so(capsysbinary: Capture, config: str) -> None:
+def test_a_receiver_that_notifies_nobody_says_so(capsysbinary: Capture, config: str) -> None:
     assert run(capsysbinary, config, "nobody")[:2] == (
         0,
         "These receivers have no integrations: they tell nobody.\n",

@@ -53,7 +53,7 @@ def test_alerts_of_the_made_up_group_began_some_minutes_ago(capsysbinary):
     assert render(capsysbinary, text)[1] == "5m0s 10m0s true"
 
 
-def test_a_good_configuration_is_told_as_amtool_does(capsysbinary, tmp_path: Path):
+def test_a_good_configuration_is_reported_as_amtool_does(capsysbinary, tmp_path: Path):
     file = tmp_path / "alertmanager.yml"
     (tmp_path / "a.tmpl").write_text("{{ .Status }}")
     file.write_text(f"route: {{receiver: a}}\nreceivers: [{{name: a}}]\ntemplates: ['{tmp_path}/*.tmpl']\n")
@@ -93,7 +93,7 @@ def test_what_a_node_would_refuse_is_refused(capsysbinary, tmp_path: Path, text,
     assert error in out
 
 
-def test_matchers_are_read_as_the_node_is_told_to(capsysbinary, tmp_path: Path):
+def test_matchers_are_read_as_the_node_is_set_to(capsysbinary, tmp_path: Path):
     file = tmp_path / "alertmanager.yml"
     file.write_text("route: {receiver: a, routes: [{matchers: ['\"a b\"=c']}]}\nreceivers: [{name: a}]\n")
     assert run(capsysbinary, "check-config", str(file))[0] == 0

@@ -1,4 +1,4 @@
-"""How soon and how often listeners hear that alerts have changed, on virtual time."""
+"""How soon and how often listeners get an event when alerts have changed, on virtual time."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class Listener:
         return self._clock.elapsed_s - began_s
 
 
-def test_a_change_after_some_quiet_is_told_at_once_and_so_are_the_next_ones() -> None:
+def test_a_change_after_some_quiet_is_announced_at_once_and_so_are_the_next_ones() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock)
         await side.dispatcher.run()
@@ -56,17 +56,17 @@ def test_a_change_after_some_quiet_is_told_at_once_and_so_are_the_next_ones() ->
     run_virtual(main)
 
 
-def test_where_alerts_change_all_the_time_listeners_hear_of_it_every_few_seconds() -> None:
+def test_where_alerts_change_all_the_time_listeners_get_an_event_every_few_seconds() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock)
         await side.dispatcher.run()
         listener = Listener(side, clock)
-        told = 0
+        announced = 0
         began_s = clock.elapsed_s
         while clock.elapsed_s - began_s < 300:
             listener.change()
             await listener.wait_s(BUSY_LOOKS * LOOK_S + 0.1)
-            told += 1
-        assert told <= 300 / (BUSY_LOOKS * LOOK_S) + SAVED_LOOKS_MAX / BUSY_LOOKS + 1
+            announced += 1
+        assert announced <= 300 / (BUSY_LOOKS * LOOK_S) + SAVED_LOOKS_MAX / BUSY_LOOKS + 1
 
     run_virtual(main)

@@ -173,7 +173,7 @@ def split(data: bytes, rng: random.Random) -> list[bytes]:
 
 @given(st.lists(st.tuples(heads, st.sampled_from(BODIES)), min_size=1, max_size=5), st.randoms())
 @settings(max_examples=500)
-def test_a_connection_that_remembers_hears_what_the_parser_hears(
+def test_a_connection_that_remembers_reads_what_the_parser_reads(
     requests: list[tuple[bytes, bytes]], rng: random.Random
 ) -> None:
     rounds = []
@@ -186,7 +186,7 @@ def test_a_connection_that_remembers_hears_what_the_parser_hears(
 
 @pytest.mark.parametrize("line", HOSTILE_LENGTHS)
 @pytest.mark.parametrize("first", FIRST_LINES)
-def test_an_odd_head_means_the_same_after_its_like_was_heard(first: bytes, line: bytes) -> None:
+def test_an_odd_head_means_the_same_after_its_like_was_seen(first: bytes, line: bytes) -> None:
     good = first + b"\r\nHost: x\r\nContent-Length: 5\r\n\r\n"
     odd = first + b"\r\nHost: x\r\n" + line + b"\r\n\r\n"
     smuggled = b"GET /smuggled HTTP/1.1\r\nHost: x\r\n\r\n"

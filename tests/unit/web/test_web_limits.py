@@ -80,7 +80,9 @@ def test_whoever_finds_no_place_waits_for_one_whatever_others_do(seed: int) -> N
     run_virtual(main)
 
 
-def test_who_waits_for_too_long_or_behind_too_many_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_request_that_waits_for_too_long_or_behind_too_many_is_refused(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(limits, "WAITING_MAX", 3)
 
     async def main(clock: VirtualClock) -> None:

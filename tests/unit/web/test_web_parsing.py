@@ -95,7 +95,7 @@ def test_an_alert_with_an_end_only_starts_where_it_ends() -> None:
     assert (parsed.firing, parsed.resolved) == (0, 1)
 
 
-def test_invalid_alerts_are_counted_and_told_while_the_others_stay() -> None:
+def test_invalid_alerts_are_counted_and_reported_while_the_others_stay() -> None:
     parsed = parse('[{"labels":{"a":"1"}},{"labels":{}},{"labels":{"":"x"}},{"labels":{"b":"1"}}]')
     assert sorted("".join(alert.labels) for alert in parsed.alerts) == ["a", "b"]
     assert parsed.errors == ["at least one label pair required", 'invalid label set: invalid name ""']
@@ -231,7 +231,7 @@ def test_patterns_that_take_too_long_in_all_are_refused(monkeypatch: pytest.Monk
 
 @pytest.mark.parametrize("mode", list(MatcherMode))
 def test_a_filter_may_be_written_in_braces(mode: MatcherMode) -> None:
-    """As people copy it from Prometheus or from amtool."""
+    """People copy filters in this form from Prometheus or from amtool."""
     plain = parse_filter(['alertname="X"', "team=~a|b"], mode)
     assert parse_filter(['{alertname="X"}', "team=~a|b"], mode) == plain
     assert parse_filter(['{alertname="X",team=~"a|b"}'], mode) == plain

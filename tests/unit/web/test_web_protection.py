@@ -46,7 +46,7 @@ def basic(user: str, password: str) -> str:
 
 
 def answer(request: Request) -> Response:
-    """As the site does, remember with the head who answers."""
+    """Answer, and remember the handler with the head as the site does."""
     request.answers[bool(request.body)] = lambda _: Response(200, b"in")
     return Response(200, b"in")
 
@@ -116,7 +116,7 @@ def tls_text(authority: Authority, name: str = "server", more: str = "") -> str:
     return f"tls_server_config:\n  cert_file: {cert.name}\n  key_file: {key.name}\n{more}"
 
 
-def test_only_who_knows_the_password_is_let_in(file: Path) -> None:
+def test_only_a_client_that_knows_the_password_is_let_in(file: Path) -> None:
     file.write_text(f"basic_auth_users: {{ops: {hashed('secret')}, dev: {hashed('ä' * 60)}}}")
     with served(file) as server:
         refused = asked(server.port)
@@ -141,7 +141,7 @@ def test_others_are_answered_while_a_password_is_checked(file: Path, monkeypatch
         assert client.status(basic("ops", "secret")) == 200
 
         def check_late(password: bytes, text: str) -> bool:
-            """Only when somebody else has been answered."""
+            """Check the password only after another client has been answered."""
             assert client.status(basic("ops", "secret")) == 200
             return right(password, text)
 
@@ -150,7 +150,7 @@ def test_others_are_answered_while_a_password_is_checked(file: Path, monkeypatch
         client.close()
 
 
-def test_who_is_not_there_is_looked_for_as_long_as_who_is(
+def test_an_unknown_user_takes_as_long_to_check_as_a_known_one(
     file: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     costly = hashed("secret")
@@ -227,8 +227,8 @@ def test_a_file_that_is_spoilt_leaves_in_force_what_was(
         for _ in range(2):
             assert asked(server.port).status == 401
             assert asked(server.port, basic("ops", "secret")).status == 200
-        told = [record.levelname for record in caplog.records if "is not in force" in record.message]
-        assert told == ["ERROR"]
+        levels = [record.levelname for record in caplog.records if "is not in force" in record.message]
+        assert levels == ["ERROR"]
         file.write_text(good)
         assert asked(server.port, basic("ops", "secret")).status == 200
 
@@ -294,7 +294,9 @@ def test_the_last_answer_comes_whole_to_a_client_that_is_slow(
         assert len(parse_answer(read_all(client.socket)).body) == size
 
 
-def test_who_speaks_http_to_a_port_of_https_is_told_so(file: Path, authority: Authority) -> None:
+def test_a_client_that_speaks_http_to_a_port_of_https_gets_an_error_that_says_so(
+    file: Path, authority: Authority
+) -> None:
     file.write_text(tls_text(authority))
     with served(file) as server:
         assert asked(server.port) == Answer(400, [], b"Client sent an HTTP request to an HTTPS server.\n")

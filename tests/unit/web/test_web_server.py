@@ -478,7 +478,7 @@ def test_an_idle_connection_is_closed_after_two_hours(slow_peer) -> None:
     assert transport.calls == ["close"]
 
 
-def test_who_comes_back_after_long_is_told_that_the_connection_ends(slow_peer) -> None:
+def test_a_client_that_comes_back_after_long_learns_that_the_connection_ends(slow_peer) -> None:
     connection, transport, wait = slow_peer
     for _ in range(3):  # from the second time on, the head is known
         feed(connection, HELLO)
@@ -529,13 +529,13 @@ def test_listen_addresses_are_read(text: str, address: tuple[str | None, int]) -
 @pytest.mark.parametrize(
     "text", ["", "9093", "host", "host:", "host:x", "::1:9093", "h:65536", "h:-1", "h:9999999999"]
 )
-def test_wrong_listen_addresses_are_told(text: str) -> None:
+def test_wrong_listen_addresses_are_reported(text: str) -> None:
     with pytest.raises(AmfastError, match="listen address"):
         split_address(text)
 
 
 @pytest.mark.parametrize("loop_factory", LOOPS.values(), ids=LOOPS.keys())
-def test_a_port_in_use_or_an_address_not_ours_is_told_in_words(loop_factory) -> None:
+def test_a_port_in_use_or_an_address_not_ours_is_reported_in_words(loop_factory) -> None:
     async def listen(address: str) -> str:
         with pytest.raises(AmfastError) as error:
             await Server(Handler(), clock=RealClock(), log=LOG).listen(address)
@@ -627,7 +627,7 @@ def _has_ipv6_loopback() -> bool:
         return False
 
 
-def test_a_connection_whose_end_is_still_to_be_heard_of_is_not_closed_again() -> None:
+def test_a_connection_whose_end_is_still_to_be_reported_is_not_closed_again() -> None:
     """The transport that asyncio has for TLS answers nothing any more when it is closed again."""
 
     class Ended(FakeTransport):

@@ -253,7 +253,7 @@ def test_to_http_1_0_an_answer_that_lacks_its_end_ends_with_a_reset(server: Serv
             list(iter(lambda: connection.recv(1 << 16), b""))
 
 
-def test_an_error_before_the_first_part_is_told(
+def test_an_error_before_the_first_part_is_reported(
     server: ServerThread, streams: Streams, caplog: pytest.LogCaptureFixture
 ) -> None:
     assert exchange(server.port, ask("/broken-at-once")).startswith(b"HTTP/1.1 500 ")
@@ -396,7 +396,7 @@ def test_a_slow_stream_is_left_alone_while_it_moves(streams: Streams) -> None:
     assert "abort" not in transport.calls
 
 
-def test_who_leaves_before_the_work_on_its_get_has_begun_takes_no_place_with_it() -> None:
+def test_a_client_that_leaves_before_the_work_on_its_get_has_begun_takes_no_place_with_it() -> None:
     async def later(_request: Request) -> Response:
         await asyncio.sleep(0)
         return Response(200)
@@ -419,7 +419,7 @@ def test_who_leaves_before_the_work_on_its_get_has_begun_takes_no_place_with_it(
         runner.run(main())
 
 
-def test_who_leaves_in_the_middle_leaves_nothing_to_the_cycle_collector(
+def test_a_client_that_leaves_in_the_middle_leaves_nothing_to_the_cycle_collector(
     serve: Callable[[Handler], ServerThread],
 ) -> None:
     parts = Parts(endless())
