@@ -25,7 +25,7 @@ class Global(Block):
     resolve_timeout_ns: int = key(
         DURATION,
         DEFAULT_RESOLVE_TIMEOUT_NS,
-        "How long an alert without an end lasts after it was last heard of.",
+        "How long an alert without an end lasts after it was last received.",
         name="resolve_timeout",
         shown=True,
     )

@@ -67,13 +67,13 @@ class RouteBlock(Block):
     group_interval_ns: int | None = key(
         DURATION_OR_UNSET,
         None,
-        "How often a group tells what is new; `5m` at the root.",
+        "How often a group notifies of changes; `5m` at the root.",
         name="group_interval",
     )
     repeat_interval_ns: int | None = key(
         DURATION_OR_UNSET,
         None,
-        "When a group tells again what is not new; `4h` at the root.",
+        "When a group repeats a notification if nothing has changed; `4h` at the root.",
         name="repeat_interval",
     )
     labels: Pairs = key(MapOf(TEMPLATE), (), "Labels of the route, for templates; added to those inherited.")

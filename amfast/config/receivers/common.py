@@ -24,7 +24,7 @@ class Integration(Block):
     kind: ClassVar[str]
     """``webhook``, ``email`` …"""
 
-    send_resolved: bool = key(BOOL, True, "Whether it is told when alerts have ended.", shown=True)
+    send_resolved: bool = key(BOOL, True, "Whether resolved alerts are notified.", shown=True)
 
     def used(self) -> Self:
         """The configuration for a receiver that a route names. Some values are filled in only then."""

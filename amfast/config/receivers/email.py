@@ -31,7 +31,7 @@ class EmailConfig(Integration):
 
     kind: ClassVar[str] = "email"
 
-    send_resolved: bool = key(BOOL, False, "Whether it is told when alerts have ended.", shown=True)
+    send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)
     to: str = key(TEMPLATE, "", "Who gets the mail.", required=True)
     sender: str = key(TEMPLATE, "", "Who it is from; if unset, `global.smtp_from`.", name="from")
     hello: str = key(TEXT, "", "Name with which this host greets; if unset, `global.smtp_hello`.")

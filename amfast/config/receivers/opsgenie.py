@@ -19,7 +19,7 @@ _TYPES: Final = ("team", "teams", "user", "escalation", "schedule")
 
 @dataclass(frozen=True, slots=True)
 class OpsgenieResponder(Block):
-    """Who is told of an alert."""
+    """Who is notified of an alert."""
 
     ONE_OF: ClassVar = (("id", "name", "username"),)
 
@@ -57,7 +57,7 @@ class OpsgenieConfig(HttpIntegration):
     details: Pairs = key(MapOf(TEMPLATE), (), "More facts, beside the common labels.")
     entity: str = key(TEMPLATE, "", "What is affected.")
     responders: tuple[OpsgenieResponder, ...] = key(
-        ListOf(BlockOf(lambda: OpsgenieResponder)), (), "Who is told."
+        ListOf(BlockOf(lambda: OpsgenieResponder)), (), "Who is notified."
     )
     actions: str = key(TEMPLATE, "", "Comma-separated actions.")
     tags: str = key(TEMPLATE, "", "Comma-separated tags.")

@@ -46,7 +46,7 @@ class RocketchatConfig(HttpIntegration):
 
     kind: ClassVar[str] = "rocketchat"
 
-    send_resolved: bool = key(BOOL, False, "Whether it is told when alerts have ended.", shown=True)
+    send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)
     api_url: Url | None = key(URL, None, "Where the API is; if unset, `global.rocketchat_api_url`.")
     token_id: Secret | None = key(
         SECRET_OR_EMPTY, None, "User; if unset, the global one.", excludes=("token_id_file",)

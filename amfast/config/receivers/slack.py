@@ -69,7 +69,7 @@ class SlackConfig(HttpIntegration):
 
     kind: ClassVar[str] = "slack"
 
-    send_resolved: bool = key(BOOL, False, "Whether it is told when alerts have ended.", shown=True)
+    send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)
     api_url: Secret | None = key(
         SECRET_URL,
         None,

@@ -21,7 +21,7 @@ class WechatConfig(HttpIntegration):
 
     kind: ClassVar[str] = "wechat"
 
-    send_resolved: bool = key(BOOL, False, "Whether it is told when alerts have ended.", shown=True)
+    send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)
     api_secret: Secret | None = key(
         SECRET_TEMPLATE,
         None,

@@ -105,15 +105,15 @@ class MissedNotifications:
         """
         promises = self._world.promises
         notified_us = self._last[receiver, rule.fingerprint][1].time_us
-        sent_us = round((rule.changed_s + RESOLVED_KEPT_S - promises.heard_s) * MILLION)
+        sent_us = round((rule.changed_s + RESOLVED_KEPT_S - promises.received_s) * MILLION)
         logged_us = notified_us + round(promises.logged_s * MILLION)
         known_us = min(sent_us, logged_us - self._bound_us)
         if (
             promises.start_delay_s < promises.learned_s
             and self._unknown_us.get(rule.fingerprint, -1) > notified_us
         ):
-            heard_us = round((rule.changed_s - promises.heard_s) * MILLION)
-            known_us = min(known_us, max(round(rule.fired_s * MILLION), heard_us))
+            received_us = round((rule.changed_s - promises.received_s) * MILLION)
+            known_us = min(known_us, max(round(rule.fired_s * MILLION), received_us))
         return known_us
 
     def _is_wrong(self, receiver: str, rule: Rule) -> bool:
@@ -190,9 +190,9 @@ class MissedNotifications:
         ]
         for other in range(world.promises.nodes):
             # A node that does not receive the alert may notify it as resolved, and this node must learn of that.
-            heard_us = world.troubles.well_since_us("heard", sender, other)
+            received_us = world.troubles.well_since_us("heard", sender, other)
             recent_us = world.now_us - 2 * self._bound_us
-            if other != index and (heard_us is None or heard_us > recent_us):
+            if other != index and (received_us is None or received_us > recent_us):
                 reasons += [("gossip", *sorted((index, other))), ("weather",)]
         times_us = [world.troubles.well_since_us(*reason) for reason in reasons]
         node_us = world.troubles.well_since_us("node", index)

@@ -57,7 +57,7 @@ class Promises:
         return self.evaluation_s * (floor(self.resend_s / self.evaluation_s) + 1)
 
     @property
-    def heard_s(self) -> float:
+    def received_s(self) -> float:
         """The longest time until a node that runs and is reachable has received an alert."""
         return self.period_s + self.transit_s
 
@@ -98,7 +98,7 @@ class Promises:
         A node receives the alert. Then comes the group's next flush, which may have to wait for the end of one that is
         running. Then comes the node's turn, and the receiver answers.
         """
-        return self.heard_s + max(self.group_wait_s, self.flush_s) + self.turn_s + self.answer_s
+        return self.received_s + max(self.group_wait_s, self.flush_s) + self.turn_s + self.answer_s
 
     @property
     def corrected_s(self) -> float:
@@ -116,7 +116,7 @@ class Promises:
 
         Only a start delay of this length keeps it from notifying a whole group as resolved while it knows a part of it.
         """
-        return self.start_s + self.heard_s
+        return self.start_s + self.received_s
 
     @property
     def logged_s(self) -> float:
