@@ -196,11 +196,11 @@ class Forecasts:
     ) -> None:
         """Check that a forecast stays the same as long as nothing changes, however far away it is."""
         place = (node.index, node.lives, *who)
-        known_before, foretold_before = self._before.get(place, (None, {}))
+        known_before, forecast_before = self._before.get(place, (None, {}))
         self._before[place] = known, foretold
         if known_before != known:
             return
-        for fingerprint, (state, at_s, earliest_s) in foretold_before.items():
+        for fingerprint, (state, at_s, earliest_s) in forecast_before.items():
             if at_s < self._world.now_s:
                 continue
             state_now, *times_now = foretold[fingerprint]

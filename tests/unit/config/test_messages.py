@@ -44,7 +44,7 @@ def test_a_file_that_says_its_encoding_is_read(codec: str) -> None:
     assert loads(TEXT.encode(codec), "am.yml").route.receiver == "r"
 
 
-def test_nobody_is_told_to_leave_out_quotes_where_there_is_no_number_in_them() -> None:
+def test_no_error_advises_to_leave_out_quotes_where_there_is_no_number_in_them() -> None:
     for text, ending in (("'@ops'", "expected a whole number"), ("'-1'", "a whole number, without quotes")):
         with pytest.raises(ConfigError) as caught:
             loads(
