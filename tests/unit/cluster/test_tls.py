@@ -365,7 +365,7 @@ def test_many_addresses_do_not_flood_the_log_or_memory(logged):
     for number in range(5000):
         refusals.accepted(TlsError("this node", "broken TLS"), str(number), f"{number}:1")
     assert len(lines) <= 32
-    assert len(refusals._told) <= 256
+    assert len(refusals._logged) <= 256
     clock.now_us += 301_000_000
     refusals.accepted(TlsError("this node", "broken TLS"), "192.0.2.1", "192.0.2.1:1")
     assert lines[-1].attrs["peer"] == "192.0.2.1:1"

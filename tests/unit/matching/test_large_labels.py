@@ -132,7 +132,7 @@ def test_the_recorder_hears_of_the_groups_when_they_are_known(may_end: Event) ->
         side = AlertSide(clock, CONFIG)
         told: list[object] = []
         side.dispatcher._context.recording.record = told.append
-        side.store.record(side.dispatcher.tell)
+        side.store.record(side.dispatcher.record)
         post(side.store, alert(a="full", message=f"{LONG}disk7 is full"))
         assert not [event for event in told if isinstance(event, AlertGrouped)]
         may_end.set()
