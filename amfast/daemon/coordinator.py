@@ -203,7 +203,9 @@ class Coordinator:
         This runs in a thread, as there may be mebibytes of matchers.
         """
         root = build_routes(config.route)
-        inhibitor = Inhibitor(config.inhibit_rules, self._parts.clock, StoredAlert.tell_again, self._late.add)
+        inhibitor = Inhibitor(
+            config.inhibit_rules, self._parts.clock, StoredAlert.report_again, self._late.add
+        )
         return root, Destinations(root), inhibitor
 
     def _prepare(

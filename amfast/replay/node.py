@@ -114,7 +114,7 @@ class _Node:
         )
         self._silences = Silences(clock=clock, retention_ns=RETENTION_NS, new_id=lambda: "", log=log)
         self._mutes = Mutes(self._store.table, self._silences, clock)
-        self._inhibitor = Inhibitor(config.inhibit_rules, clock, StoredAlert.tell_again)
+        self._inhibitor = Inhibitor(config.inhibit_rules, clock, StoredAlert.report_again)
         self._pipelines = self._build_pipelines(config)
         root = build_routes(config.route)
         self._skipping = Skipping(root, config.inhibit_rules, self._pipelines, clock, self._loop_us)

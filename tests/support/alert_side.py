@@ -99,7 +99,7 @@ class AlertSide:
         self.queries = AlertQueries(self.store, self.mutes, clock)
         parsed = loads(config or "route: {receiver: d}\nreceivers: [{name: d}]", "test.yml", {})
         later = WorkQueue(clock).add
-        self.inhibitor = Inhibitor(parsed.inhibit_rules, clock, StoredAlert.tell_again, later)
+        self.inhibitor = Inhibitor(parsed.inhibit_rules, clock, StoredAlert.report_again, later)
         self.mutes.inhibitor = self.inhibitor
         self.mutes.watch_for(self.inhibitor)
         self.store.on_news = self.inhibitor.observe

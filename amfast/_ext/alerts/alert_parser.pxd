@@ -1,4 +1,4 @@
-# What became of a body of alerts.
+# The result of posting a body of alerts.
 
 from libc.stdint cimport uint32_t
 

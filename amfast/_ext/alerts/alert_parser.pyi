@@ -4,35 +4,35 @@ from typing import Self, final, overload
 from amfast._ext.alerts.table import Table
 
 class BodyEmpty(ValueError):  # noqa: N818 - what it is, not what went wrong
-    """A body without any value."""
+    """The body contains no JSON value."""
 
 class BodyError(ValueError):
-    """A body that is not JSON or holds the wrong types; its text says what, in the words of the reference."""
+    """The body is not JSON or has wrong types. The text describes the fault in Alertmanager's words."""
 
 class BodyInvalid(ValueError):  # noqa: N818
-    """An alert that lacks its labels or whose URL is none: ``args`` are the alert's index and the URL, or None."""
+    """An alert has no labels or an invalid URL. ``args`` are the alert's index, and the URL or None."""
 
 @final
 class PostedAlerts:
-    """What became of a body."""
+    """The result of posting a body of alerts."""
 
     firing: int
-    """Alerts whose end is to come, valid or not."""
+    """The number of alerts, valid or not, whose end is in the future."""
     resolved: int
     stored: int
     dropped: int
-    """Alerts for which there was no room."""
+    """The number of alerts that were dropped for lack of room."""
     complaints: list[tuple[str, str | None]] | None
-    """A text for each alert that is invalid, and the name, still to be quoted, that ends it; None without any."""
+    """For each invalid alert, an error text and the unquoted name that ends it. It is None if all are valid."""
     needs_follow_up: bool
-    """Some were dropped, have no place yet, are news, or were kept because the table keeps what it is told."""
+    """Whether some alerts were dropped, are not routed yet, matter to inhibition, or wait for ``take_posted``."""
 
 @final
 class AlertParser:
     """Reads the bodies of ``POST /api/v2/alerts`` into a table (docs/alertmanager/api.md, Posted alerts)."""
 
     def __new__(cls, table: Table, *, classic_names: bool, is_uri: Callable[[str], bool]) -> Self:
-        """``is_uri`` is asked about the URLs that are not plainly right."""
+        """``is_uri`` decides about URLs that are not obviously valid."""
 
     @overload
     def post(
@@ -47,14 +47,14 @@ class AlertParser:
     def post(
         self, body: bytes | memoryview, now_ns: int, offset_s: int, resolve_timeout_ns: int, effort: int
     ) -> PostedAlerts | None:
-        """None, with nothing stored, if that takes more effort.
+        """Return None and store nothing if the body takes more effort than allowed.
 
-        Effort is counted in bytes that are read, of which alerts that come again have few.
+        Effort is counted in bytes read. Alerts that are posted again take few.
         """
 
     def check_part(self, body: bytes, start: int, effort: int) -> tuple[int, int]:
-        """Read the alerts from ``start`` on until the effort is spent, one at least, and store nothing.
+        """Check the alerts from ``start`` on, at least one, until the effort is spent. Nothing is stored.
 
-        Gives their number, and where the next part starts, which is behind a comma, or 0 if there is none. The first
-        part starts at 0. Raises as :meth:`post` does, but of several faults it may name another.
+        Returns their number and the start of the next part, which is behind a comma, or 0 after the last part. The
+        first part starts at 0. Raises as :meth:`post` does, but may name another one of several faults.
         """

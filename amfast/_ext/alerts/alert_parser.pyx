@@ -1,9 +1,9 @@
 # cython: freethreading_compatible=True
-"""The body of ``POST /api/v2/alerts``: read whole, then stored (docs/alertmanager/api.md, Posted alerts).
+"""Parses the body of ``POST /api/v2/alerts`` and then stores it (docs/alertmanager/api.md, Posted alerts).
 
-What is nearly always posted is what was posted a minute ago, with another end. So the bytes of each alert, all but the
-text of its end, are looked up by their hash, and where they are known only the end is read. Which bytes are likely to come
-next is known too: those that came next the last time. Then not even their end has to be searched for.
+Nearly every posted alert was also posted a minute ago, with another end. So the parser looks up the bytes of each
+alert, without the text of its end, by their hash, and if they are known it parses only the end. It also predicts the
+next alert from the order of the last body, and then need not even search for the alert's end.
 """
 
 cimport cython
@@ -27,21 +27,21 @@ from amfast._ext.alerts.table cimport Form, Report, Table
 from amfast._ext.codec.xxh64 cimport xxh64_with
 
 cdef enum:
-    ITEMS_MAX = 250000  # alerts, and pairs of one alert
-    LANES = 4  # fingerprints worked out side by side, since each waits for its multiplications
+    ITEMS_MAX = 250000  # the limit for alerts in a body, and for pairs in an alert
+    LANES = 4  # fingerprints that are computed in parallel, since each waits for its multiplications
     END_TEXT_MAX = 64
     # Effort is counted in bytes that are read and stored, each of which takes a few nanoseconds.
-    EFFORT_AN_ALERT = 200  # besides its bytes
-    EFFORT_A_PAIR = 100  # a label or annotation of a new alert, likewise
-    HASHED_FOR_ONE = 8  # bytes that were expected
+    EFFORT_AN_ALERT = 200  # added to the effort for the alert's bytes
+    EFFORT_A_PAIR = 100  # added for each label or annotation of a new alert
+    HASHED_FOR_ONE = 8  # so many predicted bytes count as one
 
 cdef enum Problem:
     NO_PROBLEM
     WRONG_TYPE
     WRONG_MAP
     WRONG_VALUE
-    BAD_TIME  # where it is found, the reference reads no further
-    BAD_URL  # likewise
+    BAD_TIME  # Alertmanager stops reading at this fault
+    BAD_URL  # Alertmanager stops reading at this fault too
 
 cdef enum Complaint:
     FINE
@@ -53,7 +53,7 @@ cdef enum Complaint:
 cdef struct Item:
     Instant starts
     Instant ends
-    uint32_t form  # known bytes; else NOTHING, and what follows counts
+    uint32_t form  # the form with the same bytes; if it is NOTHING, the following fields apply
     Texts labels
     Texts notes
     Text url
@@ -70,7 +70,7 @@ cdef struct Item:
     uint32_t tag  # where the row with these pairs is looked up
 
 cdef struct Trouble:
-    # The first thing wrong with the types of an alert, and where.
+    # The first type error in an alert, and its position.
     Problem problem
     Kind kind
     const char* field
@@ -79,24 +79,24 @@ cdef struct Trouble:
 
 
 class BodyEmpty(ValueError):
-    """A body without any value."""
+    """The body contains no JSON value."""
 
 
 class BodyError(ValueError):
-    """A body that is not JSON or holds the wrong types; its text says what, in the words of the reference."""
+    """The body is not JSON or has wrong types. The text describes the fault in Alertmanager's words."""
 
 
 class BodyInvalid(ValueError):
-    """An alert that lacks its labels or whose URL is none: ``args`` are the alert's index and the URL, or None."""
+    """An alert has no labels or an invalid URL. ``args`` are the alert's index, and the URL or None."""
 
 
 @cython.final
 cdef class PostedAlerts:
-    """What became of a body."""
+    """The result of posting a body of alerts."""
 
 
 cdef inline bint is_key(Text* text, const char* lower, size_t size) noexcept nogil:
-    """Whether a property's name is this one, in any case; to Go a long s is an s as well."""
+    """Return whether a property has this name, ignoring case. Go also takes a long s for an s."""
     cdef size_t i = 0, j = 0
     cdef uint8_t byte
     while i < text.size and j < size:
@@ -128,7 +128,7 @@ cdef class AlertParser:
     cdef bint has_trouble
     cdef int64_t effort_left
     cdef uint32_t before  # the form of the last alert, also of the body before
-    cdef uint8_t[END_TEXT_MAX] end_text  # of the last alert whose bytes were expected
+    cdef uint8_t[END_TEXT_MAX] end_text  # the end of the last predicted alert
     cdef uint32_t end_size
     cdef Instant end
     cdef Guess label_guesses[GUESSES]
@@ -194,7 +194,7 @@ cdef class AlertParser:
     # Reading
 
     cdef Py_ssize_t _read(self, const uint8_t* body, Py_ssize_t size, Py_ssize_t start) except -1:
-        """Read alerts until the effort is spent. Gives the place behind the comma there, or 0 if the array ended."""
+        """Read alerts until the effort is spent. Return the position behind the next comma, or 0 at the array's end."""
         cdef Scan* scan = &self.scan
         cdef uint32_t before = self.before
         cdef const uint8_t* first
@@ -228,7 +228,7 @@ cdef class AlertParser:
             skip_space(scan)
 
     cdef bint _enter_array(self) except -1:
-        """Go to the first alert of the body. Whether there is one."""
+        """Move to the first alert of the body, and return whether there is one."""
         cdef Scan* scan = &self.scan
         cdef Kind kind
         if scan.at == scan.end:
@@ -263,13 +263,13 @@ cdef class AlertParser:
         return item
 
     cdef bint _expected(self, uint32_t before) except -1:
-        """Whether the bytes at hand are those that followed last time, but for the end; then they are an item."""
+        """If the next bytes are the predicted alert, apart from its end, make them an item and return True."""
         cdef Scan* scan = &self.scan
         cdef Form* form
         cdef uint32_t number
         cdef Item* item
         cdef Instant ends
-        # What is known of the last alert may have gone since, with its number.
+        # The form of the last alert may have been freed since, and its number reused.
         if before >= self.table.forms_size:
             return False
         number = self.table.forms[before].following
@@ -291,7 +291,7 @@ cdef class AlertParser:
         return True
 
     cdef inline bint _read_end(self, const uint8_t* text, uint32_t size, Instant* end) noexcept:
-        """Read a time that most often is that of the alert before: those of one rule end together."""
+        """Parse the end of an alert. It is usually that of the alert before, because a rule's alerts end together."""
         if size == 0 or size != self.end_size or memcmp(text, self.end_text, size) != 0:
             if not read_instant(text, size, &self.end):
                 self.end_size = 0
@@ -302,7 +302,7 @@ cdef class AlertParser:
         return True
 
     cdef inline uint64_t _hash(self, const uint8_t* raw, uint32_t size, uint32_t end_at, uint32_t end_size) noexcept:
-        """Of all bytes but those of the end."""
+        """Hash all bytes of an alert except those of its end."""
         cdef uint64_t state = xxh64_with(raw, end_at, self.table.seed, self.table.factor)
         return xxh64_with(raw + end_at + end_size, size - end_at - end_size, state, self.table.factor)
 
@@ -310,7 +310,7 @@ cdef class AlertParser:
         cdef Scan* scan = &self.scan
         cdef Item* item = self._new_item()
         cdef Kind kind
-        cdef Trouble first  # of the annotations and times, which the reference reads before the rest
+        cdef Trouble first  # in the annotations and times, which Alertmanager reads before the rest
         cdef Trouble second
         first.problem = second.problem = NO_PROBLEM
         item.raw = scan.at
@@ -388,7 +388,7 @@ cdef class AlertParser:
                 return fail(scan, AFTER_PAIR)
 
     cdef bint _read_map(self, Texts* texts, const char* field, Trouble* trouble) except -1:
-        """An object of strings, null as an empty one; a second object is merged into the first, null undoes it."""
+        """Read an object of strings. If a property is repeated, an object is merged into it and null empties it."""
         cdef Scan* scan = &self.scan
         cdef Kind kind
         cdef PairText* pair
@@ -463,7 +463,7 @@ cdef class AlertParser:
         if scan.at >= scan.end or scan.at[0] != c'"':
             if not skip_value(scan, 2, &kind):
                 return False
-            # An end that is null may be followed by one that is not: neither is looked for again.
+            # A null end may be followed by a second end, so such an alert is not remembered by its bytes.
             if is_end:
                 item.can_be_known = False
             if kind != NULL_VALUE and trouble.problem != BAD_TIME:
@@ -508,7 +508,7 @@ cdef class AlertParser:
             text = trouble.text.at[: min(trouble.text.size, <size_t>64)].decode("utf-8", "replace")
             return f"alert {trouble.alert}: {trouble.field[1:].decode('ascii')}: {text!r} is not an RFC 3339 time"
         kind = _KINDS[trouble.kind]
-        if trouble.kind == NULL_VALUE:  # the reference ends the connection
+        if trouble.kind == NULL_VALUE:  # Alertmanager closes the connection here
             return f"json: cannot unmarshal null into Go value of type models.PostableAlert (alert {trouble.alert})"
         if trouble.field == NULL:
             return f"json: cannot unmarshal {kind} into Go value of type {_GO_STRUCT}"
@@ -518,10 +518,10 @@ cdef class AlertParser:
     # Checking
 
     cdef int _check(self) except -1:
-        """Raise for the first value of a wrong type, or else the first alert whose URL is none or that has no labels."""
+        """Raise for the first value of a wrong type, or else for the first alert with an invalid URL or no labels."""
         cdef uint32_t i
         cdef Item* item
-        cdef Text good  # mostly the next one is the same
+        cdef Text good  # the last valid URL; the next one is usually the same
         if self.has_trouble:
             raise BodyError(self._trouble_text())
         good.at, good.size = NULL, 0
@@ -546,7 +546,7 @@ cdef class AlertParser:
     cdef PostedAlerts _store(self, Instant* now, Instant* timeout):
         cdef PostedAlerts posted = PostedAlerts()
         cdef uint32_t first = 0, i, last
-        # Rows that come to be for one alert of a body are there for the next, so the fingerprints come in portions.
+        # A row that is created for one alert must be found for the next, so fingerprints are computed in batches.
         while first < self.items_size:
             last = min(self.items_size, first + 64)
             self._intern(first, last)
@@ -559,7 +559,7 @@ cdef class AlertParser:
         return posted
 
     cdef int _intern(self, uint32_t first, uint32_t last) except -1:
-        """Number the labels of the new alerts of a portion, and work out their fingerprints."""
+        """Intern the labels of the new alerts in a batch, and compute their fingerprints."""
         cdef Item* waiting[LANES]
         cdef int count = 0
         cdef uint32_t i, j, size
@@ -592,7 +592,7 @@ cdef class AlertParser:
         return 0
 
     cdef int _fingerprints(self, Item** items, int count) except -1:
-        """FNV-1a (64 bit) over name, 0xFF, value, 0xFF of each label, of several alerts in step."""
+        """Compute FNV-1a (64 bit) over name, 0xFF, value, 0xFF of each label, for several alerts in parallel."""
         cdef const uint8_t* texts[LANES]
         cdef size_t sizes[LANES]
         cdef uint64_t states[LANES]
@@ -640,20 +640,20 @@ cdef class AlertParser:
         return 0
 
     cdef int _store_item(self, Item* item, PostedAlerts posted, Instant* now, Instant* timeout) except -1:
-        cdef Report said
+        cdef Report reported
         cdef Complaint complaint
         cdef uint32_t row, form = item.form
-        said.starts, said.ends = item.starts, item.ends
-        said.is_timeout = is_unset(&said.ends)
-        if is_unset(&said.starts):
-            said.starts = now[0] if said.is_timeout else said.ends
-        if said.is_timeout:
-            said.ends = timeout[0]
-        if is_before(now, &said.ends):
+        reported.starts, reported.ends = item.starts, item.ends
+        reported.is_timeout = is_unset(&reported.ends)
+        if is_unset(&reported.starts):
+            reported.starts = now[0] if reported.is_timeout else reported.ends
+        if reported.is_timeout:
+            reported.ends = timeout[0]
+        if is_before(now, &reported.ends):
             posted.firing += 1
         else:
             posted.resolved += 1
-        complaint = self._complaint(item, &said)
+        complaint = self._complaint(item, &reported)
         if complaint != FINE:
             if posted.complaints is None:
                 posted.complaints = []
@@ -661,7 +661,7 @@ cdef class AlertParser:
             self._drop_pairs(item)
             return 0
         if form == NOTHING and item.can_be_known:
-            form = self.table.find_form(item.hash)  # an earlier alert of this body may have brought it
+            form = self.table.find_form(item.hash)  # an earlier alert of this body may have added it
         if form != NOTHING:
             self._drop_pairs(item)
             row = self.table.forms[form].row
@@ -676,7 +676,7 @@ cdef class AlertParser:
         if self.before < self.table.forms_size:
             self.table.forms[self.before].following = form
         self.before = form
-        if self.table.report(row, form, &said, now):
+        if self.table.report(row, form, &reported, now):
             posted.dropped += 1
         else:
             posted.stored += 1
@@ -714,12 +714,12 @@ cdef class AlertParser:
             free(item.pairs)
             item.pairs = NULL
 
-    cdef Complaint _complaint(self, Item* item, Report* said) noexcept:
+    cdef Complaint _complaint(self, Item* item, Report* reported) noexcept:
         cdef uint32_t i
-        if is_before(&said.ends, &said.starts):
+        if is_before(&reported.ends, &reported.starts):
             return ENDS_FIRST
         if item.form != NOTHING:
-            return FINE  # the rest was looked at when its bytes first came
+            return FINE  # the rest was validated when these bytes were first posted
         if item.pairs_size == 0:
             return NO_LABELS
         for i in range(item.labels.size):
@@ -759,7 +759,7 @@ cdef class AlertParser:
 
 
 cdef bint is_plain_url(const uint8_t* url, size_t size) noexcept nogil:
-    """Whether a URL is one beyond doubt: http or https, a host of letters, digits, dots and hyphens, a port, a path."""
+    """Return whether a URL is certainly valid: http or https, a simple host name, a port and a path."""
     cdef size_t i = 7
     if size > 8 and memcmp(url, b"https://", 8) == 0:
         i = 8

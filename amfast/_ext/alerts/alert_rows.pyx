@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Rows of the table of alerts as bytes for a file, a slice at a time, and back.
+"""Serializes rows of the table of alerts for a file, a slice at a time, and restores them.
 
 A slice holds, all numbers as varints: how many pairs there are, and each pair's name and value; then the rows. A row is
 a byte of flags; start, end and update, each in seconds, nanoseconds and offset (signed ones in zigzag); its labels and
@@ -23,15 +23,15 @@ from amfast._ext.alerts.table cimport RESTORED, STORED, TIMEOUT, Form, Row, Stor
 cdef enum:
     FLAG_TIMEOUT = 1
     FRAME_BYTES_MAX = 1 << 20  # unless one alert alone takes more
-    OFFSET_MAX_S = 90060  # 24 hours and 60 minutes, the most that is read elsewhere
+    OFFSET_MAX_S = 90060  # 24 hours and 60 minutes, the largest offset that the time parser accepts
     NS_PER_S = 1000000000
 
 cdef uint32_t SPREAD = 2654435769  # odd, so that different numbers stay different
 
-# Times as bodies may give them: the years 0 to 9999, in the furthest zones.
+# These bounds cover the times that a body can have: the years 0 to 9999, in the furthest zones.
 cdef int64_t EARLIEST_S = -62167219200 - OFFSET_MAX_S
 cdef int64_t LATEST_S = 253402300799 + OFFSET_MAX_S
-# What the first versions read, none of which takes another row behind one with a time beyond. It is not to be written.
+# The first versions read only times in these bounds, and stop at a row with another. Such a row must not be written.
 cdef int64_t FIRST_S = ZERO_S
 cdef int64_t LAST_S = 253402387200
 
@@ -44,7 +44,7 @@ cdef inline int64_t unzigzag(uint64_t value) noexcept nogil:
     return <int64_t>(value >> 1) ^ -<int64_t>(value & 1)
 
 
-# To bytes
+# Writing
 
 def dump(Table table not None, now_ns, uint32_t start, uint32_t count):
     cdef Instant now = instant_of(now_ns, 0)
@@ -61,7 +61,7 @@ def dump(Table table not None, now_ns, uint32_t start, uint32_t count):
             if row.labels == NULL or not (table.states[id] & STORED or row.groups):
                 continue
             if not row.groups and not is_unset(&row.ends) and not is_before(&now, &row.ends):
-                continue  # it has ended, and whoever was to know has been told
+                continue  # it is resolved, and all its receivers have been notified
             used_before, pairs_before, rows_before = used, len(pairs), len(rows)
             _dump_row(table, id, &numbers, &used, pairs, rows)
             if len(pairs) + len(rows) > FRAME_BYTES_MAX and rows_before:
@@ -80,7 +80,7 @@ cdef int _dump_row(
     Table table, uint32_t id, Slots* numbers, uint32_t* used, bytearray pairs, bytearray rows
 ) except -1:
     cdef Row* row = &table.rows[id]
-    cdef Form* form = &table.forms[row.said]
+    cdef Form* form = &table.forms[row.current_form]
     rows.append(FLAG_TIMEOUT if table.states[id] & TIMEOUT else 0)
     _dump_time(rows, &row.starts)
     _dump_time(rows, &row.ends)
@@ -95,7 +95,7 @@ cdef int _dump_time(bytearray out, Instant* time) except -1:
     cdef int64_t s = time.s
     cdef uint32_t ns = time.ns
     if s < FIRST_S:
-        s, ns = FIRST_S, 1  # without any it would not be set
+        s, ns = FIRST_S, 1  # a time of exactly zero would count as unset
     elif s > LAST_S:
         s = LAST_S
     write_varint(out, zigzag(s))
@@ -115,9 +115,9 @@ cdef int _dump_pairs(
 
 
 cdef uint32_t _number(Pool pool, uint32_t id, Slots* numbers, uint32_t* used, bytearray pairs) except? 0xFFFFFFFF:
-    """The number of a pair within the slice; its texts are written when it is first asked for."""
+    """Return the number of a pair within the slice. Its texts are written when it is first used."""
     cdef Pair* pair
-    cdef uint32_t tag = id * SPREAD  # which no other pair has
+    cdef uint32_t tag = id * SPREAD  # unique to this pair
     cdef uint32_t place = slots_home(numbers, tag)
     while numbers.at[place].id != NOTHING:
         if numbers.at[place].tag == tag:
@@ -133,7 +133,7 @@ cdef uint32_t _number(Pool pool, uint32_t id, Slots* numbers, uint32_t* used, by
     return used[0] - 1
 
 
-# And back
+# Reading
 
 cdef struct Lease:
     Instant saved
@@ -143,7 +143,7 @@ cdef struct Lease:
 
 @cython.no_gc
 cdef class _Slice:
-    """The pairs of a slice while its rows are read: each is held once, whatever becomes of the rows."""
+    """Holds one reference to each pair of a slice while its rows are read."""
 
     cdef Pool pool
     cdef uint32_t* ids
@@ -177,7 +177,7 @@ cdef class _Slice:
         return 0
 
     cdef uint32_t* read_pairs(self, Reader* reader, uint32_t* size, bint are_labels) except? NULL:
-        """The numbers of some pairs in the pool, held once more each; malloc'ed, NULL for none."""
+        """Read a list of pairs, and take a reference to each. The result is malloc'ed, or NULL if it is empty."""
         cdef uint64_t count = read_varint(reader), number
         cdef uint32_t* found
         cdef uint32_t i = 0
@@ -243,7 +243,7 @@ def restore(Table table not None, bytes data not None, saved_at_ns, int64_t now_
 
 
 cdef bint _pass_row(Reader* reader) except -1:
-    """Whether another row may follow behind the one at hand, whatever its numbers mean."""
+    """Skip the current row without interpreting it, and return whether another row can follow."""
     cdef int i
     cdef uint64_t count
     reader.at += 1
@@ -262,8 +262,8 @@ cdef bint _pass_row(Reader* reader) except -1:
 
 
 cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) except -1:
-    """Whether the row is new and was taken in."""
-    cdef Row said
+    """Restore one row, and return whether it was new to the table."""
+    cdef Row loaded
     cdef uint8_t flags = reader.at[0]
     cdef uint32_t* labels
     cdef uint32_t* notes
@@ -273,9 +273,9 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     cdef StoredAlert seen
     cdef Form* form
     reader.at += 1
-    _read_time(reader, &said.starts)
-    _read_time(reader, &said.ends)
-    _read_time(reader, &said.updated)
+    _read_time(reader, &loaded.starts)
+    _read_time(reader, &loaded.ends)
+    _read_time(reader, &loaded.updated)
     labels = pairs.read_pairs(reader, &labels_size, True)
     if labels == NULL:
         raise ValueError("an alert has no labels")
@@ -287,12 +287,12 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
         read_varint(reader)
         return False
     id = table.new_row(tag, fingerprint, labels, labels_size)
-    seen = table.look_at(id)  # it goes with this, should anything fail
+    seen = table.look_at(id)  # this reference frees the row if anything fails
     number = table.new_form(id)
-    table.rows[id].said = number
+    table.rows[id].current_form = number
     notes = pairs.read_pairs(reader, &notes_size, False)
     form = &table.forms[number]
-    form.starts = said.starts
+    form.starts = loaded.starts
     if notes_size > FEW_PAIRS:
         form.notes.many = notes
     elif notes_size:
@@ -305,8 +305,8 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     if url:
         form.url = pairs.ids[url - 1]
         table.pool.pairs[form.url].refs += 1
-    is_lent = _lend(&said, lease)
-    table.rows[id].starts, table.rows[id].ends, table.rows[id].updated = said.starts, said.ends, said.updated
+    is_lent = _lend(&loaded, lease)
+    table.rows[id].starts, table.rows[id].ends, table.rows[id].updated = loaded.starts, loaded.ends, loaded.updated
     table._set_timeout(id, is_lent or flags & FLAG_TIMEOUT)
     table.states[id] |= RESTORED
     if table.make_room is not None and not table.make_room(seen):
@@ -315,25 +315,26 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     return True
 
 
-cdef bint _lend(Row* said, Lease* lease) except -1:
-    """Who fired when the file was written has from now on what was left then, but no longer than the longest lease.
+cdef bint _lend(Row* loaded, Lease* lease) except -1:
+    """Give an alert that fired when the file was written the time it had left then, up to the longest lease.
 
-    Returns whether that is longer than its sender said.
+    Returns whether that is later than the end that its sender posted.
 
-    Nobody could be heard since. What is restored was updated before now, whatever the clock said then.
+    No sender could renew it while the node was down. A restored alert counts as updated before now, whatever the clock
+    showed then.
     """
-    cdef Instant now = instant_of(lease.now_ns, said.ends.offset_s), end
+    cdef Instant now = instant_of(lease.now_ns, loaded.ends.offset_s), end
     cdef object left
     cdef bint is_lent = False
-    if is_before(&lease.saved, &said.ends) and not is_unset(&said.ends):
-        left = (said.ends.s - <object>lease.saved.s) * NS_PER_S + said.ends.ns - lease.saved.ns
-        end = instant_of(lease.now_ns + min(left, <object>lease.longest_ns), said.ends.offset_s)
-        is_lent = is_before(&said.ends, &end)
+    if is_before(&lease.saved, &loaded.ends) and not is_unset(&loaded.ends):
+        left = (loaded.ends.s - <object>lease.saved.s) * NS_PER_S + loaded.ends.ns - lease.saved.ns
+        end = instant_of(lease.now_ns + min(left, <object>lease.longest_ns), loaded.ends.offset_s)
+        is_lent = is_before(&loaded.ends, &end)
         if is_lent:
-            said.ends = end
-    now.offset_s = said.updated.offset_s
-    if not is_before(&said.updated, &now):
-        said.updated = instant_of(<object>lease.now_ns - 1, said.updated.offset_s)
+            loaded.ends = end
+    now.offset_s = loaded.updated.offset_s
+    if not is_before(&loaded.updated, &now):
+        loaded.updated = instant_of(<object>lease.now_ns - 1, loaded.updated.offset_s)
     return is_lent
 
 

@@ -1,10 +1,14 @@
 from collections.abc import Mapping
 
 def label_fingerprint(labels: Mapping[str, str]) -> int:
-    """FNV-1a (64 bit) over name, 0xFF, value, 0xFF of each label (docs/alertmanager/api.md, Times and fingerprints).
+    """Return FNV-1a (64 bit) over name, 0xFF, value, 0xFF of each label.
 
-    ``labels`` must iterate in name order. Raises UnicodeEncodeError for a lone surrogate.
+    ``labels`` must iterate in name order. Raises UnicodeEncodeError for a lone surrogate. See docs/alertmanager/api.md,
+    Times and fingerprints.
     """
 
 def alert_hash(labels: Mapping[str, str]) -> int:
-    """xxHash64 with seed 0 over the same bytes: what log entries keep (docs/alertmanager/notify.md, Deduplication)."""
+    """Return the hash that log entries keep: xxHash64, seed 0, over name, 0xFF, value, 0xFF of each label.
+
+    See docs/alertmanager/notify.md, Deduplication.
+    """

@@ -1,4 +1,4 @@
-# Which groups an alert is in: rows that are alike to the routing tree share a place, a place has its groups.
+# The index from alerts to groups. Rows that the routing tree cannot distinguish share a place, which lists its groups.
 
 from cpython.ref cimport PyObject
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
@@ -15,12 +15,12 @@ cdef extern from "stdbool.h":
     ctypedef bint flag "bool"  # takes one byte, where a ``bint`` takes four
 
 cdef struct Place:
-    PairNumbers pairs  # those of the labels that routing looks at, in name order
+    PairNumbers pairs  # the labels that routing depends on, in name order
     uint32_t size
     uint32_t tag
-    uint32_t refs  # rows that are here
-    uint32_t epoch  # when it was made
-    flag is_alive  # rows may still come here
+    uint32_t refs  # the number of rows at this place
+    uint32_t epoch  # the epoch in which the place was made
+    flag is_alive  # whether rows may still join
     PyObject* groups  # a tuple of Members; NULL for a place that is free
     PyObject* receivers  # bytes: their names as JSON, in the order of the routes
     PyObject* names  # a tuple of their names
@@ -31,13 +31,13 @@ cdef class Places(Router):
     cdef uint32_t places_size
     cdef Numbers place_numbers
     cdef Sections by_pairs
-    cdef set relevant  # numbers of the names that routing looks at, None for all
-    cdef set tested  # of these, the names whose values it sees only by their kinds
+    cdef set relevant  # numbers of the label names that routing depends on, None for all
+    cdef set tested  # the relevant names whose values matter only by their kind
     cdef object kind_of
     cdef Prefilter prefilter
-    cdef Verdicts kinds  # of the pairs with such names
-    cdef uint32_t[256] examples  # by kind, the pair that stands for all; NOTHING where none has come
-    cdef uint8_t* is_relevant  # by name; TESTED for such a one
+    cdef Verdicts kinds  # the kind of each pair with a tested name
+    cdef uint32_t[256] examples  # for each kind, the pair that represents it; NOTHING if there is none yet
+    cdef uint8_t* is_relevant  # indexed by name; TESTED for a tested name
     cdef uint32_t relevant_size
     cdef list unplaced
     cdef dict texts  # see ``_shared``
@@ -66,14 +66,14 @@ cdef class Members:
     cdef public tuple muted_by
     cdef object make_tail
     cdef bytes tail  # made when it is first needed
-    cdef public object on_join  # called when the next alert comes; None for nobody
+    cdef public object on_join  # called when the next alert joins, unless it is None
     cdef uint32_t* rows
     cdef uint32_t size, room, sorted_size
     cdef uint32_t epoch
     cdef readonly flag is_closed, keeps_tail
-    cdef uint64_t id  # what the history calls it, 0 until that is asked for
+    cdef uint64_t id  # the group's id in the history, 0 until it is needed
     cdef Merge* merge
-    cdef Slots index  # of the rows, from when a large group is first searched until something leaves
+    cdef Slots index  # an index of the rows, kept from the first search of a large group until a row leaves
 
     cdef int add(self, uint32_t row) except -1
     cdef int _resize(self, uint32_t room) except -1
@@ -86,7 +86,7 @@ cdef class Members:
     cdef void drop(self, uint32_t row) noexcept
 
 cdef struct Merge:
-    # A sort under way: of what came since, bottom up, and in the end with what was sorted before.
+    # The state of an incremental sort. New rows are merge-sorted bottom up, and then merged with the sorted ones.
     uint32_t* source
     uint32_t* target
     uint32_t* whole  # the result; NULL until the last merge begins

@@ -6,15 +6,15 @@ from amfast._ext.matching.pair_cache import Prefilter
 
 @final
 class Places(Router):
-    """Where alerts are routed, by those of their labels that routing looks at."""
+    """Caches where alerts are routed, keyed by the labels that routing depends on."""
 
     epoch: int
-    """Grows with every :meth:`begin`."""
+    """This number grows with every :meth:`begin`."""
     searched: int
-    """How many members of groups were gone through so far to find out whether an alert is among them."""
+    """The number of members that were scanned so far to check whether an alert is in a group."""
 
     def __new__(cls, table: Table) -> Self:
-        """From now on the table has its rows routed here."""
+        """Become the router of the table's rows."""
 
     def begin(
         self,
@@ -23,7 +23,7 @@ class Places(Router):
         kind_of: Callable[[str, str], int | None] | None = None,
         prefilter: Prefilter | None = None,
     ) -> None:
-        """Route everything anew, by these labels only, or by all.
+        """Start routing anew, by the given label names only, or by all.
 
         Of those among them that are ``tested``, values with the same ``kind_of(name, value)`` count as one: 0 as no
         value at all, and None as no other. Numbers beyond 253 count as None, and none is that of two names.
@@ -31,16 +31,16 @@ class Places(Router):
         """
 
     def close(self) -> None:
-        """Know no group any more: who collects cycles cannot see those that go through here."""
+        """Drop all references to groups, because the garbage collector cannot see cycles through this object."""
 
     def take_unplaced(self) -> list[StoredAlert]:
-        """The alerts reported since the last call for which no place is known."""
+        """Return the alerts that were reported since the last call and have no known place."""
 
     def join(self, stored: StoredAlert) -> bool:
-        """Put it into the groups of alerts like it, if such a one came meanwhile."""
+        """Put an alert into the groups of an equally routed one, if such an alert has been placed meanwhile."""
 
     def routed_labels(self, stored: StoredAlert) -> dict[str, str]:
-        """Those of its labels that routing looks at, in name order."""
+        """Return the labels of an alert that routing depends on, in name order."""
 
     def put(
         self, stored: StoredAlert, groups: tuple[Members, ...], receivers: bytes, names: tuple[str, ...]
@@ -59,14 +59,14 @@ class Members:
 
     receiver: str
     values: tuple[str, ...]
-    """What tells the group apart from others of its route."""
+    """The label values that distinguish the group from the others of its route."""
     muted_by: tuple[str, ...]
     """The time intervals that muted the group at its last flush."""
     is_closed: bool
     keeps_tail: bool
-    """Whether the tail is the same for good; else it is asked for with every listing."""
+    """Whether the tail of the group's JSON never changes. Otherwise every listing makes it anew."""
     on_join: Callable[[], None] | None
-    """Called with the next alerts that come."""
+    """This function is called when the next alerts join."""
 
     def __new__(
         cls,
@@ -76,15 +76,15 @@ class Members:
         values: tuple[str, ...] = (),
         keeps_tail: bool = True,
     ) -> Self:
-        """``make_tail`` gives what a listing writes behind the alerts of the members it gets, maybe in steps."""
+        """``make_tail`` returns the JSON that a listing writes after the group's alerts, and may work in steps."""
 
     def __len__(self) -> int: ...
     @property
     def name(self) -> tuple[str, tuple[str, ...]]:
-        """What the history knows the group by."""
+        """The id of the group in the history."""
 
     def close(self, count: int = ...) -> bool:
-        """Take no more alerts, and let up to ``count`` go; True when none is left."""
+        """Accept no more alerts, and release up to ``count``. Return True when none is left."""
 
     def sort(self, comparisons: int) -> bool:
         """Bring the alerts into group order, within about so many comparisons.
@@ -95,4 +95,4 @@ class Members:
         """
 
     def stored(self) -> list[StoredAlert]:
-        """The alerts as they are held."""
+        """Return the members as stored alerts."""

@@ -17,10 +17,10 @@ from amfast._ext.alerts.table cimport STORED, Row, StoredAlert, Table
 from amfast._ext.alerts.verdicts cimport verdicts_refresh
 
 cdef enum:
-    FEW = 16  # members that are put in their places one by one
-    LOOKED_THROUGH_MAX = 64  # members of a group that is searched without an index
-    SHARED_TEXTS = 1000  # values of labels that groups have in common
-    SHARED_LETTERS = 100  # of the longest of them
+    FEW = 16  # up to so many new members are sorted by insertion
+    LOOKED_THROUGH_MAX = 64  # a group up to this size is searched without an index
+    SHARED_TEXTS = 1000  # so many label values are shared among groups
+    SHARED_LETTERS = 100  # the longest value that is shared
     TESTED = 2
 
 cdef enum:  # kinds of pairs; those that several have are in between
@@ -31,7 +31,7 @@ cdef enum:  # kinds of pairs; those that several have are in between
 
 @cython.final
 cdef class Places(Router):
-    """Puts every row that is reported into the groups of its place."""
+    """Puts every reported row into the groups of its place."""
 
     def __cinit__(self, Table table):
         self.table = table
@@ -59,7 +59,7 @@ cdef class Places(Router):
         cdef uint32_t i, number
         sections_clear(&self.by_pairs)
         for i in range(self.places_size):
-            self.places[i].is_alive = False  # each goes with its last row
+            self.places[i].is_alive = False  # each place is freed with its last row
         self.unplaced = []
         if self.relevant is not None:
             for number in self.relevant:
@@ -92,7 +92,7 @@ cdef class Places(Router):
                 self.places[i].groups = <PyObject*>nothing
 
     cdef int _look_at_names(self) except -1:
-        """Note for each name whether routing looks at it; again whenever there are more names."""
+        """Record for each label name whether routing depends on it. This is repeated when names are added."""
         cdef uint32_t size = self.table.pool.names_size + 64, number
         cdef void* grown = realloc(self.is_relevant, size)
         if grown == NULL:
@@ -106,7 +106,7 @@ cdef class Places(Router):
         return 0
 
     cdef uint8_t _ask(self, uint32_t pair) except 0:
-        """The kind of a pair whose name is tested."""
+        """Return the kind of a pair whose name is tested."""
         cdef Pool pool = self.table.pool
         number = self.kind_of(pool.name_texts[pool.pairs[pair].name], pool.value_text(pair))
         cdef uint8_t kind = OWN if number is None else min(UNSEEN + number, OWN)
@@ -117,7 +117,7 @@ cdef class Places(Router):
         return kind
 
     cdef uint32_t _project(self, uint32_t id, uint32_t* pairs, bint may_ask) except? 0xFFFFFFFF:
-        """Write the pairs that routing sees; returns how many, or NOTHING if it would have to be asked about one."""
+        """Write the pairs that routing depends on. Return their number, or NOTHING if the kind of one is not known."""
         cdef Row* row = &self.table.rows[id]
         cdef uint32_t i, pair, size = 0
         cdef uint8_t relevance, kind
@@ -159,8 +159,8 @@ cdef class Places(Router):
         return NOTHING
 
     cdef int take(self, Table table, uint32_t id) except -1:
-        """See that a row is in its groups; what no place is known for waits for :meth:`take_unplaced`."""
-        if not self._join(id, False):  # to ask may take long, and is done in slices
+        """Put a row into its groups. A row without a known place waits for :meth:`take_unplaced`."""
+        if not self._join(id, False):  # classifying a value may take long, so it is left to Python
             self.unplaced.append(table.look_at(id))
         return 0
 
@@ -226,7 +226,7 @@ cdef class Places(Router):
                 self._free(number)
 
     cdef bint _is_open(self, uint32_t number) noexcept:
-        """Whether all groups of a place still take alerts."""
+        """Return whether all groups of a place still accept alerts."""
         cdef Members group
         for group in <tuple>self.places[number].groups:
             if group.is_closed:
@@ -234,7 +234,7 @@ cdef class Places(Router):
         return True
 
     cdef void _kill(self, uint32_t number) noexcept:
-        """Let nobody come to a place any more."""
+        """Close a place to further rows."""
         cdef Place* place = &self.places[number]
         slots_remove(section_of(&self.by_pairs, place.tag), place.tag, number)
         place.is_alive = False
@@ -276,7 +276,7 @@ cdef class Places(Router):
         return labels
 
     cdef str _shared(self, str text):
-        """The same text, if possible as others have it: each group keeps the values by which it is told apart."""
+        """Return an equal string that is shared with other groups if possible, as each group keeps its label values."""
         if len(text) > SHARED_LETTERS:
             return text
         if len(self.texts) >= SHARED_TEXTS:
@@ -298,7 +298,7 @@ cdef class Places(Router):
         tag = self._tag(pairs, size)
         number = self._find(tag, pairs, size)
         if number != NOTHING and <tuple>self.places[number].groups == groups:
-            # An alert like this one was put there since this one was reported.
+            # An equally routed alert was placed after this one was reported.
             free(pairs)
             self._enter(stored.row, number)
             return
@@ -329,7 +329,7 @@ cdef class Places(Router):
         return numbers_make_room(&self.place_numbers, <void**>&self.places, sizeof(Place), room)
 
     cdef int fit(self) except -1:
-        """Give back room when little is left of what was here."""
+        """Shrink the array of places when most of it is free."""
         cdef uint32_t end = numbers_end(&self.place_numbers)
         if is_roomy(self.place_numbers.room, end):
             self.places_size = end
@@ -343,14 +343,14 @@ cdef class Places(Router):
         for id in range(start, end):
             row = &self.table.rows[id]
             if not (self.table.states[id] & STORED or row.groups):
-                continue  # nobody has still to hear of it
+                continue  # no receiver still has to be notified of it
             if row.place == NOTHING or not self.places[row.place].is_alive:
                 self.take(self.table, id)
         return end if end < self.table.rows_size else 0
 
 
 cdef bint comes_before(Table table, uint32_t a, uint32_t b) noexcept:
-    """Order of the alerts of a group: job, instance, then label set.
+    """Compare two alerts in the order of a group: by job, then instance, then label set.
 
     See docs/alertmanager/notify.md, Order within a group.
     """
@@ -380,7 +380,7 @@ cdef bint comes_before(Table table, uint32_t a, uint32_t b) noexcept:
 
 
 cdef inline int compare_pairs(Table table, uint32_t a, uint32_t b) noexcept:
-    """By value; alerts that have the label come before those that lack it."""
+    """Compare two pairs by value. Alerts that have the label come before those that lack it."""
     cdef Pair* p
     cdef Pair* q
     if a == b:
@@ -443,7 +443,7 @@ cdef class Members:
         return 0
 
     cdef bint has(self, uint32_t row) except -1:
-        """Whether a row is here. Alerts that fire again ask by the thousand, so a large group is looked through once."""
+        """Return whether a row is a member. A large group gets an index, as thousands may fire again at once."""
         cdef uint32_t i
         if self.size > LOOKED_THROUGH_MAX:
             if self.index.at == NULL:
@@ -487,7 +487,7 @@ cdef class Members:
         return self.sort_some(comparisons)
 
     cdef bint sort_some(self, uint32_t comparisons) except -1:
-        """Bring the members into order, within so many comparisons or so; whether all are."""
+        """Sort the members with about so many comparisons at most, and return whether they are all in order."""
         cdef uint32_t tail = self.size - self.sorted_size
         cdef Merge* merge = self.merge
         if tail == 0:
@@ -542,7 +542,7 @@ cdef class Members:
             self.merge = NULL
 
     cdef void drop(self, uint32_t id) noexcept:
-        """Let a row know that it is here no more."""
+        """Record in a row that it has left this group."""
         cdef Row* row = &self.table.rows[id]
         row.groups -= 1
         if self.epoch == self.places.epoch and row.placed > 0:
@@ -587,7 +587,7 @@ cdef bint merge_runs(Table table, Merge* merge, uint32_t* comparisons) noexcept:
 
 
 cdef bint merge_whole(Table table, Merge* merge, const uint32_t* before, uint32_t* comparisons) noexcept:
-    """Merge what was sorted before with what is sorted now, which may be little: what is between two is copied."""
+    """Merge the newly sorted rows, which may be few, into the old ones, by copying the runs between them."""
     cdef uint32_t left, row
     while merge.right < merge.size:
         if comparisons[0] == 0:
@@ -608,7 +608,7 @@ cdef bint merge_whole(Table table, Merge* merge, const uint32_t* before, uint32_
 cdef uint32_t first_behind(
     Table table, uint32_t row, const uint32_t* rows, uint32_t low, uint32_t size, uint32_t step, uint32_t* comparisons
 ) noexcept:
-    """The first place from ``low`` whose row comes behind this one; with small steps a near one is found sooner."""
+    """Return the first position from ``low`` whose row sorts after this one, by a galloping search."""
     cdef uint32_t high = low, middle, asked = 0
     while high < size and not comes_before(table, row, rows[high]):
         low = high + 1

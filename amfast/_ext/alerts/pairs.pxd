@@ -1,4 +1,4 @@
-# The labels or annotations of one alert of a body, as texts that become numbers of pairs.
+# The labels or annotations of one posted alert, while their texts are turned into numbers of pairs.
 
 from libc.stdint cimport uint32_t
 
@@ -6,15 +6,15 @@ from amfast._ext.alerts.pool cimport Pool
 from amfast._ext.codec.scan cimport Text
 
 cdef enum:
-    GUESSES = 16  # pairs of one alert that are guessed; what stands behind them is looked up without
+    GUESSES = 16  # so many pairs of an alert are predicted; further ones are looked up directly
 
 cdef struct PairText:
     Text name
     Text value
     uint32_t came
-    uint32_t known_name  # its number, NOTHING if nobody holds it
+    uint32_t known_name  # the number of the name, NOTHING if it is not in the pool
     uint32_t tag
-    uint32_t id  # of the pair, NOTHING while it is not looked up
+    uint32_t id  # the number of the pair, NOTHING until it is looked up
 
 cdef struct Texts:
     # A growing list of pairs, in the arena.
@@ -24,7 +24,7 @@ cdef struct Texts:
     bint is_there  # the property was given, and not as null
 
 cdef struct Guess:
-    # What stood at some place of the alert before, and will stand there again as a rule.
+    # The pair at one position of the previous alert, which the next alert usually has there too.
     uint32_t name
     uint32_t pair
 

@@ -29,7 +29,7 @@ cdef void sift(PairText* heap, uint32_t at, uint32_t size) noexcept nogil:
 
 
 cdef void sort_once(Texts* texts) noexcept nogil:
-    """Bring pairs into name order, of a repeated name the last one. Senders sort them, so this is mostly a look."""
+    """Sort pairs by name, and keep the last of a repeated name. Senders sort them, so this is usually just a check."""
     cdef uint32_t i, to = 0
     cdef PairText last
     cdef bint is_sorted = True
@@ -59,7 +59,7 @@ cdef void sort_once(Texts* texts) noexcept nogil:
 
 
 cdef void guess_pair(Pool pool, PairText* pair, Guess* guess) noexcept:
-    """Hold a pair if it is the one that was guessed, else find out where to look it up."""
+    """Take a reference to a pair if it is the predicted one, or else compute the tag for its lookup."""
     if guess != NULL and guess.name < pool.names_size and is_name(
         &pool.names[guess.name], pair.name.at, pair.name.size
     ):
@@ -78,9 +78,9 @@ cdef void guess_pair(Pool pool, PairText* pair, Guess* guess) noexcept:
 
 
 cdef int number_pairs(Pool pool, PairText* pairs, uint32_t size, Guess* guesses, bint with_empty) except -1:
-    """Number pairs, and hold them. What has no value has no number either unless it is asked for.
+    """Intern pairs and take a reference to each. A pair with an empty value is skipped unless the caller wants it.
 
-    Neighbours in a body have much in common. What differs is looked up when all the memory for it is on its way.
+    Neighbouring alerts share most pairs. The others are looked up after the memory for all of them was prefetched.
     """
     cdef uint32_t j
     cdef PairText* pair

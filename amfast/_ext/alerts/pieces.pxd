@@ -1,4 +1,4 @@
-# Pieces of JSON, copied to where there is room for them. Each gives the end of what it wrote.
+# These functions copy pieces of JSON into a buffer that is large enough. Each returns the end of what it wrote.
 
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.string cimport memcpy
@@ -12,7 +12,7 @@ cdef inline uint8_t* put(uint8_t* out, const char* text, size_t size) noexcept n
 
 
 cdef inline uint8_t* put_pairs(uint8_t* out, Pair** pairs, const uint32_t* ids, uint32_t size) noexcept nogil:
-    # Needs room for one word more than what it writes: most texts are so short that whole words cost less than a call.
+    # The buffer needs one spare word: most texts are so short that copying whole words is cheaper than a call.
     cdef uint32_t i, at, end
     cdef Pair* pair
     for i in range(size):

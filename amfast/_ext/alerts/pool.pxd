@@ -1,8 +1,7 @@
-# Texts that many alerts have in common, each stored once: pairs of a name and a value, counted references.
+# The pool stores each pair of a name and a value once, with a count of references.
 #
-# A pair is numbered; the number fits in four bytes and indexes whatever somebody wants to note about pairs. What is
-# stored is the pair as JSON, ``"name":"value"``, ready to be copied into a listing, and the value as it is where
-# the two differ.
+# A pair has a number of four bytes, by which other modules index their own data about pairs. The pool stores the pair
+# as JSON, ``"name":"value"``, ready to be copied into a listing, and also the raw value if that differs.
 
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc
@@ -13,14 +12,14 @@ from amfast._ext.containers.sections cimport Sections
 from amfast._ext.containers.slots cimport NOTHING, Slots
 
 cdef enum:
-    RECYCLED_KNOWN = 4096  # numbers given anew that are remembered
+    RECYCLED_KNOWN = 4096  # so many of the most recently reused numbers are remembered
     WORD_BYTES = 16  # in which the JSON of pairs is copied
-    SILENCE_ANCHOR = 2  # some silence asks for this very pair
-    SOURCE_ANCHOR = 4  # some inhibition rule asks for it in its sources
-    TARGET_ANCHOR = 8  # and in its targets
-    TARGET = 16  # of an alert, not of a pair: some rule may mute it
-    NO_TARGET = 32  # and none may, whatever pairs it has
-    ALL_MARKS = 0xFFFFFFFFU  # stands for alerts without any mark, too
+    SILENCE_ANCHOR = 2  # some silence matches on exactly this pair
+    SOURCE_ANCHOR = 4  # some inhibition rule matches on this pair in its sources
+    TARGET_ANCHOR = 8  # some inhibition rule matches on this pair in its targets
+    TARGET = 16  # a mark of an alert, not of a pair: some rule may mute it
+    NO_TARGET = 32  # a mark of an alert: no rule may mute it, whatever pairs it has
+    ALL_MARKS = 0xFFFFFFFFU  # selects every alert, also those without a mark
 
 cdef extern from *:
     """
@@ -37,13 +36,13 @@ cdef extern from *:
         uint32_t value_at  # where the bare value begins, counted from ``bytes``
         uint32_t value_size
         uint32_t marks
-        uint8_t* bytes  # behind this header, and no pointer; can be read to the end of a word
+        uint8_t* bytes  # stored inline after this header; readable up to the end of a word
 
 cdef enum:
     FEW_PAIRS = 4
 
 cdef union PairNumbers:
-    # Most alerts have no more annotations, and most routes look at no more labels.
+    # Up to FEW_PAIRS numbers are stored inline, which is enough for most annotations and most routes.
     uint32_t[FEW_PAIRS] few
     uint32_t* many  # malloc'ed
 
@@ -53,7 +52,7 @@ cdef inline uint32_t* numbers_of(PairNumbers* pairs, uint32_t size) noexcept nog
 
 
 cdef inline uint32_t* room_for_pairs(PairNumbers* pairs, uint32_t size) except NULL:
-    # Where there are none yet.
+    # The union must not hold any numbers yet.
     if size > FEW_PAIRS:
         pairs.many = <uint32_t*>malloc(size * sizeof(uint32_t))
         if pairs.many == NULL:
@@ -70,7 +69,7 @@ cdef struct Name:
     uint32_t refs
     uint32_t size
     uint8_t* bytes  # NULL for a number that is free
-    uint64_t hash  # with which that of its pairs begins
+    uint64_t hash  # the start of the hash of every pair with this name
 
 cdef class Pool:
     cdef Pair** pairs
@@ -84,8 +83,8 @@ cdef class Pool:
     cdef Slots by_name
     cdef uint64_t seed, factor
     cdef readonly uint64_t recycled
-    """Grows when a number is given to another pair; whoever notes something by number must forget it then."""
-    cdef uint32_t[RECYCLED_KNOWN] last_recycled  # those numbers, in turns
+    """This grows when a number is reused for another pair. Data that is indexed by numbers must then be invalidated."""
+    cdef uint32_t[RECYCLED_KNOWN] last_recycled  # the reused numbers, as a ring
 
     cdef Pair* _new_pair(self, uint32_t name, const uint8_t* value, size_t value_size) except NULL
     cdef int _resize_pairs(self, uint32_t room) except -1
@@ -117,7 +116,7 @@ cdef inline bint is_name(Name* known, const uint8_t* name, size_t size) noexcept
 
 
 cdef inline bint is_pair(Pair* pair, uint32_t name, const uint8_t* value, size_t size) noexcept nogil:
-    # ``pair`` may be NULL, which a free number has.
+    # ``pair`` is NULL for a free number.
     return (
         pair != NULL
         and pair.name == name

@@ -17,7 +17,7 @@ from amfast._ext.codec.xxh64 cimport factor_of, xxh64_with
 
 
 @cython.final
-@cython.no_gc_clear  # alerts give back what they hold when they go, be it with everything
+@cython.no_gc_clear  # alerts release their pairs when they are freed, also by the garbage collector
 cdef class Pool:
     def __cinit__(self, uint64_t seed=0):
         self.seed = seed
@@ -44,7 +44,7 @@ cdef class Pool:
     cdef uint32_t intern(
         self, const uint8_t* name, size_t name_size, const uint8_t* value, size_t value_size
     ) except? 0xFFFFFFFF:
-        """The number of a pair, which is held until it is dropped as often as it was taken."""
+        """Return the number of a pair and take a reference to it, which :meth:`drop` releases."""
         cdef uint32_t number = self.name_number(name, name_size)
         try:
             return self.intern_named(self.tag_of(number, value, value_size), number, value, value_size)
@@ -52,14 +52,14 @@ cdef class Pool:
             self.drop_name(number)
 
     cdef uint32_t tag_of(self, uint32_t name, const uint8_t* value, size_t value_size) noexcept:
-        """Where the pair of a name that somebody holds and a value is looked up."""
+        """Return the hash tag of the pair of an interned name and a value."""
         cdef uint64_t hash = xxh64_with(value, value_size, self.names[name].hash, self.factor)
         return <uint32_t>(hash ^ (hash >> 32))
 
     cdef uint32_t intern_named(
         self, uint32_t tag, uint32_t name, const uint8_t* value, size_t value_size
     ) except? 0xFFFFFFFF:
-        """As :meth:`intern`, of a name that somebody holds and with the tag of both."""
+        """Intern the pair of an interned name and a value, whose tag the caller has computed."""
         cdef Slots* slots = section_of(&self.by_value, tag)
         cdef uint32_t place = slots_home(slots, tag), id
         cdef Pair* pair
@@ -116,18 +116,18 @@ cdef class Pool:
         return numbers_make_room(&self.pair_numbers, <void**>&self.pairs, sizeof(Pair*), room)
 
     cdef int fit(self) except -1:
-        """Give back room when little is left of what was here."""
+        """Shrink the array of pairs when most of it is free."""
         cdef uint32_t end = numbers_end(&self.pair_numbers)
         if is_roomy(self.pair_numbers.room, end):
             self.pairs_size = end
-            self.recycled += RECYCLED_KNOWN + 1  # any number may be among those that are cut off and given again
+            self.recycled += RECYCLED_KNOWN + 1  # any of the numbers that are cut off may be reused later
             self._resize_pairs(end + end // 2 + 256)
         numbers_empty(&self.pair_numbers, self.pairs, sizeof(Pair*))
         sections_fit(&self.by_value)
         return 0
 
     cdef void drop(self, uint32_t id) noexcept:
-        """Give one reference back."""
+        """Release one reference to a pair."""
         cdef Pair* pair = self.pairs[id]
         cdef uint32_t tag
         pair.refs -= 1
@@ -143,7 +143,7 @@ cdef class Pool:
     # Names
 
     cdef uint32_t name_number(self, const uint8_t* name, size_t size) except? 0xFFFFFFFF:
-        """The number of a name, held until it is dropped."""
+        """Return the number of a name, and take a reference to it."""
         cdef uint64_t hash = xxh64_with(name, size, self.seed, self.factor)
         cdef uint32_t number = self._find_name(hash, name, size)
         cdef Name* new
@@ -178,7 +178,7 @@ cdef class Pool:
         return number
 
     cdef uint32_t find_name(self, const uint8_t* name, size_t size) noexcept:
-        """The number of a name, NOTHING when nobody holds it."""
+        """Return the number of a name, or NOTHING if it is not in the pool."""
         return self._find_name(xxh64_with(name, size, self.seed, self.factor), name, size)
 
     cdef uint32_t _find_name(self, uint64_t hash, const uint8_t* name, size_t size) noexcept:

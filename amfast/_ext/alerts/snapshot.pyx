@@ -72,7 +72,7 @@ cdef class Snapshot:
 
     cdef int _see(self, uint32_t id, Seen* seen) except -1:
         cdef Row* row = &self.table.rows[id]
-        cdef Form* form = &self.table.forms[row.said]
+        cdef Form* form = &self.table.forms[row.current_form]
         seen.fingerprint = row.fingerprint
         seen.hash = hash_of(self.table.pool, row.labels, row.labels_size)
         seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated

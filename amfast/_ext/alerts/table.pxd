@@ -1,4 +1,4 @@
-# The table of alerts: who is in it, what was said of it last, and in which bytes it was said.
+# The table of alerts: one row for each label set, with its latest report and the bytes in which that was posted.
 
 from cpython.ref cimport PyObject
 from libc.stdint cimport uint8_t, uint16_t, uint32_t, uint64_t
@@ -10,16 +10,16 @@ from amfast._ext.containers.sections cimport Sections
 from amfast._ext.containers.slots cimport NOTHING
 
 cdef enum RowState:
-    STORED = 1  # the table lists it
-    ORDERED = 2  # the order by fingerprint has it
-    TIMEOUT = 4  # nobody sent its end: it was made here, of the resolve timeout or of what was left before a restart
-    CROWDED = 8  # it has too many forms, of which the oldest go at the end of the body
-    KNOWN_TO_FIRE = 16  # to the inhibition rules, if it is a source of theirs
-    RESTORED = 32  # it was read from disk, and nobody has said it since
+    STORED = 1  # the alert is listed
+    ORDERED = 2  # the row is in the order by fingerprint
+    TIMEOUT = 4  # no sender gave the end: it comes from the resolve timeout, or from the time left before a restart
+    CROWDED = 8  # the row has too many forms, and loses the oldest at the end of the body
+    KNOWN_TO_FIRE = 16  # the inhibition rules know that it fires, if it is a source of theirs
+    RESTORED = 32  # the alert was read from disk and has not been posted since
     NOTED = 64  # the history knows that it fires
 
 cdef struct Row:
-    # One label set. It lives while the table stores it, a group holds it or Python looks at it.
+    # One label set. The row lives while the table stores it, a group holds it or a Python object refers to it.
     uint64_t fingerprint
     Instant starts
     Instant ends
@@ -28,22 +28,22 @@ cdef struct Row:
     PyObject* silenced  # a tuple of silence ids that match, NULL for none
     PyObject* inhibited  # a tuple of fingerprints in hexadecimal, NULL for none
     uint32_t labels_size
-    uint32_t said  # the form whose annotations and URL hold
+    uint32_t current_form  # the form with the current annotations and URL
     uint32_t forms  # the first of its forms
     uint32_t place  # where it is routed, NOTHING before it is
     uint32_t groups  # how many groups hold it
-    uint32_t placed  # how many of the groups of its place do
-    uint32_t job  # the pair of this name, NOTHING without one
+    uint32_t placed  # how many groups of its own place hold it
+    uint32_t job  # the pair of the label "job", NOTHING without one
     uint32_t instance
-    uint32_t refs  # how many Python objects look at it
+    uint32_t refs  # how many Python objects refer to it
     uint32_t changes
-    uint32_t marks  # what its pairs are marked with, true at ``marks_seen``
+    uint32_t marks  # the marks of its pairs, valid for the version ``marks_seen``
     uint32_t marks_seen
-    uint32_t silences_seen  # the version of the silences that ``silenced`` is true for
-    uint32_t rules_seen  # the version of the inhibitions that ``inhibited`` is true for
+    uint32_t silences_seen  # the version of the silences for which ``silenced`` is valid
+    uint32_t rules_seen  # the version of the inhibitions for which ``inhibited`` is valid
 
 cdef struct Form:
-    # Everything an alert's JSON says but its end. Found again by the hash of its bytes without the end's.
+    # A form is a posted alert's JSON except its end. It is found again by the hash of those bytes.
     uint64_t hash
     Instant starts
     PairNumbers notes  # pairs of the annotations in name order; see ``notes_of``
@@ -51,12 +51,12 @@ cdef struct Form:
     uint32_t url  # a pair, NOTHING without one
     uint32_t row  # NOTHING for a form that is free
     uint32_t sibling  # the next form of the same row
-    uint32_t following  # the form that came behind it in a body: a guess at what comes next time
+    uint32_t following  # the form that followed it in the last body, which predicts the next body
     uint32_t size  # bytes of the JSON object
-    uint32_t end_at  # where the text of the end stands in them
+    uint32_t end_at  # the offset of the end's text in those bytes
     uint16_t end_size
     uint8_t has_end
-    uint8_t is_known  # its bytes were remembered
+    uint8_t is_known  # whether ``find_form`` finds it
 
 
 cdef inline uint32_t* notes_of(Form* form) noexcept nogil:
@@ -68,20 +68,20 @@ cdef struct Ordered:
     uint32_t row
 
 cdef struct Report:
-    # What one item of a body says of a row.
+    # The times that one posted alert reports for a row.
     Instant starts
     Instant ends
     bint is_timeout
 
 cdef class Router:
-    # Whoever puts rows into groups; see grouping.pyx.
+    # The interface that puts rows into groups. It is implemented in grouping.pyx.
     cdef int take(self, Table table, uint32_t row) except -1
     cdef void leave(self, uint32_t place) noexcept
     cdef bint has_waiting(self) noexcept
     cdef int fit(self) except -1
 
 cdef class PairTest:
-    # Whoever knows of label pairs that are not marked whether somebody asks for them; see listing.pyx.
+    # The interface that checks whether a matcher needs label pairs that have no mark. See listing.pyx.
     cdef bint has_any(self, Pool pool, const uint32_t* pairs, uint32_t count) except -1
 
 cdef class Table:
@@ -97,17 +97,18 @@ cdef class Table:
     cdef Ordered* order
     cdef size_t order_size, order_room, sorted_size
     cdef readonly uint32_t stored
-    cdef uint64_t rows_reused  # grows when a row comes to hold another label set
-    cdef uint32_t[RECYCLED_KNOWN] last_reused  # those rows, in turns
-    cdef uint64_t turns  # grows when an alert comes to fire, ends or is to end sooner, but not when it just ends in time
+    cdef uint64_t rows_reused  # grows when a row is reused for another label set
+    cdef uint32_t[RECYCLED_KNOWN] last_reused  # the reused rows, as a ring
+    # Grows when an alert starts firing, is resolved or gets an earlier end, but not when it expires.
+    cdef uint64_t turns
     cdef uint64_t seed, factor  # of the hash of bytes
     cdef public object make_room
     cdef public object on_forgotten
     cdef public object on_shortened
     cdef public bint all_are_sources
     cdef list news, crowded, posted
-    cdef bint is_reading  # a body, whose alerts may name forms of rows that nobody holds
-    cdef list leaving  # rows that nobody holds any more, since then
+    cdef bint is_reading  # whether a body is being read, whose alerts may refer to forms of unreferenced rows
+    cdef list leaving  # rows that lost their last reference while the body was read
     cdef public bint keeps_posted
     cdef public list freed
     cdef Router router
@@ -129,12 +130,12 @@ cdef class Table:
     cdef int _store(self, uint32_t id) except -1
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept
     cdef void _set_known(self, uint32_t id, bint is_known) noexcept
-    cdef void _merge(self, uint32_t id, Report* said, Instant* now) noexcept
-    cdef int _say(self, uint32_t id, uint32_t form) except -1
-    cdef void _unless_said(self, uint32_t id, uint32_t form) noexcept
+    cdef void _merge(self, uint32_t id, Report* reported, Instant* now) noexcept
+    cdef int _set_form(self, uint32_t id, uint32_t form) except -1
+    cdef void _drop_unless_current(self, uint32_t id, uint32_t form) noexcept
     cdef void _drop_form(self, uint32_t number) noexcept
     cdef int _compact(self) except -1
-    cdef int report(self, uint32_t row, uint32_t form, Report* said, Instant* now) except -1
+    cdef int report(self, uint32_t row, uint32_t form, Report* reported, Instant* now) except -1
     cdef void let_go(self, uint32_t row) noexcept
     cdef uint32_t marks_of(self, uint32_t row) noexcept
     cdef bint has_mark(self, uint32_t row, uint32_t marks) except -1

@@ -12,7 +12,7 @@ SOURCE_ANCHOR: int
 TARGET_ANCHOR: int
 """Marks the pairs that inhibition rules ask for in their targets."""
 ALL_MARKS: int
-"""Stands for every alert, marked or not."""
+"""Selects every alert, marked or not."""
 
 @disjoint_base
 class Router:
@@ -28,9 +28,9 @@ class Table:
 
     pool: Pool
     stored: int
-    """How many alerts are listed; alerts that only groups still hold are not."""
+    """The number of listed alerts. It does not include alerts that only groups still hold."""
     held: int
-    """How many alerts are here, listed or not."""
+    """The number of rows in use, listed or not."""
     make_room: Callable[[StoredAlert], bool] | None
     """The table calls this before it stores a new alert, and drops the alert if the answer is False."""
     on_forgotten: Callable[[StoredAlert], None] | None
@@ -42,7 +42,7 @@ class Table:
     freed: list[int] | None
     """If this is a list, it gets the key of each routed alert whose row is freed."""
     all_are_sources: bool
-    """Every alert may be a source of an inhibition rule, not only those with a marked pair."""
+    """Whether every alert may be a source of an inhibition rule, and not only those with a marked pair."""
 
     silences_want: PairTest | None
     """This test finds the unmarked pairs that some silence asks for."""
@@ -56,7 +56,7 @@ class Table:
 
     def __len__(self) -> int: ...
     def __iter__(self) -> Iterator[StoredAlert]:
-        """Everything stored, by fingerprint."""
+        """Iterate over the stored alerts in the order of their fingerprints."""
 
     def collect(self, at_ns: int, start: int, count: int, *, only_idle: bool = False) -> tuple[int, int]:
         """Remove the alerts that were resolved by ``at_ns``, among ``count`` rows from ``start``.
@@ -66,15 +66,15 @@ class Table:
         """
 
     def clock_set(self, step_ns: int, start: int, count: int) -> int:
-        """Move the ends that were made by this node's clock, which has just been set by so much.
+        """Shift the ends that came from this node's clock, after that clock was set by the given amount.
 
-        Looks at ``count`` rows from ``start``; returns where to go on, 0 at the end.
+        Handles ``count`` rows from ``start``. Returns the row to continue at, or 0 at the end.
         """
 
     def sweep(self, start: int, count: int) -> int:
         """Free the rows that nobody holds any more among ``count`` rows from ``start``, as after :meth:`collect`.
 
-        Returns where to go on, 0 at the end.
+        Returns the row to continue at, or 0 at the end.
         """
 
     def fit(self) -> Iterator[None]:
@@ -84,16 +84,16 @@ class Table:
         """Mark label pairs, or take the mark from pairs that were added under it before."""
 
     def sources(self, start: int, count: int) -> tuple[int, list[StoredAlert]]:
-        """Possible sources of inhibition among ``count`` rows from ``start``, after where to go on (0: done)."""
+        """Return the row to continue at (0 at the end) and the possible inhibition sources among ``count`` rows."""
 
     def having(self, pairs: list[tuple[str, str]], start: int, count: int) -> tuple[int, list[StoredAlert]]:
-        """What is stored with all of these labels among ``count`` rows from ``start``.
+        """Find the stored alerts that have all these labels, among ``count`` rows from ``start``.
 
-        It follows where to go on (0: done).
+        Returns the row to continue at (0 at the end) and the alerts.
         """
 
     def take_news(self) -> list[StoredAlert]:
-        """Possible sources of inhibition that came to fire, ended, or end earlier than before, since the last call."""
+        """Return the possible inhibition sources that fired, ended or got an earlier end since the last call."""
 
     def take_posted(
         self,
@@ -105,7 +105,7 @@ class Table:
             ],
         ]
     ]:
-        """What was stored since the last call, in order: whether it is new, and ``StoredAlert.fields`` of it."""
+        """Return the reports stored since the last call, in order: whether the alert is new, and its ``fields``."""
 
 @final
 class StoredAlert:
@@ -120,7 +120,7 @@ class StoredAlert:
 
     @property
     def labels(self) -> dict[str, str]:
-        """In name order."""
+        """The labels, in name order."""
 
     @property
     def starts_at_ns(self) -> int: ...
@@ -133,10 +133,10 @@ class StoredAlert:
 
     @property
     def may_inhibit(self) -> bool:
-        """Whether it has what the sources of some rule need. It takes longer than the table has for each report."""
+        """Whether the alert has what the sources of some rule need. This is too slow to compute for every report."""
 
     def forget(self) -> None:
         """Remove the alert from the store. Groups may still hold it."""
 
-    def tell_again(self) -> None:
+    def report_again(self) -> None:
         """Report the alert to inhibition again when it is next posted as firing, as the rules have forgotten it."""

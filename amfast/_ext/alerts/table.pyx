@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""The table of alerts: rows by label set, merge rules, and the forms in which they were last said."""
+"""The table of alerts: rows by label set, the rules for merging reports, and the forms in which they were posted."""
 
 cimport cython
 from cpython.ref cimport Py_XDECREF
@@ -26,9 +26,9 @@ cdef struct Fingerprinted:
     uint32_t row
 
 cdef enum:
-    FORMS_MAX = 4  # of one row: as many senders may say the same alert in their own words
+    FORMS_MAX = 4  # for each row, since several senders may post the same alert with different bytes
     TAIL_MAX = 8192  # rows that wait to be sorted
-    BUCKET_BITS = 12  # at most, of a fingerprint, by which they are put into buckets first
+    BUCKET_BITS = 12  # at most so many leading bits of a fingerprint choose its bucket for sorting
 
 
 cdef extern from *:
@@ -46,7 +46,7 @@ cdef extern from *:
 
 
 cdef void sort_into(Fingerprinted* out, const Fingerprinted* rows, size_t count) noexcept nogil:
-    """Fingerprints are spread evenly, so that their first bits nearly sort them."""
+    """Sort rows by fingerprint. Fingerprints are evenly spread, so that bucketing by leading bits nearly sorts them."""
     cdef uint32_t[(1 << BUCKET_BITS) + 1] starts
     cdef uint32_t bits = 1, bucket, start = 0
     cdef size_t i
@@ -75,16 +75,16 @@ cdef inline bint has_ended(Row* row, Instant* now) noexcept nogil:
     return not is_unset(&row.ends) and not is_before(now, &row.ends)
 
 
-cdef inline bint overlap(Row* row, Report* said) noexcept nogil:
-    """Whether the new activity begins or ends strictly inside the known one."""
-    return (is_before(&row.starts, &said.ends) and is_before(&said.ends, &row.ends)) or (
-        is_before(&row.starts, &said.starts) and is_before(&said.starts, &row.ends)
+cdef inline bint overlap(Row* row, Report* reported) noexcept nogil:
+    """Return whether the new activity begins or ends strictly inside the known one."""
+    return (is_before(&row.starts, &reported.ends) and is_before(&reported.ends, &row.ends)) or (
+        is_before(&row.starts, &reported.starts) and is_before(&reported.starts, &row.ends)
     )
 
 
-cdef inline bint is_moment(Report* said) noexcept nogil:
-    """Whether it begins when it ends: so say those who know only the end."""
-    return not is_before(&said.starts, &said.ends) and not is_before(&said.ends, &said.starts)
+cdef inline bint is_moment(Report* reported) noexcept nogil:
+    """Return whether a report begins when it ends, as those of senders do that know only the end."""
+    return not is_before(&reported.starts, &reported.ends) and not is_before(&reported.ends, &reported.starts)
 
 
 SILENCE_ANCHOR = POOL_SILENCE_ANCHOR
@@ -94,7 +94,7 @@ ALL_MARKS = <uint32_t>POOL_ALL_MARKS
 
 
 cdef inline bint has_all(Row* row, list wanted) except -1:
-    """Whether it has all of these label pairs."""
+    """Return whether a row has all of these label pairs."""
     cdef uint32_t pair, i
     for pair in wanted:
         for i in range(row.labels_size):
@@ -125,7 +125,7 @@ cdef class PairTest:
 
 
 @cython.final
-@cython.no_gc_clear  # alerts give back what they hold when they go, be it with everything
+@cython.no_gc_clear  # alerts release their rows when they are freed, also by the garbage collector
 cdef class Table:
     def __cinit__(self, uint64_t seed=0):
         self.seed = seed
@@ -164,11 +164,11 @@ cdef class Table:
     # Rows
 
     cdef uint32_t tag_of_pairs(self, const uint32_t* pairs, uint32_t size) noexcept:
-        """Where rows with these pairs are looked up. Not by the fingerprint: FNV collisions are easily made."""
+        """Return the hash tag of a label set. The fingerprint is not used, because FNV collisions are easy to make."""
         return tag_of(xxh64_with(<const uint8_t*>pairs, size * sizeof(uint32_t), self.seed, self.factor))
 
     cdef uint32_t find_row(self, uint32_t tag, uint64_t fingerprint, const uint32_t* labels, uint32_t size) noexcept:
-        """The row of a label set, NOTHING if it has none. Label sets with the same fingerprint are kept apart.
+        """Return the row of a label set, or NOTHING. Label sets with the same fingerprint are kept apart.
 
         ``tag`` is :meth:`tag_of_pairs` of the labels.
         """
@@ -191,7 +191,7 @@ cdef class Table:
     cdef uint32_t new_row(
         self, uint32_t tag, uint64_t fingerprint, uint32_t* labels, uint32_t size
     ) except? 0xFFFFFFFF:
-        """A row that nobody holds yet; it takes over ``labels`` (malloc'ed) and their references."""
+        """Create a row without references. It takes over ``labels`` (malloc'ed) and the references to those pairs."""
         cdef uint32_t id = numbers_take(&self.row_numbers)
         cdef Row* row
         if id == NOTHING:
@@ -209,7 +209,7 @@ cdef class Table:
         row.fingerprint = fingerprint
         row.labels = labels
         row.labels_size = size
-        row.said = row.forms = row.place = NOTHING
+        row.current_form = row.forms = row.place = NOTHING
         row.job = self.label(id, self.job)
         row.instance = self.label(id, self.instance)
         return id
@@ -224,7 +224,7 @@ cdef class Table:
         return numbers_make_room(&self.row_numbers, <void**>&self.rows, sizeof(Row), room)
 
     cdef void let_go(self, uint32_t id) noexcept:
-        """Free a row if nobody holds it any more, but none while a body is read."""
+        """Free a row that has no references left. While a body is being read, this is put off."""
         cdef Row* row = &self.rows[id]
         cdef uint32_t tag, i
         if self.states[id] & (STORED | ORDERED) or row.groups or row.refs:
@@ -249,7 +249,7 @@ cdef class Table:
         numbers_give(&self.row_numbers, id)
 
     cdef uint32_t label(self, uint32_t id, uint32_t name) noexcept:
-        """The pair that a row has for a name, NOTHING without one."""
+        """Return the pair that a row has for a label name, or NOTHING."""
         cdef Row* row = &self.rows[id]
         cdef uint32_t i
         for i in range(row.labels_size):
@@ -258,7 +258,7 @@ cdef class Table:
         return NOTHING
 
     cdef uint64_t key_of(self, uint32_t id) noexcept:
-        """A hash of the labels that nobody outside can make equal to another."""
+        """Return a keyed hash of the labels, for which senders cannot construct collisions."""
         cdef Row* row = &self.rows[id]
         cdef uint64_t key = self.seed
         cdef uint32_t i
@@ -290,13 +290,13 @@ cdef class Table:
         self.order_room = room
         return 0
 
-    # What is said of rows
+    # Reports
 
-    cdef int report(self, uint32_t id, uint32_t form, Report* said, Instant* now) except -1:
-        """Take in a report made now: merge it with what is known, or replace that. Returns 1 if it is dropped.
+    cdef int report(self, uint32_t id, uint32_t form, Report* reported, Instant* now) except -1:
+        """Merge a new report into a row, or replace the row's times with it. Returns 1 if the report is dropped.
 
-        It is the newest, even if the clock was set back since the last one; else an end would go unheard for so long. A
-        form that nobody else knows of is taken over, and freed when the report is dropped.
+        The report counts as the newest even if the clock was set back, or a resolution would be ignored for that long.
+        The row takes over a form that is not remembered, which is freed if the report is dropped.
         """
         cdef Row* row = &self.rows[id]
         cdef bint is_stored = (self.states[id] & STORED) != 0
@@ -305,19 +305,19 @@ cdef class Table:
         cdef StoredAlert held
         if not is_stored:
             if self.make_room is not None:
-                held = self.look_at(id)  # so that it outlives the question
+                held = self.look_at(id)  # keeps the row alive during the callback
                 if not self.make_room(held):
-                    self._unless_said(id, form)
+                    self._drop_unless_current(id, form)
                     return 1
             self._store(id)
             row = &self.rows[id]
-        if is_stored and overlap(row, said):
-            self._merge(id, said, now)
-        elif is_stored and is_before(&row.starts, &said.starts) and is_moment(said):
-            row.ends = said.ends
+        if is_stored and overlap(row, reported):
+            self._merge(id, reported, now)
+        elif is_stored and is_before(&row.starts, &reported.starts) and is_moment(reported):
+            row.ends = reported.ends
         else:
-            row.starts, row.ends = said.starts, said.ends
-        self._set_timeout(id, said.is_timeout)
+            row.starts, row.ends = reported.starts, reported.ends
+        self._set_timeout(id, reported.is_timeout)
         self.states[id] &= ~<int>RESTORED
         row.changes += 1
         if is_stored and self.on_shortened is not None and is_before(&row.ends, &ended):
@@ -326,10 +326,10 @@ cdef class Table:
         row.updated = now[0]
         if ((self.states[id] & NOTED) != 0) == has_ended(row, now) or is_unset(&ended) or is_before(&row.ends, &ended):
             self.turns += 1
-        self._say(id, form)
+        self._set_form(id, form)
         self.router.take(self, id)
         row = &self.rows[id]
-        # Not whether it fired by the clock: that may have been wrong, and who went by it has to hear of it anew.
+        # This does not go by the clock, which may have been wrong: what relied on it needs the update again.
         was_known = (self.states[id] & KNOWN_TO_FIRE) != 0
         if was_known == has_ended(row, now) or (was_known and is_before(&row.ends, &ended)):
             self._set_known(id, not has_ended(row, now))
@@ -345,36 +345,36 @@ cdef class Table:
     cdef void _set_known(self, uint32_t id, bint is_known) noexcept:
         self.states[id] = (self.states[id] & ~<int>KNOWN_TO_FIRE) | (KNOWN_TO_FIRE if is_known else 0)
 
-    cdef void _merge(self, uint32_t id, Report* said, Instant* now) noexcept:
-        """The times of both reports of one label set made one (docs/alertmanager/api.md, Storing alerts)."""
+    cdef void _merge(self, uint32_t id, Report* reported, Instant* now) noexcept:
+        """Merge the times of two reports of one label set (docs/alertmanager/api.md, Storing alerts)."""
         cdef Row* row = &self.rows[id]
-        cdef bint keeps_end = is_before(&said.ends, &row.ends)
-        if is_before(now, &said.ends):
+        cdef bint keeps_end = is_before(&reported.ends, &row.ends)
+        if is_before(now, &reported.ends):
             keeps_end = keeps_end and not self.states[id] & TIMEOUT
         else:
             keeps_end = keeps_end and not is_before(now, &row.ends)
-        if not is_before(&row.starts, &said.starts):
-            row.starts = said.starts
+        if not is_before(&row.starts, &reported.starts):
+            row.starts = reported.starts
         if not keeps_end:
-            row.ends = said.ends
+            row.ends = reported.ends
 
-    cdef int _say(self, uint32_t id, uint32_t form) except -1:
-        """From now on the annotations and the URL of ``form`` hold."""
-        cdef uint32_t before = self.rows[id].said
-        self.rows[id].said = form
+    cdef int _set_form(self, uint32_t id, uint32_t form) except -1:
+        """Make the annotations and the URL of ``form`` the row's current ones."""
+        cdef uint32_t before = self.rows[id].current_form
+        self.rows[id].current_form = form
         if before != NOTHING and before != form and not self.forms[before].is_known:
             self._drop_form(before)
         return 0
 
-    cdef void _unless_said(self, uint32_t id, uint32_t form) noexcept:
-        if not self.forms[form].is_known and self.rows[id].said != form:
+    cdef void _drop_unless_current(self, uint32_t id, uint32_t form) noexcept:
+        if not self.forms[form].is_known and self.rows[id].current_form != form:
             self._drop_form(form)
         self.let_go(id)
 
     # Forms
 
     cdef uint32_t find_form(self, uint64_t hash) noexcept:
-        """The form whose bytes have this hash, NOTHING if none is known."""
+        """Return the form whose bytes have this hash, or NOTHING."""
         cdef uint32_t tag = tag_of(hash)
         cdef Slots* slots = section_of(&self.by_bytes, tag)
         cdef uint32_t place = slots_home(slots, tag)
@@ -385,7 +385,7 @@ cdef class Table:
         return NOTHING
 
     cdef uint32_t new_form(self, uint32_t id) except? 0xFFFFFFFF:
-        """An empty form of a row."""
+        """Add an empty form to a row."""
         cdef uint32_t number = numbers_take(&self.form_numbers)
         cdef Form* form
         if number == NOTHING:
@@ -404,13 +404,13 @@ cdef class Table:
         return numbers_make_room(&self.form_numbers, <void**>&self.forms, sizeof(Form), room)
 
     cdef int remember_form(self, uint32_t number) except -1:
-        """Let :meth:`find_form` find it."""
+        """Index a form, so that :meth:`find_form` finds it."""
         cdef Form* form = &self.forms[number]
         cdef uint32_t other = form.sibling
         cdef int count = 1
         slots_add(section_of(&self.by_bytes, tag_of(form.hash)), tag_of(form.hash), number)
         form.is_known = True
-        if self.states[form.row] & CROWDED:  # a body may say one alert in any number of ways
+        if self.states[form.row] & CROWDED:  # a body may contain one alert in any number of forms
             return 0
         while other != NOTHING:
             count += 1
@@ -421,7 +421,7 @@ cdef class Table:
         return 0
 
     cdef int end_body(self) except -1:
-        """Let go what had to stay while ``is_reading`` was set."""
+        """Free what had to stay while ``is_reading`` was set."""
         cdef uint32_t id
         self.is_reading = False
         leaving, self.leaving = self.leaving, []
@@ -433,7 +433,7 @@ cdef class Table:
         return 0
 
     cdef int _trim(self) except -1:
-        """Forget the oldest forms of rows that came to have too many."""
+        """Forget the oldest forms of rows that have too many."""
         cdef StoredAlert seen
         cdef uint32_t other, next
         cdef int count
@@ -445,7 +445,7 @@ cdef class Table:
             while other != NOTHING:
                 next = self.forms[other].sibling
                 count += 1
-                if count > FORMS_MAX and other != self.rows[seen.row].said:
+                if count > FORMS_MAX and other != self.rows[seen.row].current_form:
                     self._drop_form(other)
                 other = next
         return 0
@@ -466,14 +466,14 @@ cdef class Table:
         if form.url != NOTHING:
             self.pool.drop(form.url)
         form.notes_size = 0
-        form.is_known = False  # others may still guess that it comes next
+        form.is_known = False  # other forms may still predict it as their successor
         form.row = NOTHING
         numbers_give(&self.form_numbers, number)
 
     # The order by fingerprint
 
     cdef int sort_order(self) except -1:
-        """Bring the order up to date: sort what came since, then merge it in from behind."""
+        """Update the order: sort the rows that were added since, then merge them in from the end."""
         cdef size_t tail = self.order_size - self.sorted_size, at = self.order_size
         cdef size_t left = self.sorted_size, right
         cdef Ordered* order = self.order
@@ -501,7 +501,7 @@ cdef class Table:
         return 0
 
     cdef size_t first_behind(self, uint64_t fingerprint, uint32_t row) noexcept:
-        """The first place in the sorted order behind a fingerprint and row."""
+        """Return the first position in the sorted order that comes after a fingerprint and row."""
         cdef size_t low = 0, high = self.sorted_size, middle
         while low < high:
             middle = (low + high) // 2
@@ -562,7 +562,7 @@ cdef class Table:
         return end if end < self.rows_size else 0
 
     cdef int _compact(self) except -1:
-        """Take out of the order what is no longer stored. Its rows are left to :meth:`sweep`."""
+        """Remove rows that are no longer stored from the order. :meth:`sweep` frees them."""
         cdef size_t from_, to = 0, sorted_size = 0
         cdef uint32_t id
         for from_ in range(self.order_size):
@@ -583,7 +583,7 @@ cdef class Table:
         cdef uint32_t end = numbers_end(&self.row_numbers)
         if is_roomy(self.row_numbers.room, end):
             self.rows_size = end
-            self.rows_reused += RECYCLED_KNOWN + 1  # any number may be among those that are cut off and given again
+            self.rows_reused += RECYCLED_KNOWN + 1  # any of the numbers that are cut off may be reused later
             self._resize_rows(end + end // 2 + 64)
         numbers_empty(&self.row_numbers, self.rows, sizeof(Row))
         yield
@@ -618,7 +618,7 @@ cdef class Table:
         return row.marks
 
     cdef bint has_mark(self, uint32_t id, uint32_t marks) except -1:
-        """Whether a pair of a row has one of the marks, or is wanted by who puts one of them."""
+        """Return whether a pair of a row has one of the marks, or the ``PairTest`` of such a mark needs it."""
         cdef Row* row = &self.rows[id]
         if self.marks_of(id) & POOL_NO_TARGET:
             marks &= ~<uint32_t>POOL_TARGET_ANCHOR
@@ -682,9 +682,9 @@ cdef class Table:
         return texts
 
     cdef tuple fields(self, uint32_t id):
-        """What makes up an alert: labels, annotations, start, end, update, URL, whether the end is a timeout."""
+        """Return the labels, annotations, start, end, update and URL of an alert, and whether its end is a timeout."""
         cdef Row* row = &self.rows[id]
-        cdef Form* form = &self.forms[row.said]
+        cdef Form* form = &self.forms[row.current_form]
         return (
             self._texts(row.labels, row.labels_size),
             self._texts(notes_of(form), form.notes_size),
@@ -754,5 +754,5 @@ cdef class StoredAlert:
         if self.table.states[self.row] & STORED:
             self.table._forget(self.row)
 
-    def tell_again(self):
+    def report_again(self):
         self.table._set_known(self.row, False)

@@ -1,4 +1,4 @@
-# What somebody found out about each pair of a pool or row of a table, by its number, for as long as the numbers mean the same.
+# A cache of one byte for each pair of a pool or row of a table. An entry is cleared when its number is reused.
 
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport realloc
@@ -8,13 +8,13 @@ from amfast._ext.containers.numbers cimport is_roomy
 from amfast._ext.alerts.pool cimport RECYCLED_KNOWN, Pool
 
 cdef struct Verdicts:
-    uint8_t* by_id  # 0 for what nobody has asked yet
+    uint8_t* by_id  # 0 where nothing is cached
     uint32_t size
     uint64_t recycled
 
 
 cdef inline int verdicts_follow(Verdicts* known, uint32_t count, uint64_t recycled, const uint32_t* last) except -1:
-    # Be ready for so many numbers. Forget what was noted of those that were given anew, of which the last are known.
+    # Make room for so many numbers, and clear the entries of reused numbers, of which the latest are given.
     cdef uint32_t size, id
     cdef void* moved
     if known.size < count or is_roomy(known.size, count):

@@ -18,5 +18,5 @@ cdef inline uint64_t fnv(uint64_t state, const uint8_t* data, size_t size) noexc
 
 
 cdef inline uint64_t fnv_part(uint64_t state, const uint8_t* data, size_t size) noexcept nogil:
-    """A name or a value, and what stands behind it."""
+    """Hash a name or a value, and the separator after it."""
     return (fnv(state, data, size) ^ 0xFF) * FNV_PRIME

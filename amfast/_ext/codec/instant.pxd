@@ -19,10 +19,10 @@ cdef enum:
     SECOND_TEXT_MAX = 21
 
 cdef struct Second:
-    # A second as RFC 3339 writes it, up to the dot; for whoever writes many times of the same one.
+    # Caches the RFC 3339 text of one second, up to the dot, for writing many times that are close together.
     int64_t s
     int32_t offset_s
-    uint8_t size  # 0 as long as there is none
+    uint8_t size  # 0 while nothing is cached
     uint8_t of_minute  # how many seconds of its minute have gone
     uint8_t[SECOND_TEXT_MAX] text
 
@@ -35,7 +35,7 @@ cdef inline bint is_before(Instant* a, Instant* b) noexcept nogil:
 
 
 cdef inline Instant near_instant(int64_t ns, int32_t offset_s) noexcept nogil:
-    # Of nanoseconds since the epoch, in the centuries that 64 bits of them cover.
+    # Convert nanoseconds since the epoch, in the centuries that 64 bits cover.
     cdef Instant time
     time.s = ns // 1000000000
     if time.s * 1000000000 > ns:

@@ -15,7 +15,7 @@ cdef enum:
 
 
 cdef inline int64_t days_of(int64_t year, int month, int day) noexcept nogil:
-    """Days since 1970-01-01 in the proleptic Gregorian calendar; years are counted from March."""
+    """Return the days since 1970-01-01 in the proleptic Gregorian calendar. Years are counted from March."""
     cdef int64_t era, of_era
     cdef int of_year
     if month <= 2:
@@ -27,7 +27,7 @@ cdef inline int64_t days_of(int64_t year, int month, int day) noexcept nogil:
 
 
 cdef inline int number(const uint8_t* text, int digits) noexcept nogil:
-    """The number that so many digits write, -1 if one is no digit."""
+    """Parse so many digits as a number. Return -1 if one of them is not a digit."""
     cdef int value = 0, i
     for i in range(digits):
         if text[i] < 48 or text[i] > 57:
@@ -43,7 +43,7 @@ cdef inline int days_in(int year, int month) noexcept nogil:
 
 
 cdef bint read_zone(const uint8_t* at, const uint8_t* end, Py_ssize_t fraction, int32_t* offset_s) noexcept nogil:
-    """The zone that ends a time. Without a colon it needs a fraction of three or six digits."""
+    """Parse the zone at the end of a time. A zone without a colon needs a fraction of three or six digits."""
     cdef int hours, minutes
     offset_s[0] = 0
     if at == end or (end - at == 1 and at[0] == c"Z"):
@@ -65,7 +65,7 @@ cdef bint read_zone(const uint8_t* at, const uint8_t* end, Py_ssize_t fraction, 
 
 
 cdef bint read_instant(const uint8_t* text, Py_ssize_t size, Instant* out) noexcept nogil:
-    """Whether ``text`` is a time; the empty text is the epoch, digits after the ninth of a fraction are cut."""
+    """Parse ``text`` and return whether it is a time. An empty text is the epoch. Fractions are cut to nine digits."""
     cdef const uint8_t* at = text
     cdef const uint8_t* end = text + size
     cdef int year, month, day, hour = 0, minute = 0, second = 0
@@ -133,15 +133,15 @@ cdef inline uint8_t* digits(uint8_t* out, int value, int count) noexcept nogil:
 
 
 cdef uint8_t* write_ms(uint8_t* out, Instant* time, Second* last) noexcept nogil:
-    """RFC 3339 with exactly three digits of fraction, cut off; at most INSTANT_TEXT_MAX bytes. Returns the end.
+    """Write RFC 3339 with exactly three digits of fraction, in at most INSTANT_TEXT_MAX bytes. Returns the end.
 
-    ``last`` is what was written the last time, and becomes what is written now.
+    ``last`` caches the second that was written last, and is updated.
     """
     return write_zone(digits(write_start(out, time, last), time.ns // 1000000, 3), time)
 
 
 cdef uint8_t* write_nano(uint8_t* out, Instant* time, Second* last) noexcept nogil:
-    """As :func:`write_ms`, with as many digits of fraction as it takes (Go's RFC3339Nano)."""
+    """Write RFC 3339 with as many digits of fraction as needed (Go's RFC3339Nano). Returns the end."""
     out = write_start(out, time, last)
     if time.ns == 0:
         return write_zone(out - 1, time)  # over the dot
@@ -152,7 +152,7 @@ cdef uint8_t* write_nano(uint8_t* out, Instant* time, Second* last) noexcept nog
 
 
 cdef inline uint8_t* write_start(uint8_t* out, Instant* time, Second* last) noexcept nogil:
-    """All up to the fraction. Of a second in the same minute only the digits of the second are new."""
+    """Write a time up to its fraction. Within the cached minute only the digits of the second are formatted."""
     cdef int64_t further
     if last.size == 0 or last.s != time.s or last.offset_s != time.offset_s:
         further = time.s - last.s + last.of_minute
@@ -211,7 +211,7 @@ cdef uint8_t* write_second(uint8_t* out, Instant* time) noexcept nogil:
 
 
 cdef object total_ns(Instant* time):
-    """Nanoseconds since the epoch, which for distant years takes more than 64 bits."""
+    """Return the nanoseconds since the epoch, which take more than 64 bits for distant years."""
     return <object>time.s * NS + time.ns
 
 

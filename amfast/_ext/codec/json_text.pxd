@@ -1,4 +1,4 @@
-# JSON strings as the listings write them: what HTML would read is escaped, and so are Go's two line separators.
+# Writes JSON strings as Go does, which also escapes HTML's special characters and the two Unicode line separators.
 
 from libc.stdint cimport uint8_t
 from libc.string cimport memcpy
@@ -43,7 +43,7 @@ cdef extern from *:
 
 
 cdef inline int escaped_size(const uint8_t* at, size_t left) noexcept nogil:
-    # Bytes that stand for the character at ``at`` when it must be escaped, else 0.
+    # Return the size of the escape for the character at ``at``, or 0 if it needs none.
     cdef uint8_t byte = at[0]
     if byte < 0x20:
         return 2 if amf_short_escapes[byte] else 6
@@ -57,7 +57,7 @@ cdef inline int escaped_size(const uint8_t* at, size_t left) noexcept nogil:
 
 
 cdef inline size_t json_size(const uint8_t* text, size_t size) noexcept nogil:
-    # Bytes of a text once it is escaped, quotes not counted; as many as before if there is nothing to escape.
+    # Return the size of a text after escaping, without quotes.
     cdef size_t more = 0, i
     cdef bint has_lines = False
     for i in range(amf_plain_size(text, size), size):
@@ -71,7 +71,7 @@ cdef inline size_t json_size(const uint8_t* text, size_t size) noexcept nogil:
 
 
 cdef inline uint8_t* write_json(uint8_t* out, const uint8_t* text, size_t size, size_t json) noexcept nogil:
-    # Write a text escaped, without quotes; ``json`` is its size then. Returns the end.
+    # Write a text escaped, without quotes. ``json`` is its escaped size. Returns the end.
     cdef const char* hexadecimal = "0123456789abcdef"
     cdef size_t i = 0, plain
     cdef int escaped

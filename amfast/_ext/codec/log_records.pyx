@@ -68,7 +68,7 @@ def without_known(bytes data not None, LargeDict known not None):
     cdef const unsigned char* start
     cdef const unsigned char* unknown = reader.at  # what is yet to be copied
     cdef bytearray rest = bytearray()
-    cdef tuple names = ("", "", 0)  # what an empty receiver says
+    cdef tuple names = ("", "", 0)  # the names of an empty receiver
     cdef bytes group_key, stored
     cdef LogRecord logged
     while reader.at < reader.end:

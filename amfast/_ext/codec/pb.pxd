@@ -3,11 +3,11 @@ from libc.stdint cimport int32_t, int64_t
 from amfast._ext.codec.protobuf cimport Reader
 
 cpdef enum:
-    RECORD_BYTES_MAX = 4194304  # that Alertmanager reads; a longer record makes it refuse all that come with it
+    RECORD_BYTES_MAX = 4194304  # Alertmanager refuses a longer record, and all records that come with it
     DELIMITED_BYTES_MAX = 4194308
 
 cdef struct Moment:
-    int64_t seconds  # since the epoch, as many as can be written again
+    int64_t seconds  # since the epoch, limited to the range that can be written again
     int32_t nanos
 
 

@@ -8,9 +8,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, Protocol, type_check_only
 
 RECORD_BYTES_MAX: Final[int]
-"""That Alertmanager reads; a longer record makes it refuse all that come with it."""
+"""The longest record that Alertmanager reads. A longer one makes it refuse all records that come with it."""
 DELIMITED_BYTES_MAX: Final[int]
-"""Of the same with its length before it."""
+"""The longest record that Alertmanager reads, including its length prefix."""
 
 class SilenceFields(NamedTuple):
     id: str
@@ -33,11 +33,11 @@ class EntryFields(NamedTuple):
     firing: tuple[int, ...]
     resolved: tuple[int, ...]
     receiver_data: bytes
-    """The receiver's own data as encoded fields, written again as it came."""
+    """The receiver's own data as encoded fields, which are written back unchanged."""
     unknown: bytes
     expires_at_ns: int
     envelope: bytes = b""
-    """What stands beside the entry and its expiry, written again as it came."""
+    """The record's fields other than the entry and its expiry, which are written back unchanged."""
 
 @type_check_only
 class SilenceLike(Protocol):
@@ -61,43 +61,43 @@ class SilenceLike(Protocol):
     def unknown(self) -> bytes: ...
 
 def decode_silences(data: bytes) -> list[SilenceFields]:
-    """All MeshSilence records.
+    """Decode all MeshSilence records.
 
-    Old forms are brought to the new one: a lone matcher list becomes the one set, the first old comment gives
-    author and comment.
+    Old formats are converted: a lone list of matchers becomes the only set, and the first old comment gives the author
+    and the comment.
     """
 
 def encode_silence(silence: SilenceLike, expires_at_ns: int) -> bytes:
-    """One delimited MeshSilence; the first set is written in the old place as well."""
+    """Encode a delimited MeshSilence. The first set of matchers is also written into the old field."""
 
 def decode_entries(data: bytes) -> list[EntryFields]:
-    """All entries. One that has several MeshEntry records is there if all of them are."""
+    """Decode all log entries. An entry that spans several MeshEntry records is returned only if it is complete."""
 
 def encode_entry(entry: EntryFields, expires_at_ns: int) -> bytes:
-    """One delimited MeshEntry, or several if it would be longer than is read.
+    """Encode a delimited MeshEntry, or several if one record would be too long.
 
-    Nothing if what it has beside its hashes would take more than half of a record.
+    The result is empty if the entry's fields other than its hashes would take more than half of a record.
     """
 
 def in_portions(data: bytes | memoryview, size: int, of_entries: bool = False) -> Iterator[bytes]:
-    """Delimited records in portions of at least so many bytes, but for the last.
+    """Split delimited records into portions of at least the given size, except for the last.
 
-    Those of log entries have whole ones, as an entry may take several records.
+    A log entry that spans several records is never split.
     """
 
 def decode_part(data: bytes) -> tuple[str, bytes]:
-    """A Part: (key, data)."""
+    """Decode a Part into its key and its data."""
 
 def encode_part(key: str, data: bytes) -> bytes: ...
 def decode_full_state(data: bytes) -> list[tuple[str, memoryview]]:
-    """A FullState: its parts in order, which are not copied."""
+    """Decode a FullState into its parts, in order, without copying them."""
 
 def full_state_head(key: str, size: int) -> bytes:
-    """What stands before so many bytes of a part in a FullState."""
+    """Return the bytes that precede a part of the given size in a FullState."""
 
 def encode_full_state(parts: Sequence[tuple[str, bytes]]) -> bytes: ...
 def decode_gossip_frame(data: bytes) -> tuple[str, int, str, bytes]:
-    """A MemberlistMessage: (version, kind, from_addr, msg). See docs/alertmanager/gossip.md, TLS."""
+    """Decode a MemberlistMessage into version, kind, from_addr and msg (docs/alertmanager/gossip.md, TLS)."""
 
 def encode_gossip_frame(version: str, kind: int, from_addr: str, msg: bytes) -> bytes:
-    """A MemberlistMessage, without the length before it."""
+    """Encode a MemberlistMessage, without a length prefix."""

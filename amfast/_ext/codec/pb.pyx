@@ -46,7 +46,7 @@ cdef enum:
 
 cdef int64_t SECONDS_MIN = -(1 << 62)
 cdef int64_t SECONDS_MAX = 1 << 62
-cdef int64_t SECONDS_OF_64_BITS = 9000000000  # whose nanoseconds fit
+cdef int64_t SECONDS_OF_64_BITS = 9000000000  # up to here the nanoseconds fit into 64 bits
 
 SilenceFields = namedtuple(
     "SilenceFields",
@@ -62,10 +62,10 @@ EntryFields = namedtuple(
 # Shared shapes
 
 cdef int read_moment(Reader* reader, Moment* moment) except -1:
-    """A Timestamp.
+    """Read a Timestamp.
 
-    Nothing is refused: an expiry in the year 10000 is how a silence until the end of 9999 is stored. What could
-    not be written again is brought into the range that can.
+    No value is refused, because a silence until the end of 9999 is stored with an expiry in the year 10000. A value
+    that could not be written again is clamped.
     """
     cdef Reader inner = read_nested(reader)
     cdef uint64_t tag
@@ -85,7 +85,7 @@ cdef int read_moment(Reader* reader, Moment* moment) except -1:
 
 
 cdef object nanoseconds(Moment moment):
-    """Since the epoch."""
+    """Return the nanoseconds since the epoch."""
     if -SECONDS_OF_64_BITS < moment.seconds < SECONDS_OF_64_BITS:
         return moment.seconds * NS_PER_S + moment.nanos
     return moment.seconds * <object>NS_PER_S + moment.nanos
@@ -98,7 +98,7 @@ cdef object _read_time(Reader* reader):
 
 
 cdef int split_time(value, Moment* moment) except -1:
-    """Nanoseconds since the epoch, of which there may be more than fit into 64 bits, as a Timestamp has them."""
+    """Split nanoseconds since the epoch, which may exceed 64 bits, into the fields of a Timestamp."""
     cdef int overflow = 0
     cdef int64_t ns = PyLong_AsLongLongAndOverflow(value, &overflow)
     if overflow:
@@ -113,7 +113,7 @@ cdef int split_time(value, Moment* moment) except -1:
 
 
 cdef int _keep(bytearray unknown, Reader* reader, uint64_t tag) except -1:
-    """Passes over a field and keeps its bytes for our own writing."""
+    """Skip a field, and keep its bytes so that they can be written back."""
     cdef const unsigned char* start = reader.at
     skip_field(reader, tag)
     write_varint(unknown, tag)
@@ -122,7 +122,7 @@ cdef int _keep(bytearray unknown, Reader* reader, uint64_t tag) except -1:
 
 
 cdef list _split_records(bytes data):
-    """The records of a file or of a channel's data: each a varint length, then so many bytes."""
+    """Split a file or a channel's data into records, each of which has a varint length prefix."""
     cdef Reader reader = reader_of(data)
     cdef list records = []
     while reader.at < reader.end:
@@ -131,7 +131,7 @@ cdef list _split_records(bytes data):
 
 
 cdef bytes _portion(data, Py_ssize_t at, Py_ssize_t size, bint of_entries):
-    """The portion that begins there. The last one may be shorter than ``size``."""
+    """Return the portion that begins at the given position. The last one may be shorter than ``size``."""
     cdef Py_buffer buffer
     cdef Reader reader
     cdef const unsigned char* start
@@ -143,7 +143,7 @@ cdef bytes _portion(data, Py_ssize_t at, Py_ssize_t size, bint of_entries):
         while reader.at < reader.end:
             before = reader.at
             read_nested(&reader)
-            # An entry that takes several records has long ones but for the last.
+            # If an entry spans several records, all but its last one are long.
             if reader.at - start >= size and not (of_entries and reader.at - before >= LONG_RECORD_BYTES):
                 break
         return start[:reader.at - start]
@@ -160,7 +160,7 @@ def in_portions(data not None, Py_ssize_t size, bint of_entries=False):
 
 
 cdef Reader _content(bytes record, str problem) except *:
-    """Field 1 of a record: the silence or the entry. ``record`` must live as long as the reader."""
+    """Return a reader for field 1 of a record, the silence or the entry. ``record`` must outlive the reader."""
     cdef Reader reader = reader_of(record), content
     cdef uint64_t tag
     cdef bint found = False
@@ -177,7 +177,7 @@ cdef Reader _content(bytes record, str problem) except *:
 
 
 cdef object _expiry(bytes record):
-    """Field 2 of a record: when it may be forgotten."""
+    """Return field 2 of a record, the time at which it expires."""
     cdef Reader reader = reader_of(record)
     cdef uint64_t tag
     expires_at_ns = 0
@@ -197,7 +197,7 @@ cdef bytes delimited(record):
     return bytes(out)
 
 
-# Writing backwards, as a length stands before what it is of
+# Writing goes backwards, because a length precedes the bytes that it counts.
 
 cdef inline unsigned char* varint_before(unsigned char* at, uint64_t value) noexcept nogil:
     cdef unsigned char[VARINT_BYTES_MAX] digits
@@ -206,7 +206,7 @@ cdef inline unsigned char* varint_before(unsigned char* at, uint64_t value) noex
 
 
 cdef inline unsigned char* head_before(unsigned char* at, int field, const unsigned char* end) noexcept nogil:
-    """Tag and length of the field that reaches from here to ``end``."""
+    """Prepend the tag and the length of the field that reaches from here to ``end``."""
     return varint_before(varint_before(at, end - at), <uint64_t>field << 3 | BYTES)
 
 
@@ -265,7 +265,7 @@ cdef tuple _read_matcher_set(Reader* reader):
 
 
 cdef tuple _read_text_pair(Reader* reader):
-    """Fields 1 and 2 as texts: a map entry, and the author and text of an old comment."""
+    """Read fields 1 and 2 as texts, which is the shape of a map entry and of an old comment."""
     cdef Reader inner = read_nested(reader)
     cdef uint64_t tag
     first = second = ""
@@ -325,7 +325,7 @@ cdef object _read_silence(Reader reader, object expires_at_ns):
 
 
 cdef bytes in_new_form(bytes record):
-    """A record as we would write it, with what stands in it beside the silence, and delimited."""
+    """Rewrite a record in the current format, delimited, and keep its fields other than the silence."""
     expires_at_ns = _expiry(record)
     silence = _read_silence(_content(record, "a silence record holds no silence"), expires_at_ns)
     return _silence(silence, expires_at_ns, _envelope(record))
@@ -340,7 +340,7 @@ def decode_silences(bytes data not None):
 
 
 cdef Py_ssize_t _room_for(str text) except -1:
-    """What a text takes at most, with its head and that of the message it is in."""
+    """Return the most bytes that a text can take, with its own header and that of the enclosing message."""
     cdef Py_ssize_t size = 0
     PyUnicode_AsUTF8AndSize(text, &size)
     return size + HEADS_BYTES_MAX
@@ -356,7 +356,7 @@ cdef unsigned char* _matcher_before(unsigned char* at, int field, matcher) excep
 
 
 cdef bytes _silence(silence, expires_at_ns, bytes envelope):
-    """A delimited record."""
+    """Write a silence as a delimited record."""
     cdef tuple sets = tuple([tuple(matchers) for matchers in silence.matcher_sets])
     cdef bytes unknown = silence.unknown
     cdef Py_ssize_t room = len(envelope) + len(unknown) + 2 * HEADS_BYTES_MAX
@@ -410,7 +410,7 @@ def encode_silence(silence, expires_at_ns):
 # Notification log
 
 cdef int _read_hashes(Reader* reader, uint64_t tag, list hashes) except -1:
-    """A repeated uint64: packed, or one by one as old writers may."""
+    """Read a repeated uint64, which is packed, or has one field for each value if an old writer made it."""
     cdef Reader inner
     if tag & 7 == VARINT:
         hashes.append(read_varint(reader))
@@ -422,7 +422,7 @@ cdef int _read_hashes(Reader* reader, uint64_t tag, list hashes) except -1:
 
 
 cdef bytes _envelope(bytes record):
-    """What a record holds beside its fields 1 and 2."""
+    """Return the fields of a record other than 1 and 2."""
     cdef Reader reader = reader_of(record)
     cdef uint64_t tag
     cdef bytearray unknown = bytearray()
@@ -436,7 +436,7 @@ cdef bytes _envelope(bytes record):
 
 
 cdef object _read_entry(Reader reader, object expires_at_ns, bytes envelope, uint64_t* count):
-    """The entry, or one of ``count`` records of it."""
+    """Read an entry, or one of the ``count`` records that it spans."""
     cdef uint64_t tag
     cdef Reader inner
     cdef bytearray unknown = bytearray(), receiver_data = bytearray()
@@ -506,7 +506,7 @@ def decode_entries(bytes data not None):
         whose = entry.group_key, entry.receiver, entry.integration, entry.idx & 0xFFFF, entry.timestamp_ns, count
         parts.setdefault(whose, {})[entry.idx >> NUMBER_SHIFT] = entry
     for whose, numbered in parts.items():
-        # Peers that do not know of this keep each as an entry of its own, so some may be there without the others.
+        # Peers that do not know about split entries keep each record on its own, so some records may be missing.
         if len(numbered) == whose[5] and max(numbered) == len(numbered) - 1:
             entries.append(_joined([numbered[number] for number in sorted(numbered)]))
     return entries
@@ -531,7 +531,7 @@ cdef unsigned char* hashes_before(unsigned char* at, int field, tuple hashes) ex
 
 
 cdef bytes _entry(tuple entry, expires_at_ns, tuple firing, tuple resolved, uint64_t number, uint64_t count):
-    """A delimited record. What is not a name or a hash is in the first one only."""
+    """Write a delimited record of an entry. Only an entry's first record has the fields other than names and hashes."""
     cdef bytes group_key = entry[0], receiver_data = entry[7], unknown = entry[8], envelope = entry[10]
     cdef str receiver = entry[1], integration = entry[2]
     cdef uint64_t index = <uint64_t>entry[3] | number << NUMBER_SHIFT
@@ -596,7 +596,7 @@ cpdef bytes encode_entry(entry, expires_at_ns):
 # Cluster parts
 
 cdef str _read_part(Reader reader, Reader* data):
-    """The key of a part; ``data`` gets the place of the rest."""
+    """Return the key of a part, and point ``data`` to its content."""
     cdef uint64_t tag
     cdef str key = ""
     data.at = data.end = reader.at

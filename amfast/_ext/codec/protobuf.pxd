@@ -20,7 +20,7 @@ cdef enum:
 
 
 cdef struct Reader:
-    # What is left of one message: both pointers into bytes that the caller keeps alive.
+    # The unread rest of one message. Both pointers refer to bytes that the caller keeps alive.
     const unsigned char* at
     const unsigned char* end
 
@@ -49,7 +49,7 @@ cdef inline uint64_t read_varint(Reader* reader) except? 0xDEADBEEF:
 
 
 cdef inline Reader read_nested(Reader* reader) except *:
-    # The bytes of a length-delimited field, as a reader of their own.
+    # Return a reader for the bytes of a length-delimited field.
     cdef uint64_t size = read_varint(reader)
     cdef Reader nested
     if size > <uint64_t>(reader.end - reader.at):
@@ -86,7 +86,7 @@ cdef inline int skip_fixed(Reader* reader, int size) except -1:
 
 
 cdef inline int skip_field(Reader* reader, uint64_t tag) except -1:
-    # Passes over one field's value; groups are closed by counting, so depth costs no stack.
+    # Skip one field's value. Groups are closed by counting, so their depth costs no stack.
     cdef uint64_t[GROUP_DEPTH_MAX] open_groups
     cdef int depth = 0
     while True:
@@ -119,7 +119,7 @@ cdef enum:
 
 
 cdef inline unsigned char* put_varint(unsigned char* at, uint64_t value) noexcept nogil:
-    # Into memory where there is room for it.
+    # The following functions write into a buffer that the caller has made large enough.
     while value > 0x7F:
         at[0] = <unsigned char>(value & 0x7F | 0x80)
         at += 1

@@ -1,5 +1,5 @@
-# A JSON text read in place, with the verdicts of Go's encoding/json: what it refuses is refused at the same byte for the
-# same reason. Nothing is allocated but decoded strings, and nothing recurses.
+# Scans JSON in place. It refuses what Go's encoding/json refuses, at the same byte and for the same reason. It
+# allocates only decoded strings, and does not recurse.
 
 from libc.stdint cimport uint8_t
 
@@ -65,13 +65,13 @@ cdef struct Scan:
     const uint8_t* at
     const uint8_t* end
     Fault fault
-    const char* literal  # of which an unexpected byte was part
+    const char* literal  # the literal in which an unexpected byte was found
     int expected
 
 cdef struct Text:
     const uint8_t* at
     size_t size
-    bint plain  # the bytes stand in the body as they are
+    bint plain  # whether the text needed no decoding, and so points into the body
 
 
 cdef inline bint fail(Scan* scan, Fault fault) noexcept nogil:
@@ -98,7 +98,7 @@ cdef inline bint skip_hex(Scan* scan) noexcept nogil:
 
 
 cdef inline bint skip_string(Scan* scan) noexcept nogil:
-    # From the opening quote to behind the closing one.
+    # Skip a string, from its opening quote to behind its closing one.
     cdef uint8_t byte
     scan.at += 1
     while True:
@@ -192,7 +192,7 @@ cdef str fault_text(Scan* scan)
 
 
 cdef inline bint read_text(Scan* scan, Arena* arena, Text* out) noexcept nogil:
-    # Read the string at hand; its text stays where it is in the body, or is decoded into the arena.
+    # Read the current string. Its text stays in the body, or is decoded into the arena.
     cdef const uint8_t* start = scan.at + 1
     cdef const uint8_t* end = amf_plain_end(start, scan.end)
     if end == scan.end or end[0] != c'"':

@@ -1,1 +1,1 @@
-"""Used by other compiled modules only."""
+"""Only other compiled modules use this one."""

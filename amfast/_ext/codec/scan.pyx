@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""JSON read in place, with the verdicts and the words of Go's encoding/json."""
+"""Scans JSON in place, and reports the same errors as Go's encoding/json."""
 
 from libc.stdint cimport uint8_t, uint32_t
 from libc.string cimport memcpy
@@ -16,7 +16,7 @@ cdef enum State:
 
 
 cdef bint skip_value(Scan* scan, int depth, Kind* kind) noexcept nogil:
-    """Pass over the value at hand, which lies within so many others; false, with the fault noted, if it is none."""
+    """Skip the current value, nested at the given depth. If it is invalid, record the fault and return false."""
     cdef uint8_t kinds[DEPTH_MAX + 1]  # the brackets that are open
     cdef int base = depth
     cdef State state = VALUE
@@ -97,7 +97,7 @@ cdef inline uint8_t* write_rune(uint8_t* out, uint32_t rune) noexcept nogil:
 
 
 cdef uint8_t* decode(uint8_t* out, const uint8_t* at, const uint8_t* end) noexcept nogil:
-    """The text between two quotes without its escapes; what is no UTF-8 or half a surrogate becomes U+FFFD."""
+    """Unescape the text between two quotes. Invalid UTF-8 and lone surrogates become U+FFFD."""
     cdef uint32_t rune, low
     cdef uint8_t byte
     cdef int size
@@ -152,7 +152,7 @@ cdef uint8_t* decode(uint8_t* out, const uint8_t* at, const uint8_t* end) noexce
 
 
 cdef bint read_special(Scan* scan, Arena* arena, Text* out) noexcept nogil:
-    """Read the string at hand, which is not only printable ASCII, into the arena."""
+    """Decode the current string, which is not all printable ASCII, into the arena."""
     cdef const uint8_t* start = scan.at + 1
     cdef uint8_t* decoded
     if not skip_string(scan):
@@ -185,7 +185,7 @@ _QUOTED = {7: r"\a", 8: r"\b", 9: r"\t", 10: r"\n", 11: r"\v", 12: r"\f", 13: r"
 
 
 cdef str _quoted(uint8_t byte):
-    """A byte in the single quotes of Go, which takes it for a character of that number."""
+    """Quote a byte as Go does, which takes it for the character with that code."""
     if byte in _QUOTED:
         return f"'{_QUOTED[byte]}'"
     if chr(byte).isprintable():
@@ -194,7 +194,7 @@ cdef str _quoted(uint8_t byte):
 
 
 cdef str fault_text(Scan* scan):
-    """What is wrong with the text, in the words of encoding/json."""
+    """Describe the fault in the words of encoding/json."""
     if scan.fault == ENDED:
         return "unexpected EOF"
     if scan.fault == IN_LITERAL:

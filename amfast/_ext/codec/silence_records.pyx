@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Records of silences that are looked at without being decoded: when they hold, and what their matchers need."""
+"""Reads from encoded silences when they are active and which labels they need, without decoding them."""
 
 cimport cython
 from cpython.bytes cimport PyBytes_FromStringAndSize
@@ -46,7 +46,7 @@ cdef Moment _moment(ns):
 
 
 cdef inline int64_t _apart_ns(Moment* a, Moment* b) noexcept nogil:
-    """How much later the first is, though no more than a century."""
+    """Return how much later the first time is than the second, up to a century."""
     cdef int64_t seconds = min(max(a.seconds - b.seconds, -CENTURY_S), CENTURY_S)
     return seconds * NS_PER_S + a.nanos - b.nanos
 
@@ -54,10 +54,10 @@ cdef inline int64_t _apart_ns(Moment* a, Moment* b) noexcept nogil:
 @cython.final
 @cython.no_gc
 cdef class SilenceRecord:
-    """A silence as the bytes that say it, and what has to be known of it without reading them."""
+    """A silence as its encoded record, with the few fields that are needed without decoding it."""
 
     cdef bytes whole  # many records, or only this one
-    cdef Py_ssize_t start  # of this one within them
+    cdef Py_ssize_t start  # the offset of this record in ``whole``
     cdef readonly Py_ssize_t size
     cdef readonly str id
     cdef public object silence
@@ -207,9 +207,9 @@ cdef struct Remembered:
 
 @cython.final
 cdef class _Memo:
-    """What bytes of the data came to, the last ones for each hash: most matchers are like some before.
+    """Caches the last result for each hash of a piece of the data, because most matchers repeat earlier ones.
 
-    What is looked up must live as long as this does.
+    The bytes that are looked up must outlive the cache.
     """
 
     cdef Remembered[REMEMBERED] places
@@ -220,7 +220,7 @@ cdef class _Memo:
             Py_XDECREF(self.places[i].found)
 
     cdef PyObject* get(self, Reader text, uint64_t hash) noexcept:
-        """What the bytes of this hash came to; NULL if that is not remembered."""
+        """Return the cached result for these bytes, or NULL."""
         cdef Remembered* place = &self.places[hash % REMEMBERED]
         if place.hash != hash or place.size != text.end - text.at or memcmp(place.at, text.at, place.size):
             return NULL
@@ -240,7 +240,7 @@ cdef inline uint64_t _hash(Reader text) noexcept:
 
 @cython.final
 cdef class _Needs:
-    """Reads matchers into what labels must have to fulfil them: None, or pairs of which one is needed."""
+    """Reads matchers and finds what labels need to satisfy each: None, or pairs of which one is required."""
 
     cdef object filed_by
     cdef _Memo matchers, names
@@ -273,7 +273,7 @@ cdef class _Needs:
         return need
 
     cdef int pass_over(self, Reader* reader) except -1:
-        """Read a matcher in its old place, where most are said again. Only who remembers them finds out what it needs."""
+        """Read a matcher in the old field, which usually repeats the first set. Only the cache gets its needs."""
         cdef object filed_by = self.filed_by
         if self.matchers is None:
             self.filed_by = None
@@ -319,7 +319,7 @@ cdef class _Needs:
         return name
 
     cdef tuple of_set(self, Reader reader, int field):
-        """What the matchers in a field need, where they need anything; None if there are none."""
+        """Return the needs of those matchers in a field that have any, or None if the field has no matchers."""
         cdef uint64_t tag
         cdef list needs = None
         while reader.at < reader.end:
@@ -338,7 +338,7 @@ cdef class _Needs:
 # Records
 
 cdef int _check_text(Reader* reader) except -1:
-    """Pass over a text, which has to be UTF-8."""
+    """Skip a text, and check that it is UTF-8."""
     cdef Reader text = read_nested(reader)
     cdef const unsigned char* at = text.at
     cdef uint64_t word = 0
@@ -355,7 +355,7 @@ cdef int _check_text(Reader* reader) except -1:
 
 
 cdef int _check_texts(Reader* reader, int first) except -1:
-    """Pass over a message with texts in two fields."""
+    """Skip and check a message with texts in two fields."""
     cdef Reader inner = read_nested(reader)
     cdef uint64_t tag
     while inner.at < inner.end:
@@ -368,7 +368,7 @@ cdef int _check_texts(Reader* reader, int first) except -1:
 
 
 cdef int _check_matchers(Reader reader) except -1:
-    """Pass over a set of matchers."""
+    """Skip and check a set of matchers."""
     cdef uint64_t tag
     while reader.at < reader.end:
         tag = read_tag(&reader)
@@ -380,14 +380,14 @@ cdef int _check_matchers(Reader reader) except -1:
 
 
 cdef struct Form:
-    # What tells whether a silence is written as we write it.
+    # These flags show whether a silence is already in the format that this module writes.
     bint has_old_comment
-    bint has_matchers  # in the old place
+    bint has_matchers  # in the old field
     bint has_sets
 
 
 cdef int _read_silence(SilenceRecord found, Reader reader, _Needs needs, Form* form) except -1:
-    """Everything is looked at as if it were decoded. ``needs`` may be None."""
+    """Read a silence, and validate it as a full decoding would. ``needs`` may be None."""
     cdef uint64_t tag
     cdef list sets = []
     while reader.at < reader.end:
@@ -427,7 +427,7 @@ cdef int _read_silence(SilenceRecord found, Reader reader, _Needs needs, Form* f
 
 
 cdef SilenceRecord _scan_record(Reader record, _Needs needs):
-    """All of a record but its bytes; these, too, if it is of an old form and has to be written anew."""
+    """Fill in a record except for its bytes. A record in an old format also gets newly written bytes."""
     cdef SilenceRecord found = SilenceRecord.__new__(SilenceRecord)
     cdef Reader whole = record, reader
     cdef uint64_t tag
@@ -456,7 +456,7 @@ cdef SilenceRecord _scan_record(Reader record, _Needs needs):
 
 
 cdef list _scan(bytes data, _Needs needs, dict known):
-    """The records, which are parts of the data; not those that are ``known`` byte by byte."""
+    """Return the records as views of the data, except those that are ``known`` byte for byte."""
     cdef Reader reader = reader_of(data), record
     cdef Py_ssize_t start, size
     cdef SilenceRecord found
@@ -476,7 +476,7 @@ cdef list _scan(bytes data, _Needs needs, dict known):
 
 
 cdef bint _is_known(Reader record, Py_ssize_t size, dict known) except -1:
-    """Whether the record is stored as it is here, ``size`` bytes with its length. Any but the usual form is not looked for."""
+    """Return whether this record of ``size`` bytes is stored unchanged. Only the usual layout is recognized."""
     cdef const unsigned char* end = record.end
     cdef SilenceRecord old
     cdef int i
@@ -527,7 +527,7 @@ def scan_with_needs(bytes data not None, filed_by not None):
 # Storing many at once
 
 cdef bint _next_matchers(Reader* silence, Reader* found) except -1:
-    """Go on to the next field with matchers."""
+    """Advance to the next field with matchers."""
     cdef uint64_t tag
     while silence.at < silence.end:
         tag = read_tag(silence)
@@ -572,7 +572,7 @@ def same_matchers(SilenceRecord one not None, SilenceRecord other not None):
 
 
 cdef int _copy_fields(bytearray out, SilenceRecord record, bint expiry) except -1:
-    """Write what the record holds: only its expiry, or all but that."""
+    """Copy either only the expiry of a record, or all its other fields."""
     cdef Reader reader
     cdef const unsigned char* start
     cdef uint64_t tag

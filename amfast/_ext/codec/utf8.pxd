@@ -2,7 +2,7 @@ from libc.stdint cimport uint8_t
 
 
 cdef inline int rune_size(const uint8_t* at, const uint8_t* end) noexcept nogil:
-    """Bytes of the UTF-8 sequence at hand (RFC 3629, section 4), 0 if it is none."""
+    """Return the size of the UTF-8 sequence at a position (RFC 3629, section 4), or 0 if it is invalid."""
     cdef uint8_t first = at[0], low = 0x80, high = 0xBF
     cdef int size, i
     if first < 0x80:

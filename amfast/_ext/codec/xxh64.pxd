@@ -1,10 +1,10 @@
 # xxHash, 64 bit (the xxHash specification, "XXH64 algorithm description"), checked against the xxhash package.
 #
-# Texts that collide whatever the seed are easily made, since every lane multiplies by a number that all know. Where
-# nothing but the hash tells texts apart, a secret odd number takes its place.
+# Texts that collide under any seed are easy to make, since every lane multiplies by a public constant. Where only the
+# hash distinguishes texts, a secret odd number replaces that constant.
 #
-# XXH3 takes half the time, but its lanes are sums of products: of a million texts that differ in the highest bits of one
-# lane only, some collide whatever the secret. Here each word is multiplied and turned on top of the one before.
+# XXH3 takes half the time, but its lanes are sums of products: of a million texts that differ in the highest bits of
+# one lane only, some collide whatever the secret. Here each word is multiplied and rotated on top of the one before.
 
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.string cimport memcpy
@@ -36,7 +36,7 @@ cdef inline uint64_t avalanche(uint64_t state) noexcept nogil:
 
 
 cdef inline uint64_t factor_of(uint64_t seed) noexcept nogil:
-    # A secret multiplier, made of a secret seed.
+    # Derive a secret multiplier from a secret seed.
     return avalanche(~seed) | 1
 
 

@@ -1,4 +1,4 @@
-# Memory for one request: taken piece by piece, given back all at once.
+# An arena holds the memory for one request. It is allocated piece by piece and freed all at once.
 
 from libc.stdint cimport uint8_t
 from libc.stdlib cimport free, malloc
@@ -17,7 +17,7 @@ cdef struct Arena:
 
 
 cdef inline void* arena_take(Arena* arena, size_t size) noexcept nogil:
-    # Memory for ``size`` bytes, aligned for everything; NULL only when there is none, not for 0 bytes.
+    # Allocate ``size`` bytes, aligned for any type. NULL means out of memory, and is not returned for 0 bytes.
     cdef size_t room
     cdef Block* block
     cdef uint8_t* taken
@@ -38,7 +38,7 @@ cdef inline void* arena_take(Arena* arena, size_t size) noexcept nogil:
 
 
 cdef inline void* arena_grow(Arena* arena, void* taken, size_t old_size, size_t size) noexcept nogil:
-    # More memory for something; it stays where it is if nothing was taken since. The old size is a multiple of 16.
+    # Grow an allocation, in place if it is the most recent one. The old size is a multiple of 16.
     cdef void* moved
     if taken != NULL and <uint8_t*>taken + old_size == arena.at and size - old_size <= arena.left:
         arena_take(arena, size - old_size)

@@ -1,7 +1,7 @@
-"""Sets of small numbers, kept as the bits of one."""
+"""Sets of small numbers, stored as the bits of an integer."""
 
 def with_bits(numbers: list[int], count: int) -> int:
-    """A number with these bits set. They are smaller than ``count``, and may come twice."""
+    """Return an integer with these bits set. They are smaller than ``count``, and may be repeated."""
 
 def bits_of(some: int) -> list[int]:
-    """The bits that are set, the lowest first."""
+    """Return the positions of the set bits, the lowest first."""

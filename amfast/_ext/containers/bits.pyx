@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Sets of small numbers, kept as the bits of one."""
+"""Sets of small numbers, stored as the bits of an integer."""
 
 
 def with_bits(list numbers not None, Py_ssize_t count):

@@ -1,4 +1,4 @@
-"""How often values were how large."""
+"""Histograms for metrics."""
 
 from collections.abc import Sequence
 from typing import Self, final
@@ -16,7 +16,7 @@ class Histogram:
     def bounds(self) -> tuple[float, ...]: ...
     @property
     def counts(self) -> list[int]:
-        """How many were at most each bound and above the one before; the last are above all."""
+        """The number of observations in each bucket, not cumulative. The last bucket is above all bounds."""
 
     @property
     def total(self) -> float: ...

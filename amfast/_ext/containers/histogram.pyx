@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""How often values were how large."""
+"""Histograms for metrics."""
 
 cimport cython
 from libc.math cimport frexp
@@ -12,9 +12,9 @@ cdef enum:
     BOUNDS_MAX = 16
     SCHEMA = 3
     OCTAVE = 8  # buckets between a power of two and the next: 2 ** SCHEMA
-    SPARSE_MAX = 100  # buckets shown; more are put together in pairs
+    SPARSE_MAX = 100  # at most so many buckets are exposed; more are merged in pairs
 
-cdef double ZERO_MAX = 2.0 ** -128  # what is not larger counts as zero
+cdef double ZERO_MAX = 2.0 ** -128  # a value up to this counts as zero
 
 cdef double[OCTAVE] WITHIN = [
     0.5, 0.5452538663326288, 0.5946035575013605, 0.6484197773255048,
@@ -24,7 +24,7 @@ cdef double[OCTAVE] WITHIN = [
 
 @cython.final
 cdef class Histogram:
-    """See the stub."""
+    """Counts observations in buckets with fixed bounds, and optionally in Prometheus' native buckets."""
 
     def __cinit__(self, bounds=_USUAL_BOUNDS, bint native=True):
         cdef double bound
@@ -71,7 +71,7 @@ cdef class Histogram:
         return 0
 
     cdef int _reach(self, int key) except -1:
-        """Have room for a key, in whole octaves."""
+        """Extend the sparse buckets to cover a key, by whole octaves."""
         cdef int first = key - key % OCTAVE if key % OCTAVE >= 0 else key - key % OCTAVE - OCTAVE
         cdef int end = first + OCTAVE
         cdef long long* wider

@@ -1,4 +1,4 @@
-# Containers of a million things that do not hold up the event loop.
+# Containers for a million items that do not stall the event loop.
 
 cdef class LargeDict:
     cdef list _parts

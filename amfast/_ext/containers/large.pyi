@@ -1,4 +1,4 @@
-"""Containers of a million things that do not hold up the event loop."""
+"""Containers for a million items that do not stall the event loop."""
 
 from collections.abc import Hashable, Iterable, Iterator
 from types import GenericAlias
@@ -10,26 +10,26 @@ _T = TypeVar("_T")
 
 @final
 class LargeDict(Generic[_K, _V]):
-    """As a dict. One of a million things would hold up everything else for 40 ms when it grows."""
+    """A mapping that is split into parts, because a dict of a million items stalls the loop for 40 ms as it grows."""
 
     def __class_getitem__(cls, item: object, /) -> GenericAlias: ...
     def get(self, key: _K) -> _V | None: ...
     def __getitem__(self, key: _K, /) -> _V: ...
     def __setitem__(self, key: _K, value: _V, /) -> None: ...
     def pop(self, key: _K) -> _V | None:
-        """Take out a thing, if it is there."""
+        """Remove an item, if it exists."""
 
     def __contains__(self, key: object, /) -> bool: ...
     def __iter__(self) -> Iterator[_K]:
-        """The keys. It may change meanwhile: each that stays comes once, and others may or may not."""
+        """Iterate over the keys. If the mapping changes meanwhile, each key that stays still comes exactly once."""
 
     def __len__(self) -> int: ...
     @property
     def parts(self) -> tuple[dict[_K, _V], ...]:
-        """Everything that is in it, to be looked through a part at a time, or let go of when it is no longer used."""
+        """Return the parts, so that the caller can scan or free them one at a time."""
 
 def large_list(things: Iterable[_T]) -> list[_T]:
-    """A list through which Python does not look for cycles, which takes it 50 ms with a hundred thousand things.
+    """Return a list that the garbage collector ignores, as scanning a hundred thousand items takes it 50 ms.
 
-    So it must not come to be part of one.
+    The list must therefore never become part of a reference cycle.
     """

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Containers of a million things that do not hold up the event loop."""
+"""Containers for a million items that do not stall the event loop."""
 
 from itertools import chain
 from types import GenericAlias
@@ -12,14 +12,14 @@ from libc.stdint cimport uint64_t
 from amfast._ext.containers.untracked cimport untracked
 
 cdef enum:
-    WHOLE_MAX = 1024  # things that are kept in one dict, which is taken apart within a millisecond
+    WHOLE_MAX = 1024  # up to so many items stay in one dict, which can be split within a millisecond
     PART_BITS = 8
 cdef uint64_t SPREAD = 0x9E3779B97F4A7C15  # within a part, Python goes by the low bits of a hash
 
 
 @cython.final
 cdef class LargeDict:
-    """See the stub."""
+    """A mapping that is split into many dicts, so that growing never takes long."""
 
     def __cinit__(self):
         self._parts = [{}]

@@ -1,7 +1,8 @@
-# Numbers of the records in a growing array. The lowest that is free is taken first, so that after many records have gone
-# the end of the array comes to be free, and can be cut off.
+# Allocates the numbers of records in a growing array. The lowest free number is taken first, so that after many records
+# are freed the end of the array becomes free and can be cut off.
 #
-# They are a tree of bits, 64 to a word: below one for each number, set while it is free; above one for each word with any.
+# The numbers are a tree of bits, 64 to a word. The lowest level has a bit for each number, which is set while the
+# number is free. Each higher level has a bit for each word below that has any bit set.
 
 from libc.stdint cimport uint32_t, uint64_t
 from libc.stdlib cimport calloc, free, realloc
@@ -51,12 +52,12 @@ cdef struct Numbers:
 
 
 cdef inline bint is_roomy(size_t room, size_t used) noexcept nogil:
-    # Whether an array is worth cutting: it would be less than half as long, with room to grow.
+    # Return whether an array is worth shrinking: even with room to grow it would be less than half as long.
     return room > 3 * used + 4096
 
 
 cdef inline uint32_t numbers_take(Numbers* numbers) noexcept nogil:
-    # NOTHING if none is free.
+    # Take the lowest free number, or return NOTHING if there is none.
     cdef uint32_t number = 0, at
     cdef int level = LEVELS
     if numbers.room == 0 or numbers.levels[LEVELS - 1][0] == 0:
@@ -75,7 +76,7 @@ cdef inline uint32_t numbers_take(Numbers* numbers) noexcept nogil:
 
 
 cdef inline void numbers_give(Numbers* numbers, uint32_t number) noexcept nogil:
-    # Give back one that was taken.
+    # Free a number that was taken.
     cdef uint64_t before
     cdef int level = 0
     while level < LEVELS:
@@ -92,7 +93,7 @@ cdef inline bint is_free(Numbers* numbers, uint32_t number) noexcept nogil:
 
 
 cdef inline uint32_t numbers_end(Numbers* numbers) noexcept nogil:
-    # Behind the highest that is taken.
+    # Return the number after the highest one that is taken.
     cdef uint32_t end = numbers.room
     while end and is_free(numbers, end - 1):
         end -= 64 if end % 64 == 0 and ~numbers.levels[0][end // 64 - 1] == 0 else 1
@@ -100,7 +101,7 @@ cdef inline uint32_t numbers_end(Numbers* numbers) noexcept nogil:
 
 
 cdef inline void numbers_empty(Numbers* numbers, void* records, size_t size) noexcept nogil:
-    # Give back the memory of records of this size wherever many are free in a row. They may come to be zeros.
+    # Return the pages of long runs of free records to the system. Those records may then read as zeros.
     cdef uint32_t number = 0, first
     while number < numbers.room:
         if number % 64 == 0 and numbers.levels[0][number // 64] == 0:
@@ -115,7 +116,7 @@ cdef inline void numbers_empty(Numbers* numbers, void* records, size_t size) noe
 
 
 cdef inline int numbers_resize(Numbers* numbers, uint32_t room) except -1:
-    # More or fewer numbers; none that is taken may be cut off.
+    # Change how many numbers there are. No number that is taken may be cut off.
     cdef size_t words = 0, size = room
     cdef uint64_t* levels[LEVELS]
     cdef uint32_t i
@@ -153,7 +154,7 @@ cdef inline int numbers_resize(Numbers* numbers, uint32_t room) except -1:
 
 
 cdef inline int numbers_make_room(Numbers* numbers, void** records, size_t size, uint32_t room) except -1:
-    # Have an array for so many records of this size, and as many numbers.
+    # Resize an array to so many records of this size, and its numbers with it.
     cdef void* moved
     cdef uint32_t before = numbers.room
     if room < before:

@@ -1,5 +1,5 @@
-# Slots in sections, for tables that may become large: each section grows by itself. To move half a million records at once
-# takes 15 ms, in which nobody else has a turn.
+# A hash table in sections, each of which grows by itself. Rehashing half a million records at once would stall the
+# event loop for 15 ms.
 
 from libc.stdint cimport uint32_t
 from libc.stdlib cimport free
@@ -9,14 +9,14 @@ from amfast._ext.containers.slots cimport Slot, Slots, slots_fit, slots_resize
 
 cdef enum:
     SECTIONS = 64
-    FIRST_SLOTS = 8  # of each
+    FIRST_SLOTS = 8  # in each section
 
 cdef struct Sections:
     Slots[SECTIONS] all
 
 
 cdef inline Slots* section_of(Sections* sections, uint32_t tag) noexcept nogil:
-    # By the lowest bits, as the highest say where in the section.
+    # The lowest bits of a tag choose the section, because the highest choose the slot in it.
     return &sections.all[tag % SECTIONS]
 
 

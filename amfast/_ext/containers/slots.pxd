@@ -1,8 +1,8 @@
-# An open-addressed hash table from a tag to the number of a record that somebody else keeps.
+# An open-addressed hash table from a tag to the number of a record, which the caller stores.
 #
 # Linear probing, removal by shifting back (Knuth, TAOCP 6.4, algorithm R), at most three quarters full. A tag belongs to
-# a slot by its highest bits, so tables of any size will do, and a larger one is filled from one end to the other. Whoever
-# looks something up walks the slots of a tag and compares the records:
+# a slot by its highest bits, so tables of any size will do, and a larger one is filled from one end to the other. A
+# lookup walks the slots of a tag and compares the records:
 #
 #     place = slots_home(&slots, tag)
 #     while slots.at[place].id != NOTHING:
@@ -21,7 +21,7 @@ cdef extern from *:
 
 cdef enum:
     NOTHING = 0xFFFFFFFFU
-    STEP_MIN = 256  # slots by which a table grows, unless that is more than it has: each step moves all records
+    STEP_MIN = 256  # the least that a table grows by, unless it is smaller; each step moves all records
 
 cdef struct Slot:
     uint32_t tag
@@ -34,7 +34,7 @@ cdef struct Slots:
 
 
 cdef inline uint32_t slots_home(const Slots* slots, uint32_t tag) noexcept nogil:
-    # Where a tag belongs.
+    # Return the first slot to probe for a tag.
     return <uint32_t>(<uint64_t>tag * slots.size >> 32)
 
 
@@ -70,7 +70,7 @@ cdef inline int slots_init(Slots* slots) except -1:
 
 
 cdef inline int slots_fit(Slots* slots) except -1:
-    # Give back room when next to nothing is left of what was here.
+    # Shrink a table that is nearly empty.
     cdef uint32_t size = max(64, 2 * slots.used)
     if slots.size // 4 > size:
         slots_resize(slots, size)
@@ -78,7 +78,7 @@ cdef inline int slots_fit(Slots* slots) except -1:
 
 
 cdef inline void slots_expect(Slots* slots, uint32_t tag) noexcept nogil:
-    # Have the memory fetched in which a tag will be looked up.
+    # Prefetch the slot at which a tag will be looked up.
     amf_prefetch(&slots.at[slots_home(slots, tag)])
 
 
@@ -96,12 +96,12 @@ cdef inline int slots_add(Slots* slots, uint32_t tag, uint32_t id) except -1:
 
 
 cdef inline uint32_t slots_between(const Slots* slots, uint32_t place, uint32_t later) noexcept nogil:
-    # How many steps lead from one place to another.
+    # Return the number of probing steps from one slot to another.
     return later - place if later >= place else later + slots.size - place
 
 
 cdef inline void slots_remove(Slots* slots, uint32_t tag, uint32_t id) noexcept nogil:
-    # Take out what was added under this tag and id.
+    # Remove the entry with this tag and id.
     cdef uint32_t hole = slots_home(slots, tag), place, home
     while slots.at[hole].id != id:
         if slots.at[hole].id == NOTHING:

@@ -1,10 +1,10 @@
-# Objects that Python need not look at when it searches for cycles.
+# Hides objects from the garbage collector's search for cycles.
 
 cdef extern from "Python.h":
     void PyObject_GC_UnTrack(void* thing)
 
 
 cdef inline object untracked(container):
-    # A list or tuple that must never come to be part of a cycle.
+    # The list or tuple must never become part of a reference cycle.
     PyObject_GC_UnTrack(<void*>container)
     return container

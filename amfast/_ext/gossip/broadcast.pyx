@@ -13,7 +13,7 @@ cdef enum:
 
 
 cdef int retransmit_limit(int multiplier, Py_ssize_t members) noexcept nogil:
-    """``multiplier`` for each decimal digit of the number of members."""
+    """Return ``multiplier`` times the number of decimal digits in the number of members."""
     cdef int digits = 0
     while members > 0:
         digits += 1
@@ -48,7 +48,7 @@ cdef class Broadcasts:
         return self.count
 
     cdef Py_ssize_t _place(self, const Item* item) noexcept:
-        """Where an item stands or would stand."""
+        """Return the position that an item has or would have."""
         cdef Py_ssize_t low = 0, high = self.count
         while low < high:
             if before(&self.items[(low + high) // 2], item):
@@ -92,7 +92,7 @@ cdef class Broadcasts:
         return 0 <= owner < self.owners and self.owned[owner].number > 0
 
     cdef void disown(self, int32_t owner) noexcept:
-        """The number ``owner`` will mean another member from now on; let its message run out."""
+        """Detach a queued message from ``owner``, whose number is about to be reused. The message is still sent."""
         if self.holds(owner):
             self.items[self._place(&self.owned[owner])].owner = -1
             self.owned[owner].number = 0
@@ -135,7 +135,7 @@ cdef class Broadcasts:
 
         ``lead`` is a type byte to put in front of each (the overhead has room for it), or -1.
         """
-        cdef Item again[TAKEN_MAX]  # go back only after the walk: no message twice in one packet
+        cdef Item again[TAKEN_MAX]  # requeued only after the walk, so that no message is twice in one packet
         cdef Item item, longest
         cdef Py_ssize_t place = 0, fits
         cdef int parts = 0, kept = 0, i
@@ -144,7 +144,7 @@ cdef class Broadcasts:
             fits = limit - overhead
             if fits <= 0:
                 break
-            # The first item of this tier, or of a later one, that is not longer than what fits.
+            # Find the first item of this tier, or of a later one, that is short enough to fit.
             longest.transmits = self.items[place].transmits
             longest.size = fits
             place = self._place(&longest)

@@ -5,8 +5,8 @@ from amfast._ext.gossip.broadcast cimport Broadcasts
 cdef enum:
     PACKET_BYTES_BUDGET = 1400  # what a sender aims at; larger datagrams are accepted
     PARTS_MAX = 255  # of a compound message: its count is one byte
-    SPARE_BYTES = 4  # that put_compressed needs behind its room
-    ROOM_BYTES = 4096  # a direct message, and what the budget lets be added to it
+    SPARE_BYTES = 4  # put_compressed may write so many bytes past its room
+    ROOM_BYTES = 4096  # for a direct message and what the budget allows to be added
     PACKET_BYTES_MAX = 4608  # of one packet and all its layers
 
 cdef uint32_t crc32(const uint8_t* data, Py_ssize_t size) noexcept nogil
@@ -16,7 +16,7 @@ cdef class Packer:
     cdef bytes label
     cdef int parts
     cdef Py_ssize_t used
-    cdef Py_ssize_t free  # of the budget, for what may still be added
+    cdef Py_ssize_t free  # the bytes of the budget that are left
     cdef uint16_t sizes[PARTS_MAX]
     cdef uint8_t bodies[ROOM_BYTES]
     cdef void begin(self) noexcept

@@ -10,10 +10,10 @@ class Packer:
     def __init__(self, label: bytes) -> None: ...
 
 def checksum(data: bytes) -> int:
-    """CRC-32 with the IEEE polynomial, as in zlib."""
+    """Return CRC-32 with the IEEE polynomial, as zlib does."""
 
 def pack(messages: Sequence[bytes], label: bytes, with_checksum: bool) -> bytes:
-    """One packet of 1 to 255 messages: compound if several, compressed if shorter.
+    """Build one packet of 1 to 255 messages. It is a compound if there are several, and compressed if that is shorter.
 
     Raises ValueError for no or too many messages, or more than 4096 bytes in all.
     """

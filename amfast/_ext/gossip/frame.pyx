@@ -40,7 +40,7 @@ _fill_crc()
 
 
 cdef uint32_t crc32(const uint8_t* data, Py_ssize_t size) noexcept nogil:
-    """Eight bytes a step, so that the table look-ups do not wait for each other."""
+    """Compute CRC-32 eight bytes at a time, so that the table look-ups do not wait for each other."""
     cdef uint32_t crc = 0xFFFFFFFF
     cdef int i
     while size >= 8:
@@ -115,7 +115,7 @@ cdef class Packer:
         self.parts += taken
 
     cdef Py_ssize_t finish(self, uint8_t* to, bint checksum) noexcept:
-        """Write the packet of everything added, at least one message, to PACKET_BYTES_MAX bytes; its size."""
+        """Write the added messages, at least one, as a packet into PACKET_BYTES_MAX bytes. Returns its size."""
         cdef uint8_t plain[ROOM_BYTES]
         cdef const uint8_t* content = self.bodies
         cdef Py_ssize_t size = self.used, got

@@ -1,4 +1,4 @@
-"""Pings made for others, until they are answered or their time is over.
+"""Tracks pings that are made on behalf of other members, until they are answered or time out.
 
 See docs/alertmanager/gossip.md, Pings for others.
 """
@@ -7,4 +7,4 @@ from typing import final
 
 @final
 class IndirectPings:
-    """Used from Cython only; see indirect_pings.pxd."""
+    """The pending indirect pings. Only compiled modules use this class, through indirect_pings.pxd."""

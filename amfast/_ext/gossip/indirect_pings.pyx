@@ -13,7 +13,7 @@ from amfast._ext.gossip.wire cimport Slice
 cdef class IndirectPings:
     cdef bint add(self, int64_t deadline_us, uint32_t seq_no, uint32_t asked_seq_no, bint nack, Slice ip,
                   int port) noexcept:
-        """False when too many are under way."""
+        """Add a ping. Returns False if too many are pending."""
         cdef Relay* relay = &self.ring[(self.first + self.count) % RELAYS_MAX]
         if self.count == RELAYS_MAX:
             return False
@@ -44,7 +44,7 @@ cdef class IndirectPings:
         return self.ring[self.first % RELAYS_MAX].deadline_us if self.count > 0 else INT64_MAX
 
     cdef Relay* pop(self) noexcept:
-        """Take the oldest off; it stays readable until the next ``add``."""
+        """Remove the oldest ping. It stays readable until the next ``add``."""
         self.first += 1
         self.count -= 1
         return &self.ring[(self.first - 1) % RELAYS_MAX]

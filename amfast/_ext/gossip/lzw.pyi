@@ -4,10 +4,10 @@ See docs/alertmanager/gossip.md, Compression.
 """
 
 def compress(data: bytes) -> bytes:
-    """The LZW stream of ``data``."""
+    """Return the LZW stream of ``data``."""
 
 def decompress(data: bytes, size_max: int) -> bytes:
-    """The content of an LZW stream; bytes after its end code are ignored.
+    """Return the content of an LZW stream. Bytes after its end code are ignored.
 
     Raises RemoteError if the stream is broken or cut off, or holds more than ``size_max`` bytes.
     """

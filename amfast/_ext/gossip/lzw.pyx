@@ -18,7 +18,7 @@ cdef enum:
     SLOTS_MAX = 8192  # twice the codes, so that chains stay short
 
 cdef bytes copied(const uint8_t* source, Py_ssize_t size):
-    """The bytes at a place. While many are copied other threads go on."""
+    """Copy memory into a bytes object. Other threads may run during a large copy."""
     cdef bytes copy = PyBytes_FromStringAndSize(NULL, size)
     cdef uint8_t* to = <uint8_t*>PyBytes_AS_STRING(copy)
     with nogil:
@@ -48,7 +48,7 @@ cdef inline bint emit(BitSink* sink, uint32_t code, int width) noexcept nogil:
 
 
 cdef Py_ssize_t lzw_encode(const uint8_t* source, Py_ssize_t size, uint8_t* out, Py_ssize_t room) noexcept nogil:
-    """Bytes written to ``out``, or LZW_NO_ROOM as soon as the stream cannot fit."""
+    """Compress into ``out``. Return the size, or LZW_NO_ROOM as soon as the stream cannot fit."""
     cdef uint16_t slots[SLOTS_MAX]  # 0: free, else a code
     cdef uint32_t pairs[CODES]  # the pair that a code stands for
     cdef uint32_t slot_count = SLOTS_MIN
@@ -106,7 +106,7 @@ cdef Py_ssize_t lzw_encode(const uint8_t* source, Py_ssize_t size, uint8_t* out,
 
 
 cdef Py_ssize_t lzw_decode(const uint8_t* source, Py_ssize_t size, uint8_t* out, Py_ssize_t room) noexcept nogil:
-    """Bytes written to ``out``, or LZW_BROKEN, or LZW_NO_ROOM when the content is longer than ``room``.
+    """Decompress into ``out``. Return the size, LZW_BROKEN, or LZW_NO_ROOM if the content exceeds ``room``.
 
     A new entry is the previous expansion and the byte after it, which stand side by side in the output: an
     entry is therefore only a place and a length there.

@@ -4,8 +4,8 @@ from typing import final
 
 @final
 class Members:
-    """Used from Cython only; see members.pxd."""
+    """The table of members. Only compiled modules use this class, through members.pxd."""
 
     count: int
-    """Entries of all states."""
+    """The number of entries, in any state."""
     def __init__(self, seed: int) -> None: ...

@@ -47,7 +47,7 @@ cdef class Members:
         return mixed ^ mixed >> 31
 
     cdef uint32_t below(self, uint32_t bound) noexcept:
-        """A number from 0 to ``bound`` - 1."""
+        """Return a random number from 0 to ``bound`` - 1."""
         return (self.draw() >> 32) * bound >> 32
 
     cdef void shuffle(self, int32_t* ids, int32_t size, int32_t picked) noexcept:
@@ -70,7 +70,7 @@ cdef class Members:
         return (state * <uint64_t>0xBF58476D1CE4E5B9) ^ state >> 32
 
     cdef int32_t find(self, Slice name) noexcept:
-        """The id of a name, or -1."""
+        """Return the id of a name, or -1."""
         cdef int32_t id = self.chains[self.hash_of(name) & (self.chain_count - 1)]
         while id >= 0:
             if self.nodes[id].name_size == name.size and memcmp(self.nodes[id].name, name.data, name.size) == 0:
@@ -79,7 +79,7 @@ cdef class Members:
         return -1
 
     cdef int _grow(self) except -1:
-        """Twice the room, and the names hashed again."""
+        """Double the table, and rehash the names."""
         cdef int32_t capacity = max(FIRST_CAPACITY, self.capacity * 2)
         cdef int32_t i, id, chain
         cdef Slice name
@@ -102,7 +102,7 @@ cdef class Members:
         return 0
 
     cdef int32_t insert(self, Slice name) except -2:
-        """A new entry, dead and with incarnation 0, at a random place of the order; -1 when the table is full."""
+        """Add a dead entry with incarnation 0 at a random place of the order. Returns -1 if the table is full."""
         cdef int32_t id, chain, other
         cdef uint8_t* held
         cdef Node* node
@@ -171,7 +171,7 @@ cdef class Members:
         node.state = state
         node.changed_us = now_us
 
-    # Suspicion timers: a heap that knows where each member stands, so that a timer really goes away.
+    # Suspicion timers are in a heap that tracks each member's position, so that a timer can be removed.
 
     cdef bint _earlier(self, int32_t a, int32_t b) noexcept:
         if self.nodes[a].deadline_us != self.nodes[b].deadline_us:

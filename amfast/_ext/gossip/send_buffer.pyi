@@ -1,7 +1,7 @@
-"""Datagrams on their way out, side by side in one block of memory that is used again."""
+"""A buffer of outgoing datagrams, which lie side by side in one reused block of memory."""
 
 from typing import final
 
 @final
 class SendBuffer:
-    """Written by the membership core, emptied by its ``packets`` or by a socket. Used from Cython only."""
+    """The membership core fills this buffer, and its ``packets`` or a socket empties it. Only compiled code uses it."""

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Datagrams on their way out: written in place by the core, read in place by the system call that sends them."""
+"""A buffer of outgoing datagrams. The core writes them in place, and the system call reads them in place."""
 
 from cpython.bytes cimport PyBytes_FromStringAndSize
 from libc.stdint cimport uint8_t
@@ -11,7 +11,7 @@ from amfast._ext.gossip.wire cimport Slice
 
 cdef enum:
     FIRST_ENTRIES = 64
-    KEPT_BYTES_MAX = 262144  # a larger block is given back when it is empty
+    KEPT_BYTES_MAX = 262144  # a larger block is freed when it is empty
 
 
 cdef class SendBuffer:
@@ -20,7 +20,7 @@ cdef class SendBuffer:
         free(self.entries)
 
     cdef uint8_t* reserve(self) except NULL:
-        """PACKET_BYTES_MAX bytes to write one packet to; ``commit`` keeps them."""
+        """Reserve PACKET_BYTES_MAX bytes for writing one packet, which ``commit`` then keeps."""
         cdef void* larger
         if self.capacity - self.used < PACKET_BYTES_MAX:
             larger = realloc(self.room, 2 * self.capacity + PACKET_BYTES_MAX)
@@ -59,7 +59,7 @@ cdef class SendBuffer:
             self.entry_capacity = 0
 
     cdef list drain(self):
-        """Everything as (packet, ip, port), oldest first."""
+        """Remove and return all datagrams as (packet, ip, port), oldest first."""
         cdef Datagram* entry
         cdef int i
         out = []

@@ -9,7 +9,7 @@ cdef class State:
     cdef Broadcasts queue  # membership messages
     cdef list events
     cdef uint16_t bind_port
-    cdef uint32_t incarnation  # the counter of the node's own
+    cdef uint32_t incarnation  # the node's own incarnation number
     cdef int score
     cdef bint left
     cdef int64_t probe_interval_us

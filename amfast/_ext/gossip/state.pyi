@@ -1,4 +1,4 @@
-"""Who is in the cluster and what is believed of them (docs/alertmanager/gossip.md, Members)."""
+"""The members of the cluster and their states (docs/alertmanager/gossip.md, Members)."""
 
 from typing import Final, NamedTuple, final
 
@@ -8,7 +8,7 @@ DEAD: Final = 2
 LEFT: Final = 3
 
 class Event(NamedTuple):
-    """Something the layer above may want to know; ``kind`` says which fields are set.
+    """An event for the layer above. Its ``kind`` determines which fields are set.
 
     ``join``, ``leave``, ``update``: name, ip, port. ``user``: data. ``alive``: name (an alive message was
     processed, before the incarnation test). ``conflict``: name, ip, port (the refused address).
@@ -24,13 +24,13 @@ class Event(NamedTuple):
     value: int = 0
 
 def suspicion_span_us(members: int, probe_interval_us: int) -> tuple[int, int]:
-    """Shortest and longest life of a suspicion in a table of this many entries."""
+    """Return the shortest and the longest duration of a suspicion in a table of this many entries."""
 
 def suspicion_total_us(shortest_us: int, longest_us: int, confirmations: int, confirmations_max: int) -> int:
-    """Life of a suspicion after so many confirmations."""
+    """Return the duration of a suspicion after so many confirmations."""
 
 @final
 class State:
-    """Used from Cython only; see state.pxd."""
+    """The state of the membership. Only compiled modules use this class, through state.pxd."""
 
     def __init__(self, seed: int, bind_port: int, probe_interval_us: int) -> None: ...

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""What is believed of each member, and the rules that change it (docs/alertmanager/gossip.md, Members)."""
+"""The state of each member, and the rules that change it (docs/alertmanager/gossip.md, Members)."""
 
 from typing import NamedTuple
 
@@ -123,7 +123,7 @@ cdef class State:
     cdef void change_score(self, int by) noexcept:
         self.score = max(0, min(SCORE_MAX, self.score + by))
 
-    # What is sent on.
+    # Broadcasts.
 
     cdef int announce(self, Fields* alive, int id) except -1:
         """Queue an alive message with these fields."""
@@ -157,9 +157,9 @@ cdef class State:
         return 0
 
     cdef bint sane(self, Fields* alive) noexcept:
-        """Whether an alive message may be kept and sent on: nothing in it can harm another node.
+        """Return whether an alive message may be stored and forwarded without harming another node.
 
-        Other versions than the ones that every Alertmanager speaks would make every later exchange fail, for everyone.
+        Protocol versions other than those of every Alertmanager would make all later exchanges fail, on every node.
         """
         cdef Slice name = alive.text[T_NODE]
         cdef Slice vsn = alive.text[T_VSN]
@@ -180,7 +180,7 @@ cdef class State:
         memcpy(node.vsn, claim.text[T_VSN].data, VSN_BYTES)
 
     cdef int alive(self, int64_t now_us, Fields* claim) except -1:
-        """Rule 9.1. ``claim`` has the fields of an alive message; its port and version bytes are put right."""
+        """Apply an alive message (rule 9.1). ``claim`` has its fields; its port and versions are normalized."""
         cdef int id = self.members.find(claim.text[T_NODE])
         cdef uint32_t incarnation = claim.number[N_INCARNATION]
         cdef bint moved = False
@@ -218,7 +218,7 @@ cdef class State:
         return self.refute(incarnation)
 
     cdef int _conflict(self, Fields* claim) except -1:
-        """The name is taken by another address: the first one known stays."""
+        """Report that another address claims a known name. The first address stays."""
         cdef Slice name = claim.text[T_NODE]
         cdef Slice ip = claim.text[T_ADDR]
         self.conflicts += 1
@@ -229,7 +229,7 @@ cdef class State:
         return 0
 
     cdef int _take_over(self, int64_t now_us, Fields* claim, int id) except -1:
-        """Believe the claim, and pass it on."""
+        """Accept the claim of an alive message, and forward it."""
         cdef Node* node = &self.members.nodes[id]
         cdef int before = node.state
         cdef bint updated = not same(slice_of(node.meta, node.meta_size), claim.text[T_META])
@@ -246,9 +246,9 @@ cdef class State:
         return 0
 
     cdef int refute(self, uint32_t accused) except -1:
-        """Rule 9.4: the node is alive after all, at an incarnation above the one in the accusation.
+        """Refute an accusation against this node, with a higher incarnation than it names (rule 9.4).
 
-        The counter passes over 0 when it wraps: at 0 nobody would ever believe an alive message again.
+        The counter skips 0 when it wraps, because no node would accept an alive message with incarnation 0.
         """
         cdef Node* node = &self.members.nodes[SELF]
         cdef Fields own
@@ -272,7 +272,7 @@ cdef class State:
         return 0
 
     cdef int suspect(self, int64_t now_us, Slice accused, Slice accuser, uint32_t incarnation) except -1:
-        """Rule 9.2."""
+        """Apply a suspect message (rule 9.2)."""
         cdef int id = self.members.find(accused)
         cdef Node* node
         if id < 0:
@@ -298,7 +298,7 @@ cdef class State:
         return self.note("suspect", id, 0)
 
     cdef void _arm(self, int64_t now_us, int id, Slice accuser) noexcept:
-        """Start the suspicion timer (10.5). In a small cluster nobody is there to confirm: it is short at once."""
+        """Start the suspicion timer (10.5). A small cluster has no member to confirm, so its timer starts out short."""
         cdef Node* node = &self.members.nodes[id]
         cdef int confirmations = CONFIRMATIONS if self.members.count - 2 >= CONFIRMATIONS else 0
         node.shortest_us = shortest_suspicion_us(self.members.count, self.probe_interval_us)
@@ -310,7 +310,7 @@ cdef class State:
         self.members.arm(id, now_us + (node.longest_us if confirmations else node.shortest_us))
 
     cdef bint _confirm(self, int64_t now_us, int id, Slice accuser) noexcept:
-        """Take another accuser into account; false if that is nothing new."""
+        """Count another accuser. Returns false if that changes nothing."""
         cdef Node* node = &self.members.nodes[id]
         cdef uint64_t who = self.members.hash_of(accuser)
         cdef int i
@@ -326,7 +326,7 @@ cdef class State:
         return True
 
     cdef int dead(self, int64_t now_us, Slice accused, Slice accuser, uint32_t incarnation) except -1:
-        """Rule 9.3. Who says it of himself has left."""
+        """Apply a dead message (rule 9.3). A member that declares itself dead has left."""
         cdef int id = self.members.find(accused)
         cdef Node* node
         if id < 0:
@@ -350,7 +350,7 @@ cdef class State:
         return self.note("leave", id, 0)
 
     cdef int expire(self, int64_t now_us) except -1:
-        """Declare dead whose suspicion ran out."""
+        """Declare the members dead whose suspicion has run out."""
         cdef int id
         while self.members.heap_count > 0:
             id = self.members.heap[0]
@@ -360,7 +360,7 @@ cdef class State:
         return 0
 
     cdef void reap(self, int64_t now_us) noexcept:
-        """Forget who is dead or gone for long (9.6), and shuffle the rest."""
+        """Forget members that died or left long ago (9.6), and shuffle the rest."""
         cdef int32_t i, id, kept = 0
         cdef Node* node
         for i in range(self.members.count):
@@ -378,7 +378,7 @@ cdef class State:
     # Push/pull.
 
     cdef bytes push_pull_head(self, bint join, Py_ssize_t state_size):
-        """The message that carries the whole table and a user state, but for that (4.8)."""
+        """Return a push/pull message with the whole table, up to where the user state begins (4.8)."""
         cdef Members members = self.members
         cdef Fields fields
         cdef Py_ssize_t room = BODY_BYTES_MAX
@@ -414,7 +414,7 @@ cdef class State:
             free(message)
 
     def _check_versions(self, message):
-        """Rule 12.2: everybody's current versions inside the ranges of everybody alive, or nothing is merged."""
+        """Refuse a merge unless all current versions are within the ranges of all living members (rule 12.2)."""
         cdef Members members = self.members
         cdef int lowest = 0, highest = 255, d_lowest = 0, d_highest = 255
         cdef int32_t i
@@ -438,7 +438,7 @@ cdef class State:
                 raise RemoteError("the peer's node list has incompatible protocol versions; nothing was merged")
 
     cdef int merge(self, int64_t now_us, message) except -1:
-        """Rule 12.3. A node that the peer holds dead is only suspected here."""
+        """Merge a peer's table (rule 12.3). A node that is dead to the peer is only suspected here."""
         cdef Fields claim
         cdef Slice name
         cdef bytes ip, vsn, meta

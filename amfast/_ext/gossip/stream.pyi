@@ -7,10 +7,10 @@ class Member(NamedTuple):
 
     name: str
     ip: bytes
-    """4 or 16 bytes, network order."""
+    """The address has 4 or 16 bytes, in network order."""
     port: int
     state: int
-    """ALIVE, SUSPECT, DEAD or LEFT."""
+    """The state is ALIVE, SUSPECT, DEAD or LEFT."""
     incarnation: int
 
 class StreamMessage(NamedTuple):
@@ -29,7 +29,7 @@ class StreamMessage(NamedTuple):
     """User state of a push/pull, or the payload of a user message."""
     seq_no: int = 0
     name: str = ""
-    """For whom a ping is."""
+    """The name of the node that a ping is for."""
     error: str = ""
     metas: tuple[bytes, ...] = ()
     """The meta of each of ``nodes``."""
@@ -38,13 +38,13 @@ class StreamMessage(NamedTuple):
 class StreamReader:
     """Puts one message together from the bytes of a stream, in whatever pieces they come.
 
-    ``label`` is what the peer must send first; None on the dialling side, whose replies carry none. What follows
-    the message is ignored. With ``apart`` it does not read a long message, but says that it is there.
+    ``label`` is what the peer must send first. It is None on the dialling side, because replies carry no label. Bytes
+    after the message are ignored. With ``apart``, a long message is not decoded but reported by ``has_long``.
     """
 
     def __init__(self, label: bytes | None, apart: bool = False) -> None: ...
     def feed(self, data: bytes) -> StreamMessage | None:
-        """Add bytes; the message once it is whole, else None.
+        """Add bytes. Return the message once it is complete, and None before.
 
         Raises RemoteError as soon as the bytes cannot become a message within the limits.
         """
@@ -56,7 +56,7 @@ class StreamReader:
         """Read a long message, in any thread. Raises RemoteError."""
 
 def wrap_stream(message: bytes, label: bytes) -> bytes:
-    """The bytes of a stream that carries ``message``, compressed; an empty ``label`` adds no header.
+    """Return the bytes of a stream that carries ``message`` compressed. An empty ``label`` adds no header.
 
     Raises ValueError for a message over 40 MiB, which no receiver takes.
     """

@@ -56,14 +56,14 @@ from amfast._ext.gossip.wire cimport (
 from amfast._ext.gossip.wire import LabelError, RemoteError
 
 cdef enum:
-    LONG_BYTES = 262144  # from which on it takes milliseconds to read a message
-    PACKED_BYTES = 8192  # from which on there may be as much inside a compressed one
+    LONG_BYTES = 262144  # a message of this size takes milliseconds to read
+    PACKED_BYTES = 8192  # a compressed message of this size may contain LONG_BYTES
     MESSAGE_BYTES_MAX = 41943040
-    COMPRESSED_BYTES_MAX = 62915584  # what the longest message can take at the widest codes, and its head
+    COMPRESSED_BYTES_MAX = 62915584  # the longest message at the widest codes, and its head
     STATE_BYTES_MAX = 20971520
     NODES_MAX = 1048576
     UNIT_BYTES_MAX = 131072  # one map
-    HEAD_BYTES_MAX = 4096  # what a map has beside its texts: it is read again with each piece that comes
+    HEAD_BYTES_MAX = 4096  # a map without its texts; this much is parsed again for each piece that arrives
     ERROR_BYTES_MAX = 1024
 
 cdef enum Phase:
@@ -97,13 +97,13 @@ cdef inline bytes bytes_of(Slice text, Py_ssize_t size_max):
 
 cdef class StreamReader:
     cdef bytes label
-    cdef bytearray held  # what has come and is still to be read
-    cdef bytes unpacked  # the same, where it was compressed
+    cdef bytearray held  # received bytes that are not parsed yet
+    cdef bytes unpacked  # the unparsed bytes of a compressed message, after decompression
     cdef Phase phase
     cdef int kind
-    cdef bint apart  # whether somebody else is to read what is long
+    cdef bint apart  # whether long messages are left to a thread
     cdef bint is_long
-    cdef bint is_left  # to a thread
+    cdef bint is_left  # whether the current message is left to a thread
     cdef bint join
     cdef Py_ssize_t at, passed
     cdef Py_ssize_t nodes_left, state_size
@@ -159,7 +159,7 @@ cdef class StreamReader:
         return PyByteArray_GET_SIZE(self.held) if self.unpacked is None else PyBytes_GET_SIZE(self.unpacked)
 
     cdef bint _leaves(self, bint is_long) noexcept:
-        """Whether a thread is to read what has come."""
+        """Return whether the received bytes are left to a thread."""
         self.is_long = self.apart and is_long
         return self.is_long
 
@@ -292,7 +292,7 @@ cdef class StreamReader:
         return 0
 
     cdef bint _read_node(self) except -1:
-        """One entry of a push/pull. More entries than a table holds are read, but not kept."""
+        """Read one entry of a push/pull. Entries beyond the capacity of a table are read but not kept."""
         cdef Fields fields
         cdef Slice name
         if self.nodes_left == 0:

@@ -67,7 +67,7 @@ class Core:
     def leave(self, now_us: int) -> None:
         """Begin an orderly leave; calling again does nothing."""
     def leaving_done(self) -> bool:
-        """True once the leave message used up its transmissions, or nobody is there to hear it."""
+        """True once the leave message has used up its transmissions, or no other member is left to receive it."""
 
     # Bytes and time in.
     def receive(self, now_us: int, packet: bytes, ip: bytes, port: int) -> None:
@@ -84,7 +84,7 @@ class Core:
 
     # What comes out.
     def next_deadline_us(self) -> int:
-        """When :meth:`run` is to be called next."""
+        """Return the time at which :meth:`run` must be called next."""
     def packets(self) -> list[tuple[bytes, bytes, int]]:
         """Drain the datagrams to send: (packet, ip, port)."""
     def dials(self) -> list[Dial]:
@@ -100,10 +100,11 @@ class Core:
     def ack_reply(self, seq_no: int) -> bytes: ...
     def user_request(self, payload: bytes) -> bytes: ...
 
-    # What these are made of by :func:`amfast._ext.gossip.stream.wrap_stream`, which takes long where there is much.
+    # The following methods return the messages without :func:`amfast._ext.gossip.stream.wrap_stream`, which takes long
+    # for large ones.
     def push_pull_message(self, join: bool, user_state: bytes) -> bytes: ...
     def push_pull_head(self, join: bool, state_size: int) -> bytes:
-        """What stands before the user state in it."""
+        """Return the part of a push/pull message that precedes the user state."""
     def user_message(self, payload: bytes) -> bytes: ...
     def error_reply(self, text: str) -> bytes: ...
     def merge(self, now_us: int, message: StreamMessage) -> None:
@@ -114,12 +115,12 @@ class Core:
 
     # Views.
     def members(self) -> list[Member]:
-        """Every entry, dead and left ones included until they are reaped."""
+        """Return every entry, including dead and left ones until they are reaped."""
     def alive_count(self) -> int:
-        """Entries neither dead nor left, the node itself included."""
+        """The number of entries that are neither dead nor left, including this node."""
     def health_score(self) -> int: ...
     def queued_user_messages(self) -> int: ...
     def prune_user_messages(self, keep: int) -> int:
         """Drop all but ``keep`` queued user messages; returns how many were dropped."""
     def counters(self) -> dict[str, int]:
-        """Totals since the start, by name (packets_dropped, ...)."""
+        """Return the totals since the start, by name (packets_dropped, ...)."""

@@ -223,7 +223,7 @@ cdef class Core:
                 self._dial("push_pull", self.table.picks[0], 0, now_us + self.tcp_timeout_us)
 
     cdef int64_t _push_pull_interval_us(self) noexcept:
-        """Longer in larger clusters (12.4): once more for each doubling over 32 entries."""
+        """Return the interval of push/pull, which is added once more for each doubling over 32 entries (12.4)."""
         cdef int64_t times = 1
         cdef int32_t members = PUSH_PULL_SCALE_FROM
         while members < self.table.count:
@@ -232,7 +232,7 @@ cdef class Core:
         return times * self.push_pull_interval_us
 
     cdef int _choose(self, int wanted, Choice choice, int32_t other, int64_t now_us) noexcept:
-        """Up to ``wanted`` random members, neither self nor ``other``, at the front of ``table.picks``."""
+        """Put up to ``wanted`` random members, neither this node nor ``other``, at the front of ``table.picks``."""
         cdef Node* node
         cdef int32_t i, id, found = 0
         for i in range(self.table.count):
@@ -294,7 +294,7 @@ cdef class Core:
         self._fill_ping(&fields, self.seq_no, self.state.name_of(id))
         if node.state == S_ALIVE:
             return self._send(M_PING, &fields, ip_slice(node), node.port)
-        # A suspect is told so in the same packet, that it can refute at once.
+        # A suspect gets the suspect message in the same packet, so that it can refute at once.
         self.packer.begin()
         message[0] = M_PING
         self.packer.add(message, encode(M_PING, &fields, message + 1) - message)
@@ -315,7 +315,7 @@ cdef class Core:
         fields.number[N_SOURCE_PORT] = self.port
 
     cdef int _probe_indirectly(self, int64_t now_us) except -1:
-        """Nothing came back: ask others, and try TCP. After a stall of this node they get their time all the same."""
+        """Probe through other members and by TCP. They get their full time even if this node has stalled."""
         cdef Node* node = &self.table.nodes[self.probed]
         cdef Node* relay
         cdef Fields fields
@@ -382,7 +382,7 @@ cdef class Core:
             return 0
         self.seq_no += 1
         if not is_ip(target) or asked.text[T_NODE].size > NAME_BYTES_MAX or not is_utf8(asked.text[T_NODE]):
-            return 0  # nobody to ping; the nack tells
+            return 0  # the target is invalid; the nack reports that
         self._fill_ping(&fields, self.seq_no, asked.text[T_NODE])
         return self._send(M_PING, &fields, target, target_port)
 
@@ -418,7 +418,7 @@ cdef class Core:
         return self.packer.parts
 
     cdef int _send(self, int kind, Fields* fields, Slice ip, int port) except -1:
-        """One message, and what else there is to say."""
+        """Send one message, and piggyback queued broadcasts on it."""
         cdef uint8_t message[BODY_BYTES_MAX]
         message[0] = kind
         self.packer.begin()
@@ -427,7 +427,7 @@ cdef class Core:
         return self._post(False, ip, port)
 
     cdef int _post(self, bint checksum, Slice ip, int port) except -1:
-        """Close the packet that was filled, and put it on its way."""
+        """Finish the current packet, and put it into the send buffer."""
         cdef uint8_t* packet = self.outbox.reserve()
         self.outbox.commit(self.packer.finish(packet, checksum), ip, port)
         return 0
@@ -455,7 +455,7 @@ cdef class Core:
         )
 
     cdef int take(self, int64_t now_us, const uint8_t* packet, Py_ssize_t size, Slice ip, int port) except -1:
-        """One datagram. A ping, or an ack that nobody waits for, makes no Python object."""
+        """Handle one datagram. A ping, or an ack that nothing waits for, creates no Python object."""
         cdef int i
         self.received += 1
         self.now_us = max(self.now_us, now_us)
@@ -466,7 +466,7 @@ cdef class Core:
         return 0
 
     cdef int _take(self, int64_t now_us, const uint8_t* data, Py_ssize_t size, Slice ip, int port) except -1:
-        """One message. A broken one is dropped, alone."""
+        """Handle one message. A broken one is dropped without affecting the others."""
         cdef Fields fields
         cdef Reader reader
         cdef int kind = data[0]
@@ -577,9 +577,9 @@ cdef class Core:
 
     def error_reply(self, str text not None):
         cdef Fields fields
-        cdef bytes said = text.encode(errors="replace")[:ERROR_BYTES_MAX]
+        cdef bytes encoded = text.encode(errors="replace")[:ERROR_BYTES_MAX]
         clear(&fields)
-        fields.text[T_ERROR] = slice_of(PyBytes_AS_STRING(said), PyBytes_GET_SIZE(said))
+        fields.text[T_ERROR] = slice_of(PyBytes_AS_STRING(encoded), PyBytes_GET_SIZE(encoded))
         return wrap_stream(self._one_map(M_ERROR, &fields), b"")
 
     def merge(self, int64_t now_us, message not None):

@@ -16,15 +16,15 @@ class UdpSocket:
     """
 
     received: int
-    """Datagrams handed to the core."""
+    """The number of datagrams handed to the core."""
     truncated: int
-    """Datagrams longer than the 65,536 bytes of a slot: dropped."""
+    """The number of datagrams that were dropped for exceeding the 65,536 bytes of a slot."""
     receive_errors: int
-    """Failed reads; an earlier datagram was refused, for instance."""
+    """The number of failed reads, as after an earlier datagram was refused."""
     sent: int
-    """Datagrams that the system took."""
+    """The number of datagrams that the system accepted."""
     send_errors: int
-    """Datagrams that it did not take: no route, no permission, no room."""
+    """The number of datagrams that the system refused, for lack of a route, of permission or of room."""
     def __init__(self, fd: int, ipv6: bool) -> None: ...
     def receive(self, core: Core, now_us: int) -> None:
         """Give the core what has arrived and send what it answers.
@@ -32,4 +32,4 @@ class UdpSocket:
         Ends after 256 datagrams or about 256 KiB, so that the event loop gets its turn; the rest stays readable.
         """
     def send(self, core: Core) -> None:
-        """Send what the core has to say."""
+        """Send the core's outgoing datagrams."""

@@ -77,7 +77,7 @@ cdef enum:
     BATCH = 64  # datagrams a system call
     CALLS_PER_WAKEUP = 4
     BYTES_PER_WAKEUP = 262144
-    EVENTS_PER_WAKEUP = 4096  # a datagram can hold a thousand messages, each of which Python has to look at
+    EVENTS_PER_WAKEUP = 4096  # a datagram can hold a thousand messages, each of which Python has to handle
     SLOT_BYTES = 65536  # more than UDP carries
     SLOT_STRIDE = 65600  # a cache line more, so that the first bytes of all slots do not share one set of the cache
 
@@ -106,8 +106,8 @@ cdef class UdpSocket:
     cdef int fd
     cdef bint ipv6
     cdef Lane inbound, outbound
-    # Address space more than memory: the system gives a page when a datagram first reaches it. Short datagrams, which
-    # is what gossip sends, use the first page of each slot, and a quiet node only one or two slots.
+    # The slots cost address space rather than memory, as the system maps a page when a datagram first reaches it.
+    # Gossip's short datagrams use the first page of each slot, and a quiet node uses only one or two slots.
     cdef uint8_t* slots
     cdef readonly uint64_t received, truncated, receive_errors, sent, send_errors
 
@@ -144,7 +144,7 @@ cdef class UdpSocket:
                 break
 
     cdef int _read(self) noexcept:
-        """How many datagrams came; -1 after an error that more may come after."""
+        """Read a batch, and return the number of datagrams, or -1 after an error that more may follow."""
         cdef int i, got, error
         for i in range(BATCH):
             self.inbound.messages[i].msg_hdr.msg_namelen = sizeof(Address)
@@ -200,7 +200,7 @@ cdef class UdpSocket:
         outbox.clear()
 
     cdef bint _address(self, Datagram* entry, int place) noexcept:
-        """Where a datagram goes, as the socket's family writes it; false if it has no way to write that."""
+        """Write a destination in the socket's address family. Returns false if that family cannot express it."""
         cdef sockaddr_in6* v6 = &self.outbound.addresses[place].v6
         cdef sockaddr_in* v4 = &self.outbound.addresses[place].v4
         cdef const uint8_t* ip = entry.ip

@@ -7,7 +7,7 @@ class Unpacker:
     """Takes packets apart. A broken part is dropped and counted; what stands before it is kept."""
 
     dropped: int
-    """Packets and parts of packets that were broken or over a limit."""
+    """The number of packets and parts of packets that were broken or over a limit."""
     def __init__(self, label: bytes) -> None: ...
     def messages(self, packet: bytes) -> list[bytes]:
-        """At most 1024 messages, each with its type byte, from at most 64 KiB decompressed."""
+        """Return at most 1024 messages, each with its type byte, from at most 64 KiB after decompression."""

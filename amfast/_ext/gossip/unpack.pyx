@@ -91,7 +91,7 @@ cdef class Unpacker:
         return 0
 
     cdef int _compressed(self, const uint8_t* data, Py_ssize_t size, int depth) except -1:
-        """One budget for the whole datagram. Broken content uses it up: trying cost as much as reading."""
+        """Decompress a layer within the datagram's budget. Broken content uses it all up, as trying is costly."""
         cdef Fields fields
         cdef Reader reader
         cdef Slice packed

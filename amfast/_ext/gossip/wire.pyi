@@ -4,7 +4,7 @@ class RemoteError(Exception):
     """A peer sent bytes that break the protocol or a limit; nothing of them was applied."""
 
     answer: bool
-    """Whether an acceptor tells the peer, with an error reply, before it closes.
+    """Whether the accepting side sends the peer an error reply before it closes.
 
     See docs/alertmanager/gossip.md, Streams.
     """

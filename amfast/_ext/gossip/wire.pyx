@@ -117,7 +117,7 @@ cdef Slice slice_of(const void* data, Py_ssize_t size) noexcept nogil:
 
 
 cdef bint same(Slice a, Slice b) noexcept nogil:
-    """Equal bytes; nil and empty are equal."""
+    """Return whether two slices have equal bytes. Nil equals empty."""
     return a.size == b.size and (a.size == 0 or memcmp(a.data, b.data, a.size) == 0)
 
 
@@ -169,7 +169,7 @@ cdef Verdict read_signed(Reader* reader, int width, Token* token) noexcept nogil
 
 
 cdef Verdict read_token(Reader* reader, Token* token) noexcept nogil:
-    """The head of the next value; what it announces (raw bytes, elements) is not read yet."""
+    """Read the head of the next value, but not the raw bytes or the elements that it announces."""
     cdef uint8_t head
     cdef Verdict verdict = WHOLE
     if reader.at == reader.end:
@@ -227,7 +227,7 @@ cdef Verdict read_token(Reader* reader, Token* token) noexcept nogil:
 
 
 cdef Verdict skip_value(Reader* reader) noexcept nogil:
-    """Pass one value of any sort. A count of values still to come replaces a stack, so depth costs nothing."""
+    """Skip one value of any type. A count of pending values replaces a stack, so depth costs nothing."""
     cdef uint64_t pending = 1
     cdef Token token
     cdef Verdict verdict
@@ -251,7 +251,7 @@ cdef Verdict skip_value(Reader* reader) noexcept nogil:
 
 
 cdef Verdict read_array_text(Reader* reader, uint64_t count, Fields* fields, Slice* text) noexcept nogil:
-    """Bytes that come as an array of small integers."""
+    """Read bytes that are encoded as an array of small integers."""
     cdef Token token
     cdef Verdict verdict
     cdef uint64_t i
@@ -328,7 +328,7 @@ cdef inline Verdict read_field(Reader* reader, int field, Fields* fields) noexce
 
 
 cdef inline int field_named(const int8_t* row, int hint, const uint8_t* key, uint64_t size) noexcept nogil:
-    """Place in ``row`` of the field with this key, or -1. Senders sort keys, so ``hint`` is mostly right."""
+    """Return the index in ``row`` of the field with this key, or -1. Keys come sorted, so ``hint`` is mostly right."""
     cdef int place
     if row[hint] >= 0 and FIELDS[row[hint]].size == size + 1 and memcmp(FIELDS[row[hint]].key + 1, key, size) == 0:
         return hint
@@ -367,7 +367,7 @@ cdef Verdict decode_map(const int8_t* row, Reader* reader, uint64_t count, Field
 
 
 cdef Verdict decode(int shape, Reader* reader, Fields* fields) noexcept nogil:
-    """One body. Slices point into the bytes read (or into ``fields``); the reader stands behind it after WHOLE."""
+    """Decode one body. Slices point into the input or into ``fields``. After WHOLE the reader is behind the body."""
     cdef Token token
     cdef Verdict verdict
     cdef const int8_t* row

@@ -1,4 +1,4 @@
-"""The fields of HTTP requests and responses, for the module that reads them without asking through Python."""
+"""Declares the fields of HTTP requests and responses, so that compiled code can read them directly."""
 
 
 cdef class RequestFields:

@@ -21,8 +21,10 @@ class RequestFields:
     keep_alive: bool
     is_http10: bool
     answers: dict[bool, Any]
-    """Who answers requests that have this head, by whether they have a body: a place for the handler to remember
-    what it found out from the head. Requests whose heads are the same may share it, and the headers."""
+    """A cache in which the router keeps the handlers for this head, by whether the request has a body.
+
+    Requests with identical heads may share the cache, and the headers.
+    """
 
     def __init__(
         self,
@@ -37,7 +39,7 @@ class RequestFields:
 
 @disjoint_base
 class ResponseFields:
-    """What goes back. ``on_sent`` is called once, when nothing of it is held in memory any more.
+    """A response. ``on_sent`` is called once, when nothing of it is held in memory any more.
 
     A long answer is given as ``parts`` instead of a body: each is asked for when the one before has mostly gone out,
     should be there in a few milliseconds and have up to 256 KiB. If they have a ``close``, it is called when no more
@@ -51,9 +53,9 @@ class ResponseFields:
     on_sent: Callable[[], None] | None
     parts: Iterator[bytes] | None
     seconds_left: float | None
-    """How long the parts may take altogether; then the connection is cut. None for no limit."""
+    """The time limit for sending all parts, after which the connection is cut. None means no limit."""
     sent_bytes: int
-    """How much of the parts was handed over to be sent."""
+    """The number of bytes of the parts that were handed to the transport."""
 
     def __init__(
         self,

@@ -26,7 +26,7 @@ class ServerShared:
         bare_answer: Callable[..., bytes],
         now_ns: Callable[[], int],
     ) -> None:
-        """``bare_answer`` gives the bytes of an answer without a body, from its status and headers."""
+        """``bare_answer`` returns the bytes of an answer without a body, from its status and headers."""
 
     @property
     def heads(self) -> Heads: ...

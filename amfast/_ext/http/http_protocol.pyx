@@ -79,13 +79,13 @@ cdef class ServerShared:
         self._spare.append(pad)
 
     cdef object _answer_of(self, ResponseFields response):
-        """The bytes of an answer without a body: the same for a second, as long as the same is answered."""
+        """Return the bytes of an answer without a body, cached while the answer and the second stay the same."""
         cdef long long now_s = <long long>self._now_ns() // NS
         if now_s != self._bare_s or response.status != self._bare_status or response.headers is not self._bare_headers:
             self._bare = self._bare_answer(response.status, response.headers)
             self._bare_s = now_s
             self._bare_status = response.status
-            # Only what cannot change is known again by being the same object.
+            # Only an immutable object can be recognized by its identity.
             self._bare_headers = response.headers if type(response.headers) is tuple else None
         return self._bare
 

@@ -5,17 +5,17 @@ from typing import Any, final
 
 @final
 class Traced:
-    """A handler for which ``in_span`` answers while ``tracing.tracer`` is not None."""
+    """Wraps a handler, and calls ``in_span`` in its place while ``tracing.tracer`` is not None."""
 
     def __init__(self, handler: Callable[..., Any], tracing: object, in_span: Callable[..., Any]) -> None: ...
     def __call__(self, request: Any) -> Any: ...  # noqa: ANN401 - whatever the handler takes and gives
 
 @final
 class WithHeaders:
-    """A handler whose answers get these headers behind their own.
+    """Wraps a handler, and appends headers to its answers.
 
-    What it raises is given to ``recover``, which answers instead or raises; what is no answer yet is given to
-    ``later`` with the headers, and what that returns is the result.
+    An exception of the handler goes to ``recover``, which answers instead or raises. A result that is not an answer yet
+    goes to ``later`` with the headers, and what that returns is the result.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Heads of HTTP requests, for the modules that look for them without asking through Python."""
+"""Declares the cache of request heads, so that compiled code can search it directly."""
 
 
 cdef class Head:

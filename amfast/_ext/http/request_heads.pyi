@@ -1,50 +1,50 @@
-"""Heads of HTTP requests that were parsed before, found again by their bytes without the digits of a length.
+"""Caches parsed heads of HTTP requests by their bytes, without the digits of ``Content-Length``.
 
-A client sends the same head with every request, but for the digits of ``Content-Length``, if it has that. What a full
-parser made of it once is kept here. Nothing is parsed: a head is found only if all its other bytes are the same, and
-the number is written in the one shortest way; everything else is the full parser's to judge.
+A client sends the same head with every request, except for those digits. The cache keeps what the full parser made of a
+head once. It parses nothing itself: a head is found only if all its other bytes are the same and the length is written
+in the shortest way. Everything else is left to the full parser.
 """
 
 from typing import Self, final
 
 @final
 class Head:
-    """A head that is known; what it means is the caller's."""
+    """A cached head, with the meaning that the caller gave it."""
 
     @property
     def before(self) -> bytes:
-        """Its bytes up to the digits; all of them if it has no length."""
+        """The bytes of the head up to the digits, or all of them if it has no length."""
 
     @property
     def after(self) -> bytes:
-        """Its bytes behind the digits, the empty line included."""
+        """The bytes of the head after the digits, including the empty line."""
 
     @property
     def meaning(self) -> object: ...
 
 @final
 class Heads:
-    """A bounded number of heads, each of at most 4 KiB; those that were not seen for longest are forgotten first."""
+    """A bounded cache of heads of at most 4 KiB each, which evicts the least recently used ones first."""
 
     def __new__(cls, heads_max: int) -> Self: ...
     def __init__(self, heads_max: int) -> None: ...
     def __len__(self) -> int: ...
     @property
     def body_at(self) -> int:
-        """Where the body begins of the request whose head was found last."""
+        """The offset of the body of the request whose head was found last."""
 
     @property
     def body_bytes(self) -> int:
-        """How long it is: at most eight digits."""
+        """The length of that request's body, which has at most eight digits."""
 
     def find(self, data: bytearray, start: int, end: int, last: Head | None) -> Head | None:
-        """The known head that begins at ``start``, or None; ``last`` is looked at first.
+        """Return the cached head that begins at ``start``, or None. ``last`` is tried first.
 
         Raises ValueError unless start and end lie in the data.
         """
 
     def cut(self, data: bytearray, start: int, end: int) -> tuple[bytes, bytes, bytes] | None:
-        """The head at ``start`` in three pieces: before the digits of its length, these, and what follows them.
+        """Split the head at ``start`` into the bytes before the digits of its length, the digits, and the rest.
 
         The last two are empty if it has no length. None if it is not whole, longer than 4 KiB, has several lengths,
         or is written in an unusual way.
@@ -52,4 +52,4 @@ class Heads:
         """
 
     def learn(self, before: bytes, after: bytes, meaning: object) -> Head:
-        """Keep what the head means whose pieces :meth:`cut` gave and which the full parser took."""
+        """Cache the meaning of a head that :meth:`cut` has split and the full parser has accepted."""

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Heads of HTTP requests that were parsed before, found again by their bytes without the digits of a length."""
+"""Caches parsed heads of HTTP requests by their bytes, without the digits of ``Content-Length``."""
 
 cimport cython
 from cpython.bytearray cimport PyByteArray_AS_STRING, PyByteArray_GET_SIZE
@@ -28,7 +28,7 @@ cdef struct Cut:
 
 
 cdef Py_ssize_t read_digits(const char* text, const char* end, Py_ssize_t* value) noexcept nogil:
-    """How many digits stand at ``text``; 0 for a number that is not written in the one shortest way, or too long."""
+    """Return the number of digits at ``text``, or 0 if the number is too long or not written in the shortest way."""
     cdef Py_ssize_t count = 0
     cdef Py_ssize_t number = 0
     while text + count < end and c"0" <= text[count] <= c"9":
@@ -51,9 +51,9 @@ cdef bint is_length_name(const char* line) noexcept nogil:
 
 
 cdef bint find_cut(const char* data, Py_ssize_t size, Cut* cut) noexcept nogil:
-    """Where the head at ``data`` ends and its length stands; False if it is not whole or in any way unusual.
+    """Find the end of the head at ``data`` and the digits of its length. Return False if it is partial or unusual.
 
-    A head without a length has its digits, none, at its end.
+    A head without a length gets an empty run of digits at its end.
     """
     cdef const char* end = data + min(size, <Py_ssize_t>HEAD_BYTES_MAX)
     cdef const char* line = data
@@ -140,7 +140,7 @@ cdef class Heads:
         return head
 
     cdef int _keep(self, bytes key, Head head) except -1:
-        """Enter a head, and forget the older half when the younger is full."""
+        """Add a head, and evict the older generation when the younger one is full."""
         if len(self._young) >= self._half:
             self._old = self._young
             self._young = {}
@@ -148,7 +148,7 @@ cdef class Heads:
         return 0
 
     cdef bint _is(self, Head head, const char* text, Py_ssize_t start, Py_ssize_t end) noexcept:
-        """Whether the text begins with this head; then the body's place and size are set."""
+        """Return whether the text begins with this head, and if so set the position and the size of the body."""
         cdef Py_ssize_t before = PyBytes_GET_SIZE(head.before)
         cdef Py_ssize_t after = PyBytes_GET_SIZE(head.after)
         cdef Py_ssize_t digits

@@ -7,11 +7,10 @@ from amfast._ext.containers.histogram import Histogram
 
 @final
 class Meter:
-    """A handler that is measured.
+    """Wraps a handler, and measures it.
 
-    The time of a whole answer with status 200 goes to ``times``, in seconds, and the size of its body to ``sizes`` if
-    there are such. Any other result is given to ``otherwise``, with the time at which its making began, and what that
-    returns is the result.
+    For a complete answer with status 200, the seconds go to ``times``, and the size of the body to ``sizes`` if that is
+    given. Any other result goes to ``otherwise`` with the start time, and what that returns is the result.
     """
 
     def __init__(
@@ -26,7 +25,7 @@ class Meter:
 
 @final
 class Timed:
-    """A function whose calls are counted and timed, in seconds: all of them, or the first and one of ``every`` so many.
+    """Wraps a function, counts its calls, and times all of them, or the first and then one in ``every``.
 
     A call that raises is not timed.
     """
@@ -38,10 +37,10 @@ class Timed:
     def calls(self) -> int: ...
     @property
     def misses(self) -> int:
-        """Calls that gave None."""
+        """The number of calls that returned None."""
     def __call__(self, *args: Any) -> Any: ...  # noqa: ANN401 - whatever the function takes and gives
     def repeat(self, count: int) -> None:
-        """Count so many calls whose result was at hand, which took no time."""
+        """Count so many calls whose result was cached, and which took no time."""
 
 def monotonic_us() -> int:
-    """Microseconds of the clock that event loops go by."""
+    """Return the microseconds of the monotonic clock that event loops use."""

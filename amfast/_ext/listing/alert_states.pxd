@@ -1,4 +1,4 @@
-# What summaries have to know of each alert, side by side in memory.
+# The facts that summaries need about each alert, in one contiguous array.
 
 from libc.stdint cimport int32_t, uint8_t, uint32_t, uint64_t
 
@@ -11,14 +11,14 @@ cdef enum:
     IS_SILENCED = 1
     IS_INHIBITED = 2
     NOT_KNOWN = 4
-    SEVERITIES_MAX = 64  # told apart
+    SEVERITIES_MAX = 64  # so many severities are distinguished
     PAIRS_KNOWN = 64
 
 cdef struct AlertState:
     Instant starts
     uint64_t tag  # of the labels
     uint32_t since  # the round in which these labels were first seen in the row
-    uint32_t spot  # the number of the groups it is in, NOTHING for an alert that is over or in none
+    uint32_t spot  # the number of its set of groups, NOTHING for an alert that is resolved or in no group
     uint8_t mutes
     uint8_t severity
 
@@ -26,22 +26,23 @@ cdef class AlertStates:
     cdef Table table
     cdef Places places
     cdef object rank_of
-    cdef Listing listing  # the one with which they were last looked at
+    cdef Listing listing  # the listing of the last scan
     cdef AlertState* rows
     cdef uint32_t size, room
-    cdef uint32_t known_to  # what is behind may be of alerts that were there before the last look, or of nobody
-    cdef uint32_t round  # counts the looks at all rows
-    cdef list spots  # tuples of the groups that some alerts have in common
+    cdef uint32_t known_to  # entries from here on are stale or uninitialized
+    cdef uint32_t round  # counts the scans of all rows
+    cdef list spots  # the distinct tuples of groups that alerts are in
     cdef readonly list severities
-    cdef dict numbers  # of the severities
+    cdef dict numbers  # the number of each severity
     cdef int32_t[SEVERITIES_MAX] ranks
-    cdef uint32_t name  # number of the label for severities, true for this turn
-    cdef uint32_t[PAIRS_KNOWN] known_pairs  # likewise; each at the place of its number, until another one comes there
+    cdef uint32_t name  # the number of the severity label's name, valid until the event loop runs again
+    # A direct-mapped cache of severity pairs, valid until the event loop runs again.
+    cdef uint32_t[PAIRS_KNOWN] known_pairs
     cdef int32_t[PAIRS_KNOWN] known_severities
-    cdef uint32_t label_at  # where the last alert had it
-    cdef dict in_force  # whether a silence is, by its id
-    cdef uint32_t touched  # so that no compiler leaves the touching out
-    cdef uint32_t* by_place  # the number of a spot and one, 0 for none yet
+    cdef uint32_t label_at  # the position of the severity label in the last alert
+    cdef dict in_force  # whether each silence is active, by its id
+    cdef uint32_t touched  # keeps the compiler from dropping the reads that prefetch
+    cdef uint32_t* by_place  # the number of a spot plus one, 0 for none yet
     cdef uint32_t by_place_size
 
     cdef int _begin(self, Listing listing) except -1
@@ -55,9 +56,9 @@ cdef class AlertStates:
     cdef object _number(self, str text)
 
 cdef class Passing:
-    # Which alerts the conditions of a filter take, by row.
+    # Records by row which alerts pass the matchers of a filter.
     cdef uint8_t* by_row
     cdef uint32_t size
-    cdef uint32_t round  # up to which it is known
+    cdef uint32_t round  # the last round for which the result is known
 
     cdef int fit(self, uint32_t size) except -1

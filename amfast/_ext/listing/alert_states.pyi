@@ -6,20 +6,20 @@ from amfast._ext.listing.listing import Listing
 
 @final
 class AlertStates:
-    """How each alert is muted, how bad it is, and in which groups: what all summaries have to know."""
+    """Records for all summaries how each alert is muted, its severity, and its groups."""
 
     severities: list[str]
-    """Those that were found; the first is that of alerts without one, and of whatever is too many."""
+    """The severities that were found. The first stands for alerts without one, and for those over the limit."""
 
     def __new__(cls, places: Places, rank_of: Callable[[str], int]) -> Self:
-        """``rank_of`` tells how bad a severity is; more is worse."""
+        """``rank_of`` ranks a severity, where higher is worse."""
 
     def look(self, listing: Listing) -> bool:
-        """Look at all alerts, with a listing that has no filter. False while there are more: then ask again.
+        """Scan the alerts with a listing that has no filter. Returns False if it must be called again.
 
-        Another listing makes it begin anew.
+        A different listing restarts the scan.
         """
 
 @final
 class Passing:
-    """Which alerts the matchers of a filter take. Whoever keeps it spares the next summary to ask about them."""
+    """Caches which alerts pass the matchers of a filter, so that the next summary need not match them again."""

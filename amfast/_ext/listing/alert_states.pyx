@@ -1,8 +1,8 @@
 # cython: freethreading_compatible=True
-"""What summaries have to know of each alert, side by side in memory.
+"""The facts that summaries need about each alert, in one contiguous array.
 
-To look at all alerts takes milliseconds, as each lies elsewhere. It is done once for all summaries that are asked for
-after a change.
+Scanning all alerts takes milliseconds, because they are scattered in memory. After a change it is done once for all
+summaries.
 """
 
 cimport cython
@@ -23,7 +23,7 @@ from amfast._ext.containers.large import large_list
 cdef enum:
     SPOT_EFFORT = 10  # of releasing a spot, which may be the last reference to groups that have ended
     ROW_EFFORT = 2
-    BLOCK_ROWS = 32  # whose memory is waited for side by side
+    BLOCK_ROWS = 32  # rows whose memory is fetched in parallel
 
 
 @cython.final
@@ -46,7 +46,7 @@ cdef class AlertStates:
                 del self.spots[len(self.spots) - PORTION_EFFORT // SPOT_EFFORT:]
                 return False
             self._begin(listing)
-        end = min(self.table.rows_size, self.room)  # if more came meanwhile than there is room for, the next look sees them
+        end = min(self.table.rows_size, self.room)  # rows that were added beyond the room wait for the next scan
         listing._refresh()
         self.begin_step(listing)
         while self.size < end:
@@ -83,21 +83,21 @@ cdef class AlertStates:
         return 0
 
     cdef int begin_step(self, Listing listing) except -1:
-        """Know what may have changed since the event loop went on."""
+        """Refresh what may have changed while the event loop ran."""
         self.in_force = listing.mutes.silences_in_force
         self.name = self.table.pool.find_name(b"severity", 8)
         memset(self.known_pairs, 0xFF, sizeof(self.known_pairs))  # NOTHING
         return 0
 
     cdef bint _look_at(self, uint32_t id) except -1:
-        """Note what is true of an alert; false where it is yet to be found out what mutes it."""
+        """Record the state of an alert. Returns false if it is not known yet what mutes it."""
         cdef AlertState* state
         cdef Row* row = &self.table.rows[id]
         cdef uint64_t tag
         cdef int mutes
         cdef int32_t severity
         cdef uint32_t spot
-        if id >= self.known_to:  # all at once they would take long where there are a million
+        if id >= self.known_to:  # initialized one by one, as a million at once would take long
             memset(&self.rows[id], 0, sizeof(AlertState))
             self.known_to = id + 1
         if (
@@ -109,7 +109,7 @@ cdef class AlertStates:
             self.rows[id].spot = NOTHING
             self.rows[id].tag = 0  # so that its labels count as new if it comes again
             return True
-        # The numbers of pairs alone would not do, as those of alerts that are gone are given anew.
+        # The numbers of pairs are not enough, because those of removed alerts are reused.
         tag = row.fingerprint ^ xxh64_with(
             <const uint8_t*>row.labels, row.labels_size * sizeof(uint32_t), self.table.seed, self.table.factor
         )
@@ -126,7 +126,7 @@ cdef class AlertStates:
         return True
 
     cdef void _bring_labels_near(self, uint32_t first) noexcept:
-        """Touch those of the next rows together: each lies elsewhere, and waiting for one after the other takes long."""
+        """Prefetch the labels of the next rows together, because waiting for each in turn is slow."""
         cdef uint32_t id, sum = 0
         cdef Row* row
         for id in range(first, min(first + BLOCK_ROWS, self.table.rows_size)):
@@ -136,14 +136,14 @@ cdef class AlertStates:
         self.touched = sum
 
     cdef uint32_t _spot(self, uint32_t id) except? 0xFFFFFFFF:
-        """The number of the groups of an alert."""
+        """Return the number of the set of groups that an alert is in."""
         cdef Row* row = &self.table.rows[id]
         cdef Place* place = &self.places.places[row.place]
         cdef uint32_t number, size
         cdef tuple groups = <tuple>place.groups
         cdef void* grown
         if row.placed != <uint32_t>PyTuple_GET_SIZE(groups):
-            # It had ended for some of them, and fires again because the clock was set back.
+            # The alert was resolved for some of its groups, and fires again because the clock was set back.
             self.spots.append(tuple([group for group in groups if (<Members>group).has(id)]))
             return <uint32_t>len(self.spots) - 1
         if row.place >= self.by_place_size:
@@ -161,7 +161,7 @@ cdef class AlertStates:
         return number - 1
 
     cdef int mutes_of(self, Listing listing, uint32_t id) except -1:
-        """Whether an alert is silenced now, and whether it is inhibited; NOT_KNOWN where that is yet to be found out."""
+        """Return whether an alert is silenced and whether it is inhibited now, or NOT_KNOWN."""
         cdef Row* row = &self.table.rows[id]
         cdef int mutes = 0
         if row.silences_seen != listing.silences_version or row.rules_seen != listing.rules_version:
@@ -180,7 +180,7 @@ cdef class AlertStates:
         return mutes
 
     cdef int32_t severity_of(self, uint32_t id) except -1:
-        """The number of an alert's severity."""
+        """Return the number of an alert's severity."""
         cdef Row* row = &self.table.rows[id]
         cdef uint32_t pair = NOTHING
         if self.name == NOTHING:
@@ -197,7 +197,7 @@ cdef class AlertStates:
         return self.known_severities[pair % PAIRS_KNOWN]
 
     cdef uint32_t _find_severity(self, Row* row) noexcept:
-        """The pair, whose place is remembered: the next alert mostly has it there, and the others stay untouched."""
+        """Find an alert's severity pair, and remember its position, where the next alert usually has it too."""
         cdef uint32_t i
         for i in range(row.labels_size):
             if self.table.pool.pairs[row.labels[i]].name == self.name:
@@ -222,7 +222,7 @@ cdef class Passing:
         free(self.by_row)
 
     cdef int fit(self, uint32_t size) except -1:
-        """Have room for so many rows."""
+        """Make room for so many rows."""
         cdef void* grown
         if size > self.size:
             grown = realloc(self.by_row, size)

@@ -6,25 +6,26 @@ from amfast._ext.listing.text_search import TextSearch
 
 @final
 class LabelCounts:
-    """Counts the alerts that a listing would show, by what people ask about.
+    """Counts the alerts that a listing would show, by label and by silence.
 
-    Each method is to be called until it is done, and the event loop may go on between two calls.
+    Each method must be called until it is done, and the event loop may run between two calls.
     """
 
     def __new__(cls, listing: Listing, group: Members | None = None) -> Self:
-        """With a ``group``, only its alerts count."""
+        """If a ``group`` is given, only its alerts are counted."""
 
     def count_labels(self) -> bool:
-        """Whether all alerts are counted by their labels."""
+        """Count alerts by their labels, and return whether all are counted."""
 
     def names_found(self) -> list[tuple[str, int, int]]:
-        """The name of each label, how many alerts have it, and how many values there are."""
+        """Return each label name with its numbers of alerts and of values."""
 
     def labels_with(self, part: TextSearch, name: str, most: int) -> list[tuple[str, str, int]] | None:
-        """Labels whose value has a word: name, value and alerts; None while there is more to look at.
+        """Return name, value and number of alerts for labels whose value contains a word, or None if not done yet.
 
-        Those that begin with it come first, then what most alerts have. With a ``name``, only labels of that.
+        Values that begin with the word come first, then the most frequent ones. A ``name`` limits the search to that
+        label.
         """
 
     def count_by_silence(self) -> dict[str, int] | None:
-        """How many alerts each silence matches, in force or not; None while there is more to count."""
+        """Return how many alerts each silence matches, active or not, or None if not done yet."""

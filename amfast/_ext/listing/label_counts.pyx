@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Alerts counted by what people ask about: labels, and the silences that match."""
+"""Counts alerts by their labels and by the silences that match them."""
 
 cimport cython
 from libc.stdint cimport uint8_t, uint32_t
@@ -15,7 +15,7 @@ from amfast._ext.listing.text_search cimport TextSearch
 
 cdef enum:
     ROW_EFFORT = 2
-    MOST = 100  # values that are handed out
+    MOST = 100  # at most so many values are returned
 
 cdef struct Label:
     uint32_t alerts
@@ -27,14 +27,14 @@ cdef struct Name:
 
 
 @cython.final
-@cython.no_gc_clear  # the pairs are let go with it
+@cython.no_gc_clear  # __dealloc__ needs the pool to release the pairs
 cdef class LabelCounts:
     cdef Listing listing
     cdef Table table
-    cdef Members group  # whose alerts are counted; None for all
+    cdef Members group  # the group whose alerts are counted; None for all alerts
     cdef uint32_t at  # the next row, or the next member of the group
-    cdef uint32_t looked_to  # the next pair that a word is looked for in
-    cdef Label* labels  # by pair; one that is counted is held, so that its number stays its own
+    cdef uint32_t looked_to  # the next pair to search for a word
+    cdef Label* labels  # indexed by pair; a counted pair is referenced, so that its number is not reused
     cdef uint32_t labels_size
     cdef Name* names
     cdef uint32_t names_size
@@ -57,7 +57,7 @@ cdef class LabelCounts:
         free(self.names)
 
     cdef int _begin(self) except -1:
-        """Be ready for whatever came since the event loop went on."""
+        """Refresh what may have changed while the event loop ran."""
         cdef Pool pool = self.table.pool
         cdef void* grown
         self.listing._refresh()
@@ -81,7 +81,7 @@ cdef class LabelCounts:
         return self.at >= (self.table.rows_size if self.group is None else self.group.size)
 
     cdef uint32_t _next(self) except? 0xFFFFFFFF:
-        """The next alert to count; NOTHING when all are, or when the event loop should go on."""
+        """Return the next alert to count, or NOTHING if all are counted or the event loop should run."""
         cdef Listing listing = self.listing
         cdef uint32_t id
         cdef bint is_all = listing.active and listing.silenced and listing.inhibited
@@ -148,7 +148,7 @@ cdef class LabelCounts:
         return [(pool.name_texts[self.labels[id].name], pool.value_text(id), self.labels[id].alerts) for id in found]
 
     cdef int _compare(self, uint32_t id, TextSearch part, uint32_t most) except -1:
-        """Put a label where it belongs among the best so far."""
+        """Insert a label into the ranking of the best ones so far."""
         cdef uint32_t at = self.best_size
         while at > 0 and self._is_better(id, self.best[at - 1], part):
             if at < most:

@@ -1,4 +1,4 @@
-# Listings, for whoever asks the same of alerts without writing them.
+# Declares listings for the modules that filter alerts in the same way without writing them.
 
 from cpython.ref cimport PyObject
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
@@ -14,9 +14,9 @@ cdef enum:
 
 cdef enum:
     ACTIVE
-    SILENCED  # whatever else mutes it
+    SILENCED  # also if something else mutes it too
     INHIBITED
-    MUTED  # by a time interval, as its group is
+    MUTED  # its group is muted by a time interval
     STATES
 
 cdef class Listing:
@@ -25,14 +25,14 @@ cdef class Listing:
     cdef object mutes
     cdef list tests
     cdef list words
-    cdef Py_ssize_t tests_size  # with the words
+    cdef Py_ssize_t tests_size  # including the search words
     cdef bint active, silenced, inhibited
     cdef object takes_receivers
     cdef Instant now
-    cdef PyObject* portion  # bytes that are not full yet
+    cdef PyObject* portion  # the bytes object that is being filled
     cdef uint8_t* out
     cdef size_t size, room
-    cdef uint8_t* passing  # by row, whether the conditions take it, as far as was looked
+    cdef uint8_t* passing  # by row, whether it passes the filter, for the rows checked so far
     cdef uint32_t passing_size
     cdef uint64_t rows_reused
     cdef size_t portion_bytes  # that are enough for this one
@@ -42,7 +42,7 @@ cdef class Listing:
     cdef bint has_begun, has_item
     cdef readonly bint is_looking
     cdef public bint is_tagging
-    cdef readonly uint64_t tag  # of all that would have been written, so far
+    cdef readonly uint64_t tag  # a hash of all that would have been written so far
     cdef readonly bint is_done
     cdef uint64_t last_fingerprint
     cdef uint32_t last_row
@@ -51,7 +51,7 @@ cdef class Listing:
     cdef uint32_t* shown
     cdef uint32_t shown_size, shown_at
     cdef bint group_open, group_pinned
-    cdef object tail  # steps in which that of the group is being made
+    cdef object tail  # the generator that is making the tail of the group's JSON
     cdef Second ended, started, updated
     cdef dict statuses
     cdef tuple last_status

@@ -7,38 +7,38 @@ from amfast._ext.listing.text_search import TextSearch
 from amfast._ext.matching.pair_cache import CandidatePairs, Condition
 
 class _Mutes(Protocol):
-    """What a listing asks about muting. Answers may depend on the labels and on the versions, not on time."""
+    """The questions that a listing asks about muting. Answers may depend on labels and versions, but not on time."""
 
     @property
     def silences_version(self) -> int: ...
     @property
     def silences_everywhere(self) -> bool | CandidatePairs:
-        """Whether alerts without a marked pair have to be asked about, too: all, or those with a wanted one."""
+        """Whether alerts without a marked pair must be checked too: all of them, or those with a needed pair."""
 
     @property
     def rules_version(self) -> int: ...
     @property
     def rules_everywhere(self) -> bool | CandidatePairs: ...
     def matching(self, labels: dict[str, str], key: int, /) -> tuple[str, ...] | None:
-        """The silences that match, active or not; None if it has to be asked again, after others have had a turn.
+        """Return the matching silences, active or not, or None if the call must be repeated after the event loop ran.
 
         ``key`` is the ``StoredAlert.key`` of the labels.
         """
 
     @property
     def silences_in_force(self) -> dict[str, bool]:
-        """What is known of :meth:`active` by id. Summaries read it and add to it."""
+        """A cache of :meth:`active` by silence id, which summaries read and extend."""
 
     def active(self, silence_ids: tuple[str, ...], /) -> tuple[str, ...]:
-        """Those that are active now."""
+        """Return those of the silences that are active now."""
 
     def is_target(self, labels: dict[str, str], /) -> bool:
-        """Whether the rules may mute such an alert at all. The answer is kept until the table's marks change."""
+        """Return whether any rule may mute such an alert. The answer is cached until the table's marks change."""
 
     def inhibiting(self, labels: dict[str, str], key: int, row: int, /) -> tuple[str, ...] | None:
-        """What inhibits an alert; None as for :meth:`matching`.
+        """Return what inhibits an alert, or None if the call must be repeated after the event loop ran.
 
-        Whoever answers calls :func:`ask_rules_again` with the row when it may be another.
+        The implementation calls :func:`ask_rules_again` with the row when the answer may have changed.
         """
     def status_json(
         self, silenced_by: tuple[str, ...], inhibited_by: tuple[str, ...], muted_by: tuple[str, ...], /
@@ -46,7 +46,7 @@ class _Mutes(Protocol):
     def receivers_json(self, names: tuple[str, ...], /) -> bytes: ...
 
 def ask_rules_again(table: Table, rows: Collection[int]) -> None:
-    """Have listings ask anew what inhibits these alerts. Rows that have come to hold others do no harm."""
+    """Invalidate the cached inhibitors of these rows. It does no harm if a row has been reused meanwhile."""
 
 @final
 class Listing:
@@ -54,11 +54,11 @@ class Listing:
 
     is_done: bool
     is_tagging: bool
-    """Nothing is written then: portions are empty, and ``tag`` is made of what would be in them."""
+    """Whether the listing only computes ``tag`` from what it would write, and returns empty portions."""
     is_looking: bool
-    """Conditions are being asked about all alerts, before anything is written. They may raise something; go on then."""
+    """Whether the filter is being applied to all alerts before writing. If it raises, the listing can be continued."""
     tag: int
-    """Another one when the list says something else. Another process has others for the same."""
+    """A hash that changes with the content of the list. It is only comparable within one process."""
 
     def __new__(
         cls,
@@ -76,13 +76,13 @@ class Listing:
         """All ``words`` have to occur in the labels or annotations of an alert."""
 
     def alerts(self) -> bytes:
-        """The next portion of the list of alerts; it may be empty before the end."""
+        """Return the next portion of the list of alerts. It may be empty before the end."""
 
     def set_groups(self, groups: list[Members]) -> None:
-        """The groups to list, in this order."""
+        """Set the groups to list, in this order."""
 
     def in_groups(self) -> bytes:
-        """The next portion of the list of groups; it may be empty before the end."""
+        """Return the next portion of the list of groups. It may be empty before the end."""
 
     def count(self) -> tuple[int, int] | None:
         """Count the firing alerts in groups that are not muted, and those that are.

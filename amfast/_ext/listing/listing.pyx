@@ -38,16 +38,16 @@ cdef extern from *:
 
 cdef enum:
     LINE_BYTES = 64  # of the processor's cache
-    BLOCK_ROWS = 32  # whose memory is waited for side by side
-    MATCH_EFFORT = 40  # of asking a matcher about a value
-    MUTE_EFFORT = 700  # of asking what mutes an alert, which may take a millisecond: a portion asks about few
-    STATUS_EFFORT = 20  # of writing how an alert is muted, which many others are by the same
+    BLOCK_ROWS = 32  # rows whose memory is fetched in parallel
+    MATCH_EFFORT = 40  # for matching one value
+    MUTE_EFFORT = 700  # for finding what mutes an alert, which may take a millisecond
+    STATUS_EFFORT = 20  # for writing a status, which many alerts share
     COMPARISONS = 30000  # while a group is sorted
     WHOLE_GROUP = 1024  # members that are shown in one portion, unless they have large labels
 
 
 cdef inline uint32_t bring_text_near(Pair* pair) noexcept nogil:
-    """Touch a pair, and ask for the rest of it, or for so much that the processor goes on by itself."""
+    """Read the start of a pair and prefetch enough of the rest for the processor to continue by itself."""
     cdef uint32_t at = 0, size = min(pair.json_size, <uint32_t>(16 * LINE_BYTES))
     while at < size:
         at += LINE_BYTES
@@ -63,7 +63,7 @@ def ask_rules_again(Table table not None, rows):
 
 
 @cython.final
-@cython.no_gc_clear  # the rows of a group are let go with it
+@cython.no_gc_clear  # __dealloc__ needs the table to release the rows of a group
 cdef class Listing:
     """One listing under way."""
 
@@ -93,7 +93,7 @@ cdef class Listing:
     # Writing
 
     cdef int _reserve(self, size_t more) except -1:
-        """Have room for so many bytes more; the portion is written right into the object that is handed out."""
+        """Make room for so many more bytes. The portion is written directly into the object that is returned."""
         cdef size_t room
         if self.size + more > self.room:
             room = (self.size + more) * 5 // 4
@@ -125,7 +125,7 @@ cdef class Listing:
         return 0
 
     cdef void _tag_alert(self, uint32_t id, bytes receivers, bytes status) noexcept:
-        """Know an alert by its row, which counts what is said of it. Its times tell it from who had the row before."""
+        """Add an alert's row and its count of changes to the tag, and its times in case the row was reused."""
         cdef Row* row = &self.table.rows[id]
         cdef uint64_t known[3]
         known[0] = <uint64_t>id << 32 | row.changes
@@ -138,7 +138,7 @@ cdef class Listing:
 
     cdef int _write_alert(self, uint32_t id, bytes receivers, bytes status) except -1:
         cdef Row* row = &self.table.rows[id]
-        cdef Form* form = &self.table.forms[row.said]
+        cdef Form* form = &self.table.forms[row.current_form]
         cdef Pair** pairs = self.table.pool.pairs
         cdef size_t room = 512 + PyBytes_GET_SIZE(receivers) + PyBytes_GET_SIZE(status)
         cdef uint32_t i
@@ -179,11 +179,11 @@ cdef class Listing:
         return 0
 
     cdef void _bring_near(self, const uint32_t* ids, uint32_t count) noexcept nogil:
-        """Touch all that is soon read of some alerts, which lies scattered over the memory.
+        """Prefetch the data of several alerts, which is scattered in memory.
 
-        Each alert leads from one place to the next, and each place has to be waited for. For many alerts side by side,
-        the waiting is done at the same time. Prefetch instructions alone do not do: some processors drop them where the
-        address is not in the translation buffer, and these seldom are.
+        Each alert is a chain of pointers, and each link is a cache miss. Walking many alerts in parallel overlaps those
+        misses. Prefetch instructions are not enough: some processors drop them if the address is not in the TLB, and
+        these seldom are.
         """
         cdef Pair** pairs = self.table.pool.pairs
         cdef uint64_t sum = 0
@@ -198,21 +198,21 @@ cdef class Listing:
             return
         for i in range(count):
             row = &self.table.rows[ids[i]]
-            form = &self.table.forms[row.said]
+            form = &self.table.forms[row.current_form]
             sum += row.labels[0] + form.notes_size + form.is_known
             prefetch(row.labels + row.labels_size)
             if row.place != NOTHING:
                 sum += self.places.places[row.place].refs
         for i in range(count):
             row = &self.table.rows[ids[i]]
-            form = &self.table.forms[row.said]
+            form = &self.table.forms[row.current_form]
             for j in range(form.notes_size):
                 prefetch(&pairs[notes_of(form)[j]])
             for j in range(row.labels_size):
                 prefetch(&pairs[row.labels[j]])
         for i in range(count):
             row = &self.table.rows[ids[i]]
-            form = &self.table.forms[row.said]
+            form = &self.table.forms[row.current_form]
             for j in range(form.notes_size):
                 prefetch(pairs[notes_of(form)[j]])
             for j in range(row.labels_size):
@@ -222,7 +222,7 @@ cdef class Listing:
                 prefetch(pairs[form.url])
         for i in range(count):
             row = &self.table.rows[ids[i]]
-            form = &self.table.forms[row.said]
+            form = &self.table.forms[row.current_form]
             for j in range(form.notes_size):
                 sum += bring_text_near(pairs[notes_of(form)[j]])
             for j in range(row.labels_size):
@@ -231,10 +231,10 @@ cdef class Listing:
                 sum += bring_text_near(pairs[form.url])
         self.touched = sum
 
-    # What is true of an alert now
+    # The current state of an alert
 
     cdef int _begin_portion(self) except -1:
-        # The first one also has to find its way, as into memory that nobody has looked at for a minute.
+        # The first portion also pays for cold caches.
         self.portion_bytes = PORTION_BYTES if self.has_begun else PORTION_BYTES // 2
         self._refresh()
         self._reserve(1 if self.is_tagging else PORTION_BYTES + PORTION_BYTES // 8)
@@ -257,7 +257,7 @@ cdef class Listing:
         return 0
 
     cdef bint _look_through(self) except -1:
-        """Ask the conditions about the rows, in the order in which they lie in memory; false when there are more."""
+        """Apply the filter to the rows in memory order. Returns false if rows remain."""
         cdef uint32_t end = self.table.rows_size, last
         cdef void* grown
         if self.tests_size == 0 or (self.has_begun and not self.is_looking):
@@ -265,7 +265,8 @@ cdef class Listing:
         if not self.is_looking:
             self.is_looking = True
             self.rows_reused = self.table.rows_reused
-        if self.rows_reused != self.table.rows_reused:  # what was found may be of others; each is asked when it comes
+        # The results may be those of other alerts, so each is checked when it is listed.
+        if self.rows_reused != self.table.rows_reused:
             self.passing_size = 0
             self.is_looking = False
             return True
@@ -284,7 +285,7 @@ cdef class Listing:
         return not self.is_looking
 
     cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept:
-        """As :meth:`_bring_near`, with what the first condition has yet to read."""
+        """Prefetch the labels of several alerts that the filter's first condition has yet to read."""
         cdef const uint8_t* known = (<Condition>self.tests[0]).of_rows.by_id if self.tests else NULL
         cdef uint64_t sum = 0
         cdef uint32_t id
@@ -296,7 +297,7 @@ cdef class Listing:
         self.touched = sum
 
     cdef bint _fulfils(self, uint32_t id) except -1:
-        """Ask the conditions about an alert, which may have gone with its row since somebody looked."""
+        """Apply the filter to an alert, whose row may have been freed since it was chosen."""
         cdef Row* row = &self.table.rows[id]
         cdef Condition test
         cdef TextSearch word
@@ -315,22 +316,22 @@ cdef class Listing:
             return False
         for word in self.words:
             asked = word.effort
-            takes = word.is_said_by(self.table, row)
+            takes = word.is_in_alert(self.table, row)
             self.effort += word.effort - asked
             if not takes:
                 return False
         return True
 
     cdef inline bint _is_known(self, uint32_t id) noexcept:
-        """Whether the conditions were asked about the alert that has this row now."""
+        """Return whether the filter has been applied to the alert that now has this row."""
         return id < self.passing_size and self.rows_reused == self.table.rows_reused
 
     cdef bint _is_out(self, uint32_t id) noexcept:
-        """Whether the conditions are known to leave a row out."""
+        """Return whether the filter is already known to exclude a row."""
         return self._is_known(id) and not self.passing[id]
 
     cdef bint _passes(self, uint32_t id) except -1:
-        """Whether the conditions take an alert, and it is not over."""
+        """Return whether an alert passes the filter and is not resolved."""
         cdef Row* row
         if self.tests_size:
             if self._is_known(id):
@@ -342,9 +343,9 @@ cdef class Listing:
         return is_unset(&row.ends) or not is_before(&row.ends, &self.now)
 
     cdef tuple _status(self, uint32_t id):
-        """How a listing writes the status of an alert, whether such are wanted, whether it is muted, and how.
+        """Return an alert's status as JSON, whether the filter wants that status, whether it is muted, and how.
 
-        None where it is yet to be found out: then ask again in the next portion.
+        Returns None if that is not known yet. The caller then tries again in the next portion.
         """
         cdef Row* row = &self.table.rows[id]
         if row.silences_seen != self.silences_version or row.rules_seen != self.rules_version:
@@ -358,7 +359,7 @@ cdef class Listing:
         if status is None:
             silenced = () if row.silenced == NULL else self.mutes.active(<tuple>row.silenced)
             inhibited = () if row.inhibited == NULL else <tuple>row.inhibited
-            # The tuples are kept, or another could come to have the address of one.
+            # The tuples are kept alive, so that no other tuple gets the same address.
             kept = (None if row.silenced == NULL else <tuple>row.silenced, inhibited)
             text = self.mutes.status_json(silenced, inhibited, self.muted_by)
             is_wanted = (self.active or silenced or inhibited) and (
@@ -371,7 +372,7 @@ cdef class Listing:
         return status
 
     cdef bint _is_wanted(self, everywhere, uint32_t id) except -1:
-        """Whether an alert has to be asked about though none of its pairs is marked."""
+        """Return whether an alert must be checked although none of its pairs is marked."""
         cdef Row* row = &self.table.rows[id]
         cdef CandidatePairs wanted
         cdef uint32_t asked
@@ -385,7 +386,7 @@ cdef class Listing:
         return found
 
     cdef bint _see_mutes(self, uint32_t id) except -1:
-        """Know what mutes an alert; false where that takes longer than a portion: go on in the next one."""
+        """Find what mutes an alert. Returns false if that must be continued in the next portion."""
         cdef uint32_t marks = self.table.marks_of(id)
         cdef dict labels = None
         cdef Row* row = &self.table.rows[id]
@@ -450,14 +451,15 @@ cdef class Listing:
                 place += 1
                 if self._is_out(at.row) or not self.table.states[at.row] & STORED:
                     continue
-                # What is known to pass is not looked at before its memory was brought near.
+                # A row that is known to pass is not read before it has been prefetched.
                 if self.tests_size == 0 or self._is_known(at.row) or self._passes(at.row):
                     block[count] = at.row
                     count += 1
             self.last_fingerprint = self.table.rows[self.last_row].fingerprint
             self._bring_near(block, count)
             for i in range(count):
-                if i and (self.size >= self.portion_bytes or self.effort >= 2 * PORTION_EFFORT):  # the next goes on here
+                # The next portion continues here.
+                if i and (self.size >= self.portion_bytes or self.effort >= 2 * PORTION_EFFORT):
                     self.last_row, self.last_fingerprint = block[i - 1], self.table.rows[block[i - 1]].fingerprint
                     return self._portion()
                 if not self._show_alert(block[i]):
@@ -470,7 +472,7 @@ cdef class Listing:
         return self._portion()
 
     cdef bint _show_alert(self, uint32_t id) except -1:
-        """Write an alert if it is wanted; false where that is yet to be found out."""
+        """Write an alert if the filter wants it. Returns false if that is not known yet."""
         cdef bytes receivers
         if not self._passes(id):
             return True
@@ -488,7 +490,7 @@ cdef class Listing:
         return True
 
     cdef bytes _receivers(self, uint32_t place):
-        """The receivers of a place as JSON, None when the filter takes none of them."""
+        """Return the receivers of a place as JSON, or None if none of them passes the filter."""
         cdef Place* at
         if place == NOTHING:
             return b"[]" if self.takes_receivers is None or self.takes_receivers(()) else None
@@ -529,7 +531,7 @@ cdef class Listing:
         return self.unmuted, self.muted
 
     cdef bint _count(self, uint32_t id) except -1:
-        """Count an alert; false where it is yet to be found out what mutes it."""
+        """Count an alert. Returns false if it is not known yet what mutes it."""
         if self._is_active(id):
             status = self._status(id)
             if status is None:
@@ -590,7 +592,7 @@ cdef class Listing:
         return self._portion()
 
     cdef int _bring_groups_near(self) except -1:
-        """Touch the members of the next groups together, as most have few."""
+        """Prefetch the members of the next groups together, because most groups have few."""
         cdef uint32_t block[BLOCK_ROWS]
         cdef uint32_t count = 0, i
         cdef Members group
@@ -609,7 +611,7 @@ cdef class Listing:
         return 0
 
     cdef bint _open_group(self, Members group) except -1:
-        """Take the members as they are now; false while they are still being sorted."""
+        """Take a snapshot of a group's members. Returns false while they are still being sorted."""
         self.shown_size = self.shown_at = 0
         self.group_open = False
         if group.is_closed or (self.takes_receivers is not None and not self.takes_receivers((group.receiver,))):
@@ -635,7 +637,7 @@ cdef class Listing:
         return True
 
     cdef bint _show_member(self, uint32_t id) except -1:
-        """As :meth:`_show_alert`, for one of a group."""
+        """Write a member of a group if the filter wants it. Returns false if that is not known yet."""
         cdef bytes receivers
         if not self._passes(id):
             return True
@@ -657,7 +659,7 @@ cdef class Listing:
         return True
 
     cdef bint _has_tail(self, Members group) except -1:
-        """See that what is written behind the alerts is there; false while there is more to do for it."""
+        """Prepare the JSON that follows a group's alerts. Returns false while that is unfinished."""
         if self.tail is None:
             if group.tail is not None and group.keeps_tail:
                 return True
@@ -683,7 +685,7 @@ cdef class Listing:
         return 0
 
     cdef void _pin(self) noexcept:
-        """Keep the rows of the group that is shown until it has been."""
+        """Keep the rows of the current group alive until it has been written."""
         cdef uint32_t i
         if not self.group_pinned:
             self.group_pinned = True
@@ -701,11 +703,12 @@ cdef class Listing:
         self.group_pinned = False
 
     cdef bytes _group_receivers(self, uint32_t place):
-        """The names of the receivers that the filter takes, sorted and each once, as JSON."""
+        """Return the names of the receivers that pass the filter as JSON, sorted and without duplicates."""
         if place == NOTHING:
             return b"[]"
         names = <tuple>self.places.places[place].names
-        if self.takes_receivers is None and PyTuple_GET_SIZE(names) == 1:  # nothing to sort, as of most
+        # Most groups have one receiver, which needs no sorting.
+        if self.takes_receivers is None and PyTuple_GET_SIZE(names) == 1:
             return <bytes>self.places.places[place].receivers
         if names is self.last_names:
             return self.last_receivers
@@ -721,7 +724,7 @@ cdef class Listing:
 
 
 cdef inline int replace(PyObject** place, object found) except -1:
-    """Put a tuple where another was; an empty one is none."""
+    """Replace a stored tuple. An empty tuple is stored as NULL."""
     cdef PyObject* old = place[0]
     if not found:
         place[0] = NULL

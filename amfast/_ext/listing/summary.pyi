@@ -9,8 +9,8 @@ from amfast._ext.listing.listing import Listing
 class Summary:
     """Sums up groups as a listing would show them, one after the other.
 
-    :meth:`begin` is to be called until it says that all alerts are counted, and again whenever the event loop has gone
-    on. Where :meth:`compare` gives None, let the event loop go on, and ask the same again.
+    Call :meth:`begin` until it reports that all alerts are counted, and again whenever the event loop has run. If
+    :meth:`compare` returns None, let the event loop run and repeat the call.
     """
 
     def __new__(
@@ -20,22 +20,22 @@ class Summary:
         takes: Callable[[Members], bool],
         passing: Passing | None = None,
     ) -> Self:
-        """``takes`` tells whether a group is wanted. ``passing`` is what is known of the alerts with this filter."""
+        """``takes`` decides whether a group is wanted. ``passing`` caches which alerts pass this filter."""
 
     def begin(self) -> bool: ...
     def of_group(self, group: Members) -> tuple[tuple[int, ...], int, int, int] | tuple[()]:
-        """How many alerts of a group are active, silenced, inhibited and muted, how bad it is, and since when.
+        """Return how many alerts of a group are active, silenced, inhibited and muted, its severity, and its start.
 
-        That is the worst severity (its place in the list) and the oldest start with its offset in seconds, of the
-        active alerts, or of all if there are none.
-        Nothing of a group without alerts to show.
+        The severity is the worst one, as an index into the list. The start is the oldest one, with its offset in
+        seconds. Both are those of the active alerts, or of all if none is active. A group without alerts to show gives
+        nothing.
         """
 
     def compare(self, group: Members) -> tuple[bytes, bytes, bytes, bytes] | tuple[()] | None:
-        """Labels and annotations that all alerts of a group have, and those that one has besides, as JSON.
+        """Return as JSON the labels and annotations that all alerts of a group share, and the others of one example.
 
-        That one is the oldest of those with the severity that :meth:`of_group` gives.
+        The example is the oldest alert with the severity that :meth:`of_group` returns.
         """
 
     def total(self, severity: int) -> tuple[int, ...]:
-        """How many alerts of a severity are active, silenced, inhibited and muted, each counted once."""
+        """Return how many alerts of a severity are active, silenced, inhibited and muted, each counted once."""

@@ -1,8 +1,8 @@
 # cython: freethreading_compatible=True
-"""Groups summed up: what a listing would show of each, counted and compared instead of written.
+"""Sums up groups: it counts and compares the alerts that a listing would write.
 
-Alerts are counted in the order of their rows, by who is in the same groups, and these counts are added up for each
-group. Going from group to group would have to wait for the memory of each alert.
+Alerts are counted in row order for each distinct set of groups, and these counts are then added up for each group.
+Going from group to group would cause a cache miss for each alert.
 """
 
 cimport cython
@@ -29,33 +29,33 @@ from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home,
 from amfast._ext.alerts.table cimport Form, Row, StoredAlert, Table, notes_of
 
 cdef enum:
-    UNMUTED = 1 << 16  # more than any rank: an active alert tells more than a muted one, however bad that is
+    UNMUTED = 1 << 16  # above any rank, because an active alert matters more than a muted one of any severity
     GROUP_EFFORT = 25  # of all that is done for one, in rows
     ROW_EFFORT = 2
-    ROWS_AN_EFFORT = 8  # that are counted
-    NOT_TAKEN = 1  # by the matchers
+    ROWS_AN_EFFORT = 8  # so many counted rows make one unit of effort
+    NOT_TAKEN = 1  # the alert does not pass the matchers
     TAKEN = 2
 
 cdef struct Found:
-    # What is worst, and what is oldest, among some alerts of a group.
-    int32_t severity  # 0 for none yet, else its number and one
+    # The worst severity and the oldest start among some alerts of a group.
+    int32_t severity  # 0 for none yet, else its number plus one
     Instant starts
 
 cdef struct Tally:
     uint32_t[STATES] counts
-    Found heard
+    Found unmuted
     Found quiet
 
 cdef struct GroupTally:
-    void* members  # only compared; the states of the alerts hold them
-    bint is_wanted  # by the filter
+    void* members  # only compared by address; AlertStates keeps it alive
+    bint is_wanted  # whether the group passes the filter
     Tally tally
 
 cdef struct Spot:
     # Alerts that are in the same groups.
     bint is_known
-    bint is_wanted  # by the filter, in any of them
-    bint is_muted  # in all that are wanted
+    bint is_wanted  # whether any of the groups passes the filter
+    bint is_muted  # whether all groups that pass the filter are muted
     Tally tally
 
 
@@ -76,9 +76,9 @@ cdef inline void note_all(Found* found, Found* others, const int32_t* ranks) noe
 
 
 @cython.final
-@cython.no_gc_clear  # the pairs are let go with it
+@cython.no_gc_clear  # __dealloc__ needs the pool to release the pairs
 cdef class _Shared:
-    """The pairs that all of some alerts have. They are held, as the event loop goes on between two alerts."""
+    """The pairs that several alerts share. They are referenced, because the event loop runs between two alerts."""
 
     cdef Pool pool
     cdef uint32_t* pairs
@@ -95,7 +95,7 @@ cdef class _Shared:
         free(self.pairs)
 
     cdef int narrow(self, const uint32_t* pairs, uint32_t size) except -1:
-        """Keep what is also among these; both are in the order of names."""
+        """Keep only the pairs that are also among these. Both lists are in name order."""
         cdef uint32_t i, j, kept = 0
         if not self.has_begun:
             self.has_begun = True
@@ -123,7 +123,7 @@ cdef class _Shared:
         return json_of(self.pool, self.pairs, self.size)
 
     cdef bytes json_besides(self, const uint32_t* pairs, uint32_t size):
-        """Those of an alert that the others do not share."""
+        """Return as JSON the pairs of an alert that the others do not share."""
         cdef uint32_t* others = <uint32_t*>malloc((size + 1) * sizeof(uint32_t))
         cdef uint32_t i, j, count = 0
         if others == NULL:
@@ -142,7 +142,7 @@ cdef class _Shared:
 
 
 cdef bytes json_of(Pool pool, const uint32_t* pairs, uint32_t size):
-    """Some pairs as a JSON object."""
+    """Return pairs as a JSON object."""
     cdef size_t room = 2 + WORD_BYTES
     cdef uint32_t i
     cdef uint8_t* out
@@ -169,17 +169,17 @@ cdef class Summary:
     cdef Passing passing
     cdef object takes
     cdef uint32_t[SEVERITIES_MAX * STATES] totals
-    cdef uint32_t counted_to  # row
+    cdef uint32_t counted_to  # the next row to count
     cdef Spot* spots
     cdef uint32_t spots_size
-    cdef uint32_t added_to  # spot
-    cdef Sections by_group  # the number of the tally of each
+    cdef uint32_t added_to  # the next spot to add up
+    cdef Sections by_group  # finds the tally of each group
     cdef GroupTally* tallies
     cdef uint32_t tallies_size, tallies_room
     cdef uint32_t at  # the next member of the group under way
     cdef _Shared labels, notes
-    cdef StoredAlert oldest  # of the worst so far
-    cdef int32_t weight  # how bad that one is
+    cdef StoredAlert oldest  # the oldest of the worst alerts so far
+    cdef int32_t weight  # the rank of ``oldest``
 
     def __cinit__(self, Listing listing not None, AlertStates states not None, takes, Passing passing=None):
         self.listing = listing
@@ -205,7 +205,7 @@ cdef class Summary:
         return self._count_rows() and self._add_up()
 
     cdef bint _count_rows(self) except -1:
-        """Count each alert once; false when there are more."""
+        """Count each alert once. Returns false if rows remain."""
         cdef Listing listing = self.listing
         cdef AlertStates states = self.states
         cdef AlertState* alert
@@ -221,7 +221,8 @@ cdef class Summary:
             self.counted_to += 1
             if alert.spot == NOTHING:
                 continue
-            if not self._takes(self.counted_to - 1, alert.since):  # asked of all, or it would not be known up to here
+            # Checked for every row, so that the cache is complete up to here.
+            if not self._takes(self.counted_to - 1, alert.since):
                 continue
             state = self._state(alert.mutes)
             if state < 0:
@@ -233,7 +234,7 @@ cdef class Summary:
                 continue
             spot.tally.counts[state] += 1
             note(
-                &spot.tally.heard if state == ACTIVE else &spot.tally.quiet,
+                &spot.tally.unmuted if state == ACTIVE else &spot.tally.quiet,
                 alert.severity + 1,
                 &alert.starts,
                 states.ranks,
@@ -243,7 +244,7 @@ cdef class Summary:
         return True
 
     cdef inline bint _takes(self, uint32_t id, uint32_t since) except -1:
-        """Whether the filter takes an alert. Matchers are asked once, but words may be in annotations, which change."""
+        """Return whether an alert passes the filter. Only the matchers' result is cached, as annotations can change."""
         cdef uint8_t* known = &self.passing.by_row[id]
         if self.listing.tests_size == 0:
             return True
@@ -273,12 +274,12 @@ cdef class Summary:
         return NULL
 
     cdef Tally* _tally_of(self, Members group) noexcept:
-        """NULL if the filter leaves the group out, or all its alerts."""
+        """Return the tally of a group, or NULL if the filter excludes the group or all its alerts."""
         cdef GroupTally* found = self._find(group)
         return &found.tally if found != NULL and found.is_wanted else NULL
 
     cdef bint _is_wanted(self, Members group) except -1:
-        """Whether the filter takes a group. It has a tally after this."""
+        """Return whether a group passes the filter, and make sure that it has a tally."""
         cdef uint32_t room = self.tallies_room * 2 + 64, tag = tag_of(group)
         cdef GroupTally* found = self._find(group)
         cdef void* grown
@@ -298,7 +299,7 @@ cdef class Summary:
         return found.is_wanted
 
     cdef bint _add_up(self) except -1:
-        """Add what was counted to the groups; false when there is more."""
+        """Add the counts to their groups. Returns false if some remain."""
         cdef Spot* spot
         cdef Tally* tally
         cdef Members group
@@ -318,7 +319,7 @@ cdef class Summary:
                 is_muted = bool(group.muted_by)
                 for state in range(STATES):
                     tally.counts[MUTED if is_muted and state == ACTIVE else state] += spot.tally.counts[state]
-                note_all(&tally.quiet if is_muted else &tally.heard, &spot.tally.heard, self.states.ranks)
+                note_all(&tally.quiet if is_muted else &tally.unmuted, &spot.tally.unmuted, self.states.ranks)
                 note_all(&tally.quiet, &spot.tally.quiet, self.states.ranks)
         return True
 
@@ -327,7 +328,7 @@ cdef class Summary:
         cdef Found* found
         if tally == NULL:
             return ()
-        found = &tally.heard if tally.heard.severity else &tally.quiet
+        found = &tally.unmuted if tally.unmuted.severity else &tally.quiet
         if found.severity == 0:
             return ()
         return (
@@ -367,7 +368,7 @@ cdef class Summary:
             if state == ACTIVE and not is_muted:
                 weight += UNMUTED
             row = &self.table.rows[id]
-            form = &self.table.forms[row.said]
+            form = &self.table.forms[row.current_form]
             self.labels.narrow(row.labels, row.labels_size)
             self.notes.narrow(notes_of(form), form.notes_size)
             if (
@@ -380,7 +381,7 @@ cdef class Summary:
         result = ()
         if self.oldest is not None:
             row = &self.table.rows[self.oldest.row]
-            form = &self.table.forms[row.said]
+            form = &self.table.forms[row.current_form]
             result = (
                 self.labels.json(),
                 self.notes.json(),
@@ -391,7 +392,7 @@ cdef class Summary:
         return result
 
     cdef bint _is_older(self, Row* one, Row* other) noexcept:
-        """Whether it began before; of those that began together one is chosen, the same on all nodes."""
+        """Return whether an alert began before the oldest so far. Ties are broken in the same way on all nodes."""
         if is_before(&one.starts, &other.starts):
             return True
         return not is_before(&other.starts, &one.starts) and one.fingerprint < other.fingerprint
@@ -400,7 +401,7 @@ cdef class Summary:
         return tuple([self.totals[severity * STATES + state] for state in range(STATES)])
 
     cdef inline int _state(self, int mutes) noexcept:
-        """How an alert counts that is muted so, -1 for one that the filter leaves out."""
+        """Return the state under which an alert with these mutes is counted, or -1 if the filter excludes it."""
         cdef Listing listing = self.listing
         if mutes & IS_SILENCED:
             return SILENCED if listing.silenced and (listing.inhibited or not mutes & IS_INHIBITED) else -1

@@ -1,4 +1,4 @@
-# Words that people look for, in the texts of alerts.
+# Searches for words in the labels and annotations of alerts.
 
 from libc.stdint cimport uint8_t, uint32_t
 
@@ -9,10 +9,10 @@ from amfast._ext.alerts.verdicts cimport Verdicts
 cdef class TextSearch:
     cdef bytes lower, upper  # of the same length
     cdef Verdicts verdicts
-    cdef uint32_t effort  # of all searching so far
+    cdef uint32_t effort  # the effort of all searches so far
 
     cdef int refresh(self, Pool pool) except -1
-    cdef bint is_said_by(self, Table table, Row* row) noexcept
+    cdef bint is_in_alert(self, Table table, Row* row) noexcept
     cdef bint is_in(self, Pair* pair) noexcept
     cdef bint begins(self, Pair* pair) noexcept
     cdef uint8_t _look_into(self, Pool pool, uint32_t id) noexcept

@@ -2,9 +2,9 @@ from typing import Self, final
 
 @final
 class TextSearch:
-    """A text that is looked for in labels and annotations, in upper or lower case; of long ones in the first 64 KiB.
+    """Searches labels and annotations for a text, ignoring case. Only the first 64 KiB of a value are searched.
 
-    The fingerprint of an alert finds it, too.
+    The fingerprint of an alert matches too.
     """
 
     def __new__(cls, text: str) -> Self: ...

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Words that people look for, in the texts of alerts."""
+"""Searches for words in the labels and annotations of alerts."""
 
 cimport cython
 from libc.stdint cimport uint8_t, uint32_t
@@ -20,7 +20,7 @@ cdef enum:
     UNKNOWN
     ABSENT
     THERE
-    IN_ADDRESS  # of a web page, which says where to read on and not what is wrong
+    IN_ADDRESS  # inside a URL, which points to more information and does not describe the problem
 
 
 cdef inline bytes encoded(str text):
@@ -41,9 +41,9 @@ cdef class TextSearch:
     cdef int refresh(self, Pool pool) except -1:
         return verdicts_refresh(&self.verdicts, pool)
 
-    cdef bint is_said_by(self, Table table, Row* row) noexcept:
-        """Whether a label or an annotation of an alert has it, or it is the alert's fingerprint."""
-        cdef Form* form = &table.forms[row.said]
+    cdef bint is_in_alert(self, Table table, Row* row) noexcept:
+        """Return whether the text is in a label or an annotation of an alert, or is its fingerprint."""
+        cdef Form* form = &table.forms[row.current_form]
         cdef uint8_t[FINGERPRINT_DIGITS] digits
         cdef uint32_t i
         if len(self.lower) == FINGERPRINT_DIGITS:
@@ -75,7 +75,7 @@ cdef class TextSearch:
         return verdict
 
     cdef bint is_in(self, Pair* pair) noexcept:
-        """Whether the value of a pair has it anywhere, in whatever case."""
+        """Return whether the value of a pair contains the text, ignoring case."""
         cdef const uint8_t* lower = <const uint8_t*><const char*>self.lower
         cdef const uint8_t* upper = <const uint8_t*><const char*>self.upper
         cdef const uint8_t* value = pair.bytes + pair.value_at
@@ -95,7 +95,7 @@ cdef class TextSearch:
         return False
 
     cdef bint begins(self, Pair* pair) noexcept:
-        """Whether the value of a pair begins with it."""
+        """Return whether the value of a pair begins with the text."""
         cdef const uint8_t* lower = <const uint8_t*><const char*>self.lower
         cdef const uint8_t* upper = <const uint8_t*><const char*>self.upper
         cdef const uint8_t* value = pair.bytes + pair.value_at

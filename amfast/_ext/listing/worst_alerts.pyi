@@ -6,9 +6,9 @@ from amfast._ext.listing.listing import Listing
 
 @final
 class WorstAlerts:
-    """So many alerts of a group that a listing would show, the worst first, and what mutes alerts of the group.
+    """Selects the worst of the alerts that a listing would show of a group, and counts what mutes the group's alerts.
 
-    The event loop may go on between two calls.
+    The event loop may run between two calls.
     """
 
     inhibitors: dict[str, int]
@@ -20,7 +20,7 @@ class WorstAlerts:
         """How many alerts each silence mutes, by its id."""
 
     def look(self) -> bool:
-        """Look at the alerts of the group. False while there are more: then ask again."""
+        """Scan the alerts of the group. Returns False if it must be called again."""
 
     def portion(self) -> bytes | None:
-        """The next alerts as JSON, with commas between all of them; None behind the last one."""
+        """Return the next alerts as JSON, separated by commas also across portions, or None after the last one."""

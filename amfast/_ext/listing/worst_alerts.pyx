@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""The worst alerts of a group, in their order, for whoever does not want all of them."""
+"""Selects and sorts the worst alerts of a group, for clients that do not want all of them."""
 
 cimport cython
 from libc.stdint cimport int32_t, uint32_t, uint64_t
@@ -23,7 +23,7 @@ cdef struct Kept:
 
 
 cdef int by_order(const void* one, const void* other) noexcept nogil:
-    """The worst first, and of these the oldest. Those that began together have an order that is the same everywhere."""
+    """Order the worst first, and among those the oldest. Ties are broken in the same way on all nodes."""
     cdef Kept* a = <Kept*>one
     cdef Kept* b = <Kept*>other
     if a.weight != b.weight:
@@ -36,17 +36,17 @@ cdef int by_order(const void* one, const void* other) noexcept nogil:
 
 
 @cython.final
-@cython.no_gc_clear  # the rows are let go with it
+@cython.no_gc_clear  # __dealloc__ needs the table to release the rows
 cdef class WorstAlerts:
     cdef Listing listing
     cdef AlertStates states
     cdef Table table
     cdef Members group
     cdef uint32_t most
-    cdef uint32_t looked_to  # member
-    cdef Kept* kept  # up to twice as many as are wanted: then they are sorted, and the second half goes
+    cdef uint32_t looked_to  # the next member to scan
+    cdef Kept* kept  # up to twice as many as are wanted; then they are sorted, and the second half is dropped
     cdef uint32_t size
-    cdef bint was_cut  # what comes behind the last one that is wanted is of no interest since
+    cdef bint was_cut  # whether candidates were dropped, so that anything behind the last wanted one can be skipped
     cdef uint32_t written_to
     cdef bint has_item
     cdef dict matching  # the number of alerts by silence
@@ -69,7 +69,7 @@ cdef class WorstAlerts:
         free(self.kept)
 
     cdef int _begin(self) except -1:
-        """Know what may have changed since the event loop went on."""
+        """Refresh what may have changed while the event loop ran."""
         cdef Listing listing = self.listing
         listing._refresh()
         self.states.begin_step(listing)
@@ -117,10 +117,10 @@ cdef class WorstAlerts:
                 self.listing.effort += ROW_EFFORT
         return 0
 
-    cdef int _keep(self, uint32_t id, bint is_heard) except -1:
+    cdef int _keep(self, uint32_t id, bint is_unmuted) except -1:
         cdef Row* row = &self.table.rows[id]
         cdef Kept* kept = &self.kept[self.size]
-        kept.weight = self.states.ranks[self.states.severity_of(id)] + (UNMUTED if is_heard else 0)
+        kept.weight = self.states.ranks[self.states.severity_of(id)] + (UNMUTED if is_unmuted else 0)
         kept.row, kept.fingerprint, kept.starts = id, row.fingerprint, row.starts
         if self.was_cut and by_order(kept, &self.kept[self.most - 1]) > 0:
             return 0
@@ -157,7 +157,7 @@ cdef class WorstAlerts:
             if status is None:
                 self.written_to -= 1
                 break
-            if not listing._passes(id) or not status[1]:  # it has changed since
+            if not listing._passes(id) or not status[1]:  # the alert has changed since the scan
                 continue
             if self.has_item:
                 listing._write(b",")

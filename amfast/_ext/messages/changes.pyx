@@ -149,7 +149,7 @@ cdef class Changes:
     cdef int _write_alert(self, uint32_t id) except -1:
         cdef Pool pool = self.table.pool
         cdef Row* row = &self.table.rows[id]
-        cdef Form* form = &self.table.forms[row.said]
+        cdef Form* form = &self.table.forms[row.current_form]
         cdef Text* text = &self.details
         cdef size_t room = FRAME_BYTES + 2 * WORD_BYTES + row.labels_size + form.notes_size
         cdef uint32_t i

@@ -9,8 +9,9 @@ def notification_lines(
     describe_group: Callable[[Any], bytes],
     describe_whom: Callable[[str, int, str], bytes],
 ) -> tuple[bytes, bytes]:
-    """The lines of notifications, each a ``Delivered`` with its time, and the hashes of their alerts.
+    """Return the history's lines for notifications, each a ``Delivered`` with its time, and the hashes of their alerts.
 
-    ``first`` is the place of the first line in its row of the database. ``groups`` has those that the row tells of
-    already, by address, and at which line it does; later lines name that. ``whom`` remembers what was described.
+    ``first`` is the position of the first line in its row of the database. ``groups`` maps the address of each group
+    that the row already describes to the line that does so, which later lines refer to. ``whom`` caches the
+    descriptions of integrations.
     """

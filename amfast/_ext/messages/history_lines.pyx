@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""What the history writes of notifications, of which it hears more often than of anything else."""
+"""Writes the history's lines for notifications, which are its most frequent events."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from cpython.tuple cimport PyTuple_GET_ITEM
@@ -15,39 +15,40 @@ cdef enum:
 
 
 def notification_lines(list events, Py_ssize_t first, dict groups, dict whom, describe_group, describe_whom):
-    """See the stub."""
+    """Return the history's lines for notifications, and the hashes of their alerts."""
     cdef Text lines = Text(NULL, 0, 0)
     cdef Text hashes = Text(NULL, 0, 0)
     cdef tuple firing, resolved, key
-    cdef bytes said_group, said_whom
+    cdef bytes group_json, whom_json
     cdef uint8_t* at
     try:
         for at_ns, event in events:
-            group = <object>PyTuple_GET_ITEM(event, 0)  # of a named tuple, which Cython would go through as of any object
+            group = <object>PyTuple_GET_ITEM(event, 0)  # Cython would index a named tuple as slowly as any object
             firing = <tuple>PyTuple_GET_ITEM(event, 4)
             resolved = <tuple>PyTuple_GET_ITEM(event, 5)
             known = groups.get(<size_t><void*>group)
             if known is None:
-                said_group = describe_group(group)
-                groups[<size_t><void*>group] = group, b"%d" % first  # which also keeps its address from others
+                group_json = describe_group(group)
+                # The reference keeps the group's address from being reused.
+                groups[<size_t><void*>group] = group, b"%d" % first
             else:
-                said_group = <bytes>(<tuple>known)[1]
+                group_json = <bytes>(<tuple>known)[1]
             key = (
                 <object>PyTuple_GET_ITEM(event, 1), <object>PyTuple_GET_ITEM(event, 2), <object>PyTuple_GET_ITEM(event, 3)
             )
-            said_whom = <bytes>whom.get(key)
-            if said_whom is None:
-                said_whom = whom[key] = describe_whom(*key)
-            reserve(&lines, FRAME_BYTES + PyBytes_GET_SIZE(said_group) + PyBytes_GET_SIZE(said_whom))
+            whom_json = <bytes>whom.get(key)
+            if whom_json is None:
+                whom_json = whom[key] = describe_whom(*key)
+            reserve(&lines, FRAME_BYTES + PyBytes_GET_SIZE(group_json) + PyBytes_GET_SIZE(whom_json))
             at = put_number(lines.bytes + lines.size, <uint64_t>at_ns)
             at = put(at, b"\tnotified\t", 10)
             at = put_number(at, len(firing))
             at = put(at, b"\t", 1)
             at = put_number(at, len(resolved))
             at = put(at, b"\t", 1)
-            at = put(at, PyBytes_AS_STRING(said_group), PyBytes_GET_SIZE(said_group))
+            at = put(at, PyBytes_AS_STRING(group_json), PyBytes_GET_SIZE(group_json))
             at = put(at, b"\t", 1)
-            at = put(at, PyBytes_AS_STRING(said_whom), PyBytes_GET_SIZE(said_whom))
+            at = put(at, PyBytes_AS_STRING(whom_json), PyBytes_GET_SIZE(whom_json))
             at = put(at, b"\n", 1)
             lines.size = at - lines.bytes
             put_hashes(&hashes, firing)

@@ -1,8 +1,8 @@
 from collections.abc import Callable
 
 def json_value(value: object, quote: Callable[[str], bytes]) -> bytes:
-    """JSON without blanks, safe inside HTML, with the members of objects in their order.
+    """Encode a value as compact JSON that is safe inside HTML. The members of objects keep their order.
 
-    ``quote`` writes texts that are no UTF-8. Raises ValueError for a number that JSON does not know, TypeError for what
-    is no JSON at all, and RecursionError for what is nested too deeply.
+    ``quote`` writes texts that are not valid UTF-8. Raises ValueError for NaN and infinity, TypeError for a type that
+    JSON lacks, and RecursionError for a value that is nested too deeply.
     """

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Plain values as JSON, as Go writes it."""
+"""Encodes Python values as JSON, as Go does."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from cpython.unicode cimport PyUnicode_AsUTF8AndSize
@@ -13,7 +13,7 @@ from amfast._ext.alerts.pieces cimport put
 
 
 cdef enum:
-    # Python counts this far up to 3.11. Newer ones let C go on for as long as their own functions would find room.
+    # This is Python's recursion limit up to 3.11. Newer versions let C code recurse as far as their own stack allows.
     DEPTH_MAX = 1000
 
 
@@ -25,15 +25,15 @@ cdef int write_bytes(Text* text, bytes written) except -1:
     return 0
 
 
-cdef int write_text(Text* text, str said, quote) except -1:
+cdef int write_text(Text* text, str source, quote) except -1:
     cdef Py_ssize_t size
     cdef const uint8_t* bytes
     cdef size_t json
     cdef uint8_t* at
     try:
-        bytes = <const uint8_t*>PyUnicode_AsUTF8AndSize(said, &size)
+        bytes = <const uint8_t*>PyUnicode_AsUTF8AndSize(source, &size)
     except UnicodeEncodeError:
-        return write_bytes(text, quote(said))
+        return write_bytes(text, quote(source))
     json = json_size(bytes, size)
     reserve(text, json + 2)
     at = text.bytes + text.size

@@ -1,4 +1,4 @@
-# An alert as a flush saw it, complete in itself whatever becomes of its row, and what a webhook's message says of it.
+# An alert as a flush saw it, independent of later changes to its row, and its JSON in a webhook's message.
 
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport realloc
@@ -8,11 +8,11 @@ from amfast._ext.alerts.pool cimport Pool
 
 cdef struct Seen:
     uint64_t fingerprint
-    uint64_t hash  # of the labels, as the log keeps it
+    uint64_t hash  # of the labels, as the notification log keeps it
     Instant starts
     Instant ends
     Instant updated
-    size_t first  # where its pairs stand: labels, then annotations, each in name order
+    size_t first  # the index of its first pair; labels come before annotations, each in name order
     uint32_t labels_size
     uint32_t notes_size
     uint32_t url  # a pair, NOTHING without one
@@ -21,7 +21,7 @@ cdef struct Seen:
     bint is_restored
 
 cdef struct Text:
-    # JSON that grows.
+    # A growing buffer of JSON.
     uint8_t* bytes
     size_t size, room
 
@@ -39,7 +39,7 @@ cdef inline int reserve(Text* text, size_t more) except -1:
 
 cdef uint64_t hash_of(Pool pool, const uint32_t* labels, uint32_t size) except? 0
 cdef int write_alert(Text* text, Pool pool, Seen* alert, const uint32_t* pairs, Second* second, bint follows) except -1
-cdef int put_text(Text* text, str said) except -1
+cdef int put_text(Text* text, str source) except -1
 cdef bytes object_of(Pool pool, const uint32_t* pairs, uint32_t size)
 cdef uint32_t keep_common(
     Pool pool, uint32_t* common, uint32_t size, const uint32_t* others, uint32_t others_size

@@ -1,7 +1,7 @@
 from collections.abc import Mapping
 
 def json_text(text: str) -> bytes:
-    """A text as JSON, safe inside HTML. Raises UnicodeEncodeError where it is none (lone surrogates)."""
+    """Encode a text as JSON that is safe inside HTML. Raises UnicodeEncodeError for a lone surrogate."""
 
 def json_labels(labels: Mapping[str, str]) -> bytes:
-    """Labels as a JSON object, in their order."""
+    """Encode labels as a JSON object, in their order."""

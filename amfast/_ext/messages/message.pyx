@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""The JSON of which the message of a webhook is made (docs/alertmanager/notify.md, Webhook), out of stored pieces."""
+"""Writes the parts of a webhook's JSON from stored pieces (docs/alertmanager/notify.md, Webhook)."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from cpython.unicode cimport PyUnicode_AsUTF8AndSize
@@ -16,12 +16,12 @@ from amfast._ext.codec.xxh64 cimport xxh64
 
 cdef enum:
     SEPARATOR = 0xFF
-    HASHED_BYTES = 2048  # of label sets for which no memory is asked
+    HASHED_BYTES = 2048  # label sets up to this size are hashed without an allocation
     FRAME_BYTES = 256  # of an alert's JSON, without its times and pairs
 
 
 cdef uint64_t hash_of(Pool pool, const uint32_t* labels, uint32_t size) except? 0:
-    """As ``fingerprint.alert_hash``."""
+    """Return the hash of a label set that ``fingerprint.alert_hash`` returns."""
     cdef uint8_t few[HASHED_BYTES]
     cdef uint8_t* joined = few
     cdef uint8_t* at
@@ -53,7 +53,7 @@ cdef uint64_t hash_of(Pool pool, const uint32_t* labels, uint32_t size) except? 
 
 
 cdef inline size_t size_of(Pool pool, const uint32_t* pairs, uint32_t size) noexcept:
-    """Bytes of the pairs, each with a comma."""
+    """Return the size of the pairs' JSON, with a comma for each."""
     cdef size_t total = size
     cdef uint32_t i
     for i in range(size):
@@ -64,7 +64,7 @@ cdef inline size_t size_of(Pool pool, const uint32_t* pairs, uint32_t size) noex
 cdef int write_alert(
     Text* text, Pool pool, Seen* alert, const uint32_t* pairs, Second* second, bint follows
 ) except -1:
-    """One alert, with a comma if it follows another; while it fires it has no end, which is the zero time."""
+    """Write one alert, after a comma if it follows another. A firing alert gets the zero time as its end."""
     cdef const uint32_t* labels = pairs + alert.first
     cdef const uint32_t* notes = labels + alert.labels_size
     cdef uint32_t size = alert.labels_size + alert.notes_size + (alert.url != NOTHING)
@@ -102,7 +102,7 @@ cdef int write_alert(
 
 
 cdef bytes object_of(Pool pool, const uint32_t* pairs, uint32_t size):
-    """Pairs as a JSON object."""
+    """Return pairs as a JSON object."""
     cdef size_t most = size_of(pool, pairs, size) + 2 + WORD_BYTES
     cdef bytes written = PyBytes_FromStringAndSize(NULL, most)
     cdef uint8_t* start = <uint8_t*>PyBytes_AS_STRING(written)
@@ -113,7 +113,7 @@ cdef bytes object_of(Pool pool, const uint32_t* pairs, uint32_t size):
 cdef uint32_t keep_common(
     Pool pool, uint32_t* common, uint32_t size, const uint32_t* others, uint32_t others_size
 ) noexcept:
-    """Keep the pairs that are among the others, too, where an absent one is as good as an empty one; how many."""
+    """Keep the pairs that are also among the others, and return their number. An absent pair equals an empty one."""
     cdef uint32_t i, j = 0, kept = 0
     cdef Pair* pair
     if size == others_size and memcmp(common, others, size * sizeof(uint32_t)) == 0:
@@ -133,16 +133,16 @@ cdef uint32_t keep_common(
 
 
 cdef inline bint comes_before(Pool pool, Pair* a, Pair* b) noexcept:
-    """By name."""
+    """Compare two pairs by name."""
     cdef Name* x = &pool.names[a.name]
     cdef Name* y = &pool.names[b.name]
     return a.name != b.name and compare_bytes(x.bytes, x.size, y.bytes, y.size) < 0
 
 
-cdef int put_text(Text* text, str said) except -1:
-    """A text with its quotes."""
+cdef int put_text(Text* text, str source) except -1:
+    """Write a text as a JSON string."""
     cdef Py_ssize_t size
-    cdef const uint8_t* start = <const uint8_t*>PyUnicode_AsUTF8AndSize(said, &size)
+    cdef const uint8_t* start = <const uint8_t*>PyUnicode_AsUTF8AndSize(source, &size)
     cdef size_t json = json_size(start, size)
     cdef uint8_t* at
     reserve(text, json + 2)
@@ -156,12 +156,12 @@ cdef int put_text(Text* text, str said) except -1:
 
 cpdef bytes json_text(str text):
     cdef Py_ssize_t size
-    cdef const uint8_t* said = <const uint8_t*>PyUnicode_AsUTF8AndSize(text, &size)
-    cdef size_t json = json_size(said, size)
+    cdef const uint8_t* source = <const uint8_t*>PyUnicode_AsUTF8AndSize(text, &size)
+    cdef size_t json = json_size(source, size)
     cdef bytes written = PyBytes_FromStringAndSize(NULL, json + 2)
     cdef uint8_t* out = <uint8_t*>PyBytes_AS_STRING(written)
     out[0] = c'"'
-    write_json(out + 1, said, size, json)[0] = c'"'
+    write_json(out + 1, source, size, json)[0] = c'"'
     return written
 
 

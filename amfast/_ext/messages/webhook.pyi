@@ -1,8 +1,8 @@
 def webhook_message(
-    written: object, notification: object, receiver: str, told: int, is_firing: bool, version: str
+    written: object, notification: object, receiver: str, included: int, is_firing: bool, version: str
 ) -> bytes:
-    """The object and a newline. ``written`` is the JSON of the alerts that are told (``flush_alerts.AlertsJson``).
+    """Return the message and a newline. ``written`` has the JSON of the included alerts (``flush_alerts.AlertsJson``).
 
-    ``receiver`` is its name as messages have it, and ``told`` how many alerts there was room for. Raises
-    UnicodeEncodeError for a text that is none (lone surrogates).
+    ``receiver`` is the quoted name of the receiver, and ``included`` is the number of alerts that were not truncated.
+    Raises UnicodeEncodeError for a lone surrogate.
     """

@@ -13,9 +13,9 @@ cdef enum:
     NUMBER_BYTES = 32
 
 
-cdef int put_bytes(Text* text, const char* said, size_t size) except -1:
+cdef int put_bytes(Text* text, const char* source, size_t size) except -1:
     reserve(text, size)
-    text.size = put(text.bytes + text.size, said, size) - text.bytes
+    text.size = put(text.bytes + text.size, source, size) - text.bytes
     return 0
 
 
@@ -32,7 +32,7 @@ cdef int put_labels(Text* text, labels) except -1:
     return put_bytes(text, b"}", 1)
 
 
-def webhook_message(written, notification, str receiver, Py_ssize_t told, bint is_firing, str version):
+def webhook_message(written, notification, str receiver, Py_ssize_t included, bint is_firing, str version):
     cdef Text text = Text(NULL, 0, 0)
     cdef bytes alerts = written.alerts
     cdef bytes common_labels = written.common_labels
@@ -63,11 +63,11 @@ def webhook_message(written, notification, str receiver, Py_ssize_t told, bint i
         put_text(&text, version)
         put_bytes(&text, b',"groupKey":', 12)
         put_text(&text, notification.group_key)
-        if told == len(notification.alerts):
+        if included == len(notification.alerts):
             put_bytes(&text, b',"truncatedAlerts":0}\n', 22)
         else:
             put_bytes(&text, left_out, snprintf(
-                left_out, NUMBER_BYTES, b',"truncatedAlerts":%zd}\n', <Py_ssize_t>len(notification.alerts) - told
+                left_out, NUMBER_BYTES, b',"truncatedAlerts":%zd}\n', <Py_ssize_t>len(notification.alerts) - included
             ))
         return PyBytes_FromStringAndSize(<const char*>text.bytes, text.size)
     finally:

@@ -1,5 +1,5 @@
 def query_escaped(text: bytes) -> str:
-    """The bytes as queries and forms have them: a blank is ``+``, all but letters, digits and ``-._~`` a ``%`` code."""
+    """Escape bytes for a query or a form: a blank as ``+``, and all but letters, digits and ``-._~`` as ``%`` codes."""
 
 def quoted_printable(text: bytes) -> bytes:
-    """Text as mails have it (RFC 2045): in lines of ASCII, which end with CR and LF. Those of ``text`` end with LF."""
+    """Encode a text whose lines end with LF as quoted-printable (RFC 2045), whose lines end with CRLF."""

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Texts as they stand in queries, forms and mails."""
+"""Escapes texts for queries, forms and mails."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from cpython.unicode cimport PyUnicode_1BYTE_DATA, PyUnicode_New
@@ -36,10 +36,10 @@ cdef extern from *:
     """
     const uint8_t amf_stays[256]
     bint amf_is_plain(uint8_t byte) nogil
-    Py_ssize_t amf_copy_plain(uint8_t* to, const uint8_t* said, Py_ssize_t most) nogil
+    Py_ssize_t amf_copy_plain(uint8_t* to, const uint8_t* source, Py_ssize_t most) nogil
 
 cdef enum:
-    LINE_BYTES = 76  # of quoted-printable, with the mark of a break that is none
+    LINE_BYTES = 76  # the longest line of quoted-printable, including the mark of a soft break
 
 cdef const char* HEXADECIMAL = "0123456789ABCDEF"
 
@@ -50,24 +50,24 @@ cdef inline uint8_t* put_code(uint8_t* at, uint8_t mark, uint8_t byte) noexcept 
 
 
 def query_escaped(bytes text not None):
-    cdef const uint8_t* said = <const uint8_t*>PyBytes_AS_STRING(text)
+    cdef const uint8_t* source = <const uint8_t*>PyBytes_AS_STRING(text)
     cdef Py_ssize_t size = PyBytes_GET_SIZE(text)
     cdef Py_ssize_t i, room = size
     for i in range(size):
-        room += 2 * (not amf_stays[said[i]])
+        room += 2 * (not amf_stays[source[i]])
     cdef str written = PyUnicode_New(room, 127)
     cdef uint8_t* at = <uint8_t*>PyUnicode_1BYTE_DATA(written)
     for i in range(size):
-        if not amf_stays[said[i]]:
-            at = put_code(at, c"%", said[i])
+        if not amf_stays[source[i]]:
+            at = put_code(at, c"%", source[i])
             continue
-        at[0] = c"+" if said[i] == c" " else said[i]
+        at[0] = c"+" if source[i] == c" " else source[i]
         at += 1
     return written
 
 
 def quoted_printable(bytes text not None):
-    cdef const uint8_t* said = <const uint8_t*>PyBytes_AS_STRING(text)
+    cdef const uint8_t* source = <const uint8_t*>PyBytes_AS_STRING(text)
     cdef Py_ssize_t i = 0, stop, run, size = PyBytes_GET_SIZE(text)
     cdef bytes written = PyBytes_FromStringAndSize(NULL, 3 * size + 3 * (3 * size // (LINE_BYTES - 4) + 1))
     cdef uint8_t* start = <uint8_t*>PyBytes_AS_STRING(written)
@@ -76,13 +76,13 @@ def quoted_printable(bytes text not None):
     cdef uint8_t byte
     cdef bint ends
     while i < size:
-        if line or said[i] != c".":  # what stays as it is, as most does
+        if line or source[i] != c".":  # most bytes need no escape
             stop = min(i + LINE_BYTES - 1 - line, size - 1)
-            run = amf_copy_plain(at, said + i, stop - i)
+            run = amf_copy_plain(at, source + i, stop - i)
             at += run
             i += run
             line += run
-        byte = said[i]
+        byte = source[i]
         i += 1
         if byte == c"\n":
             if at > start and ((at - 1)[0] == c" " or (at - 1)[0] == c"\t"):
@@ -91,10 +91,10 @@ def quoted_printable(bytes text not None):
             at += 2
             line = 0
             continue
-        ends = i == size or said[i] == c"\n"  # the line or the text
+        ends = i == size or source[i] == c"\n"  # at the end of the line or of the text
         if (
             not amf_is_plain(byte) or (i == size and (byte == c" " or byte == c"\t"))
-            or (byte == c"." and line == 0 and (ends or said[i] == 0))
+            or (byte == c"." and line == 0 and (ends or source[i] == 0))
         ):
             if line + 3 >= LINE_BYTES:
                 at[0], at[1], at[2] = c"=", c"\r", c"\n"

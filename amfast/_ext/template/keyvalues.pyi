@@ -10,13 +10,13 @@ class Pair:
     def __init__(self, name: str, value: str) -> None: ...
 
 def sorted_names(labels: Mapping[str, str]) -> list[str]:
-    """The names in order, ``alertname`` before all others."""
+    """Return the names in order, with ``alertname`` before all others."""
 
 def sorted_pairs(labels: Mapping[str, str]) -> list[Pair]:
-    """The same with the values."""
+    """Return the pairs in the order of their names, with ``alertname`` first."""
 
 def sorted_values(labels: Mapping[str, str]) -> list[str]:
-    """The values alone."""
+    """Return the values in the order of their names, with that of ``alertname`` first."""
 
 def with_status(alerts: Iterable[Any], status: str) -> list[Any]:
-    """Those of the alerts that have the status."""
+    """Return the alerts that have the status."""

@@ -4,50 +4,50 @@ from typing import Any, TypeAlias, final
 from typing_extensions import disjoint_base
 
 _Outer: TypeAlias = tuple[list[str], int, int, int]
-"""What is known of a rendering that waits for another."""
+"""The saved state of a rendering that waits for a nested one."""
 
 @disjoint_base
 class RenderBudget:
-    """What a rendering may still cost; a step is about a tenth of a microsecond."""
+    """The remaining budget of a rendering, in steps of about a tenth of a microsecond."""
 
     left: int
-    """Until somebody has to look."""
+    """The steps until the next check of the limits."""
     rest: int
-    """Steps that there are after ``left``."""
+    """The steps that remain after ``left``."""
     depth: int
     """The depth of nested templates."""
     output: list[str] | None
-    """What the rendering has put out; None while there is none."""
+    """The output of the rendering, or None outside of a rendering."""
     counted: int
-    """Its parts whose characters are in ``size``."""
+    """The number of parts of the output whose characters are counted in ``size``."""
     size: int
     varied: int
-    """Grows when a template has asked for something that is not the same each time, such as the time."""
+    """This number grows when a template uses a value that is not the same each time, such as the current time."""
 
     def __init__(self, most: int, between: int) -> None:
-        """``most`` is what one rendering may take, ``between`` the steps between two looks."""
+        """``most`` is the budget of one rendering, and ``between`` is the number of steps between two checks."""
 
     def enter(self, output: list[str]) -> _Outer | None:
-        """Begin a rendering, which shares its steps with the one that asks for it, if there is any."""
+        """Begin a rendering. A nested one shares the budget of the rendering that started it."""
 
     def leave(self, outer: _Outer | None) -> None:
-        """End a rendering; ``outer`` is what ``enter`` gave."""
+        """End a rendering. ``outer`` is what ``enter`` returned."""
 
 @final
 class Run:
-    """One rendering: where the text goes, what it is of, and what ``template`` finds."""
+    """One rendering: its output, its data, and the definitions that ``template`` can call."""
 
     definitions: Mapping[str, Any]
     dot: Any
     mark: object
-    """Other renderings with the same one are of the same data; None makes one of its own."""
+    """Renderings with the same mark have the same data. None gives the run a mark of its own."""
     output: list[str]
 
     def __init__(self, definitions: Mapping[str, Any], dot: object, mark: object) -> None: ...
 
 @final
 class Call:
-    """A function as one place of a template calls it, which takes steps by what it is given and gives."""
+    """One call site of a function in a template, which charges steps by the size of arguments and result."""
 
     def __init__(
         self,
@@ -59,20 +59,20 @@ class Call:
         rate: int,
         shows: bool,
     ) -> None:
-        """``cost`` is what one call takes at least, ``rate`` what 16 characters of its arguments do.
+        """``cost`` is the least that a call costs, and ``rate`` is the cost of 16 characters of its arguments.
 
-        ``look`` is called when no steps are left, ``failure`` says what to raise for what the function raises.
-        ``shows``: the result may be the text of a list, a map or a struct.
+        ``look`` is called when no steps are left. ``failure`` converts the function's exceptions. ``shows`` means that
+        the result may be the text of a list, a map or a struct.
         """
 
     def __call__(self, *arguments: Any) -> Any: ...  # noqa: ANN401 - whatever the function takes and gives
 
 @final
 class Entry:
-    """A template as one place of another one runs it.
+    """One call site of a template in another template.
 
-    What it says of the dot of the whole rendering is kept with the definition, and said again while the ``mark`` of the
-    run is the same.
+    Its output for the dot of the whole rendering is cached with the definition, and reused while the run's ``mark``
+    stays the same.
     """
 
     def __init__(
@@ -84,9 +84,9 @@ class Entry:
         too_deep: Callable[[], object],
         depth_max: int,
     ) -> None:
-        """``missing`` and ``too_deep`` raise what is to be raised then; ``look`` is as for a call."""
+        """``missing`` and ``too_deep`` raise the errors for those cases. ``look`` is called when no steps are left."""
 
     def check(self, run: Run) -> Any:  # noqa: ANN401 - both are the templates' own
-        """The definition, which must be there and may still be entered."""
+        """Return the definition. Raises if it is missing or the nesting is too deep."""
 
     def __call__(self, run: Run, dot: Any) -> None: ...  # noqa: ANN401 - both are the templates' own

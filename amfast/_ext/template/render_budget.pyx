@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""What the calls that a template makes cost, counted as they are made."""
+"""Counts the cost of a template's calls as they are made."""
 
 cimport cython
 
@@ -7,11 +7,11 @@ cdef enum:
     CHARACTERS_PER_STEP = 16
     ENTRY = 60  # steps
     KEPT_MAX = 10_000  # characters
-    STEPS_PER_PART = 8  # for each character that is shown of a list, map or struct: every part of it is looked at
+    STEPS_PER_PART = 8  # for each printed character of a list, map or struct, because every part of it is visited
 
 
 cdef inline long long weight_of(value):
-    """Steps that it costs to go through a text or a list once."""
+    """Return the steps that one pass over a text or a list costs."""
     cdef Py_ssize_t size
     cdef long long weight
     if type(value) is str:

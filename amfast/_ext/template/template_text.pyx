@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""What templates do most with texts: escape them for HTML, and join them."""
+"""The most frequent text operations of templates: escaping for HTML, and joining."""
 
 cimport cython
 from cpython.unicode cimport PyUnicode_1BYTE_DATA, PyUnicode_Join
@@ -36,12 +36,12 @@ cdef extern from *:
 
 cdef str as_html(str text):
     cdef int kind = PyUnicode_KIND(text)
-    cdef void* said = PyUnicode_DATA(text)
+    cdef void* source = PyUnicode_DATA(text)
     cdef Py_ssize_t i, at = 0, size = len(text), more = 0
     cdef Py_UCS4 char
     cdef uint8_t longer
     for i in range(size):
-        char = PyUnicode_READ(kind, said, i)
+        char = PyUnicode_READ(kind, source, i)
         if char < 64:
             longer = amf_html_more[char]
             if longer == 255:
@@ -53,7 +53,7 @@ cdef str as_html(str text):
     cdef void* to = PyUnicode_DATA(written)
     cdef const char* code
     for i in range(size):
-        char = PyUnicode_READ(kind, said, i)
+        char = PyUnicode_READ(kind, source, i)
         if char >= 64 or not amf_html_more[char]:
             PyUnicode_WRITE(kind, to, at, char)
             at += 1
@@ -67,19 +67,19 @@ cdef str as_html(str text):
 
 
 cdef str as_url(str text):
-    """The text if it stays as it is."""
+    """Return the text if it needs no escaping as a URL."""
     if not PyUnicode_IS_ASCII(text):
         return None
-    cdef const uint8_t* said = <const uint8_t*>PyUnicode_1BYTE_DATA(text)
+    cdef const uint8_t* source = <const uint8_t*>PyUnicode_1BYTE_DATA(text)
     cdef Py_ssize_t i
     for i in range(len(text)):
-        if not amf_in_url[said[i]]:
+        if not amf_in_url[source[i]]:
             return None
     return text
 
 
 cdef str as_start_of_url(str text):
-    """The text if it begins as nearly all URLs do, which run nothing."""
+    """Return the text if it begins with a usual scheme, which cannot run a script."""
     return text if text.startswith("http://") or text.startswith("https://") else None
 
 
