@@ -5,21 +5,10 @@ from __future__ import annotations
 import asyncio
 import math
 from types import TracebackType
-from typing import Final, Protocol
+from typing import Final
 
 _RESOLUTION_S: Final = 0.01
 """Limits that expire within this time of one another are handled together."""
-
-
-class Limited(Protocol):
-    """An operation with a deadline."""
-
-    end_s: float
-    is_over: bool
-    """Whether it was interrupted."""
-
-    def interrupt(self) -> None:
-        """End the operation, because its deadline has passed."""
 
 
 class Timeouts:
@@ -29,10 +18,11 @@ class Timeouts:
     """
 
     def __init__(self) -> None:
-        self.under_way: dict[Limited, None] = {}
-        self._timer: asyncio.TimerHandle | None = None
+        self.under_way: dict[Timeout, None] = {}
+        """The limits whose blocks are running and that have not expired."""
         self.due_s = math.inf
         """The time at which the timer fires."""
+        self._timer: asyncio.TimerHandle | None = None
 
     def close(self) -> None:
         """Cancel the timer."""
@@ -41,13 +31,8 @@ class Timeouts:
             self._timer = None
             self.due_s = math.inf
 
-    def begin(self, limited: Limited) -> None:
-        """Interrupt an operation at its deadline, unless it has been removed from ``under_way`` by then."""
-        self.under_way[limited] = None
-        if limited.end_s < self.due_s:
-            self._set_timer(limited.end_s)
-
-    def _set_timer(self, due_s: float) -> None:
+    def set_timer(self, due_s: float) -> None:
+        """Move the timer to a time of the event loop."""
         self.close()
         self._timer = asyncio.get_running_loop().call_at(due_s, self._expire)
         self.due_s = due_s
@@ -55,40 +40,35 @@ class Timeouts:
     def _expire(self) -> None:
         self.close()
         now_s = asyncio.get_running_loop().time()
-        for limit in self.under_way:
-            if limit.end_s <= now_s:
-                limit.interrupt()
-        next_s = min((limit.end_s for limit in self.under_way if not limit.is_over), default=math.inf)
-        if next_s < math.inf:
-            self._set_timer(max(next_s, now_s + _RESOLUTION_S))
+        for limit in [limit for limit in self.under_way if limit.end_s <= now_s]:
+            del self.under_way[limit]
+            limit.task.cancel()
+        if self.under_way:
+            self.set_timer(max(min(limit.end_s for limit in self.under_way), now_s + _RESOLUTION_S))
 
 
 class Timeout:
     """A context manager that cancels its block after ``seconds`` and raises TimeoutError."""
 
-    __slots__ = ("_before", "_limits", "_task", "end_s", "is_over")
+    __slots__ = ("_cancelling", "_timeouts", "end_s", "task")
 
-    def __init__(self, limits: Timeouts, seconds: float) -> None:
+    def __init__(self, timeouts: Timeouts, seconds: float) -> None:
         task = asyncio.current_task()
         assert task is not None  # noqa: S101 - only a task can await
-        self._limits = limits
-        self._task = task
-        self._before = task.cancelling()
+        self.task = task
         self.end_s = task.get_loop().time() + seconds
-        self.is_over = False
+        self._timeouts = timeouts
+        self._cancelling = task.cancelling()
 
     def __enter__(self) -> None:
-        self._limits.begin(self)
+        self._timeouts.under_way[self] = None
+        if self.end_s < self._timeouts.due_s:
+            self._timeouts.set_timer(self.end_s)
 
     def __exit__(
         self, kind: type[BaseException] | None, _error: BaseException | None, _trace: TracebackType | None
     ) -> None:
-        del self._limits.under_way[self]
-        if self.is_over and self._task.uncancel() <= self._before and kind is asyncio.CancelledError:
+        if self in self._timeouts.under_way:
+            del self._timeouts.under_way[self]
+        elif self.task.uncancel() <= self._cancelling and kind is asyncio.CancelledError:
             raise TimeoutError
-
-    def interrupt(self) -> None:
-        """Cancel the task, because its deadline has passed."""
-        if not self.is_over:
-            self.is_over = True
-            self._task.cancel()
