@@ -190,7 +190,7 @@ def test_a_snapshot_gives_no_alerts_before_all_are_read_and_no_more_than_was_ask
         snapshot.alerts()
     assert snapshot.read(1, with_texts=False)
     for ask in (list, lambda it: it.firing, lambda it: it.json(), lambda it: it.received_since(0, ())):
-        with pytest.raises(ValueError, match="with_texts"):
+        with pytest.raises(ValueError, match="no texts"):
             ask(snapshot.alerts())
 
 
