@@ -18,7 +18,6 @@ from amfast.config.types import Route as RouteConfig
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.regex import Pattern
-from amfast.matching.regex_threads import STEPS_MAX
 from amfast.model.labels import Labels, make_labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import Time
@@ -206,4 +205,4 @@ def test_one_of_many_names_is_searched_for_in_a_mebibyte(benchmark: BenchmarkFix
     rng = random.Random(1)
     hosts, message = words(rng, names), " ".join(rng.choices(words(rng, 5000), k=(1 << 20) // 9))
     pattern = Pattern(f"(?i).*({'|'.join(hosts)}):[0-9]+.*")
-    assert benchmark(pattern.apart, f"{message} {hosts[-1]}:9100", STEPS_MAX)
+    assert benchmark(pattern.matches, f"{message} {hosts[-1]}:9100")

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Generator, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass, field
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import Final, TypeVar, cast
 
 from amfast._ext.alerts.table_version import firing_checksum
@@ -13,19 +13,20 @@ from amfast._ext.containers.large import large_list
 from amfast._ext.listing.alert_states import AlertStates, Passing
 from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.text_search import TextSearch
-from amfast._ext.matching.pair_cache import Condition
+from amfast._ext.matching.pair_cache import Condition, UndecidedError
 from amfast.alerts.store import AlertStore
 from amfast.daemon.alert_counts import count_by_silence, count_labels
 from amfast.daemon.group_summary import rank_of, summarize
+from amfast.daemon.list_searches import EQUALITIES, ListSearches, condition_of
 from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
-from amfast.matching.matcher import Matcher, MatchType
-from amfast.matching.regex_threads import LongSearchError
+from amfast.matching.search_thread import SearchThread
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, batches, completed, in_steps
+from amfast.web.message import Part
 from amfast.web.ports import AlertFilter, LabelsAsked, Page
 
 T = TypeVar("T")
@@ -41,10 +42,9 @@ A thousand open pages ask all the time, also without a change.
 MINUTE_NS: Final = 60_000_000_000
 HASH_MAX: Final = (1 << 64) - 1
 NO_LABELS: Final = b'{"names":[],"labels":[]}\n'
-_EQUALITIES = (MatchType.EQUAL, MatchType.NOT_EQUAL)
 
-Counted = dict[tuple[str, ...], tuple[int, int]]
-"""The numbers of active and suppressed alerts, by the values of the metric's further labels."""
+Counted = dict[tuple[str, ...], tuple[int, ...]]
+"""The numbers of active, suppressed and unprocessed alerts, by the values of the metric's further labels."""
 
 
 @dataclass(slots=True)
@@ -61,6 +61,16 @@ class _Summary:
     at_us: int = 0
     answer: bytes = b""
     passing: Passing = field(default_factory=Passing)
+
+
+@dataclass(frozen=True, slots=True)
+class _Query:
+    """What one request asks for. It keeps the results of its searches when its listing begins again."""
+
+    wanted: AlertFilter
+    conditions: list[Condition]
+    searches: ListSearches | None
+    """Without it, listings block for as long as their searches take."""
 
 
 class AlertQueries:
@@ -80,7 +90,7 @@ class AlertQueries:
         self._store = store
         self._clock = clock
         self.mutes = mutes
-        self._condition = lru_cache(CONDITIONS_REMEMBERED)(_condition)
+        self._condition = lru_cache(CONDITIONS_REMEMBERED)(partial(condition_of, SearchThread(clock)))
         self._word = lru_cache(CONDITIONS_REMEMBERED)(TextSearch)
         self.dispatcher: Dispatcher | None = None
         self._keys_in_metrics = keys_in_metrics
@@ -105,20 +115,23 @@ class AlertQueries:
         while self.dispatcher is not None and not self.dispatcher.loaded.is_set():
             await self.dispatcher.loaded.wait()
 
-    def alerts(self, wanted: AlertFilter) -> Iterator[bytes]:
+    def alerts(self, wanted: AlertFilter) -> Iterator[Part]:
         """The list of all stored alerts.
 
         Their receivers are those of the routes that match, in the order of the routes.
         """
-        listing = self._listing(wanted)
-        return _portions(listing, listing.alerts)
+        query = self._query(wanted)
+        listing = self._listing(query)
+        return _portions(query, listing, listing.alerts)
 
-    def groups(self, wanted: AlertFilter) -> Iterator[bytes]:
+    def groups(self, wanted: AlertFilter) -> Iterator[Part]:
         """The list of groups with their alerts."""
-        return self._unless_reloaded(self._in_groups(self._listing(wanted), wanted))
+        query = self._query(wanted)
+        return self._unless_reloaded(self._in_groups(self._listing(query), query))
 
-    def _in_groups(self, listing: Listing, wanted: AlertFilter) -> Iterator[bytes]:
+    def _in_groups(self, listing: Listing, query: _Query) -> Iterator[Part]:
         """Write the list of all groups, or of the one that is wanted, a portion at a time."""
+        wanted = query.wanted
         if wanted.group_id:
             found = yield from self._find(wanted.group_id)
             members = [found.members] if found else []
@@ -133,7 +146,7 @@ class AlertQueries:
                     yield b""
                 members += [group for group in some if not group.muted_by]
         listing.set_groups(members)
-        yield from _portions(listing, listing.in_groups)
+        yield from _portions(query, listing, listing.in_groups)
 
     def _find(self, group_id: str) -> Generator[bytes, None, Group | None]:
         """Return the group with an id. The generator yields an empty portion after each step."""
@@ -146,10 +159,10 @@ class AlertQueries:
 
     async def tag(self, wanted: AlertFilter, *, in_groups: bool) -> str:
         """A text that changes whenever the list of alerts, or of groups, would."""
-        tag = await self._worked_out(lambda: self._tag(wanted, in_groups=in_groups))
+        tag = await self._worked_out(wanted, partial(self._tag, in_groups=in_groups))
         return tag.decode()
 
-    def _tag(self, wanted: AlertFilter, *, in_groups: bool) -> Generator[None, None, bytes]:
+    def _tag(self, query: _Query, *, in_groups: bool) -> Generator[Part, None, bytes]:
         """Go through the list without writing it, which takes a quarter of the time.
 
         The text also changes with the silences, rules and routes in force. Otherwise something could be muted and
@@ -164,10 +177,9 @@ class AlertQueries:
             self._store.places.epoch,
             self._clock.now_ns() // MINUTE_NS if in_groups else 0,
         )
-        listing = self._listing(wanted)
+        listing = self._listing(query)
         listing.is_tagging = True
-        for _ in self._in_groups(listing, wanted) if in_groups else _portions(listing, listing.alerts):
-            yield
+        yield from self._in_groups(listing, query) if in_groups else _portions(query, listing, listing.alerts)
         return f"{listing.tag:x}.{hash(before) & HASH_MAX:x}".encode()
 
     def alerts_state(self) -> object:
@@ -239,16 +251,17 @@ class AlertQueries:
     ) -> bytes:
         """Compute one summary at a time, because each takes memory in proportion to all alerts."""
         async with self._summing:
-            return await self._worked_out(lambda: self._summary_steps(wanted, page, passing, state))
+            return await self._worked_out(wanted, partial(self._summary_steps, page, passing, state))
 
     def _summary_steps(
-        self, wanted: AlertFilter, page: Page, passing: Passing | None, state: object
+        self, page: Page, passing: Passing | None, state: object, query: _Query
     ) -> Generator[object, None, bytes]:
         """Compute a summary. The states of all alerts are refreshed first, unless they are still valid."""
+        wanted = query.wanted
         now_us, states_of = self._clock.monotonic_us(), (self.dispatcher, state)
         if state is None or self._states_of != states_of or now_us - self._states_at_us >= SUMMARY_KEPT_US:
             self._states_of = None
-            listing = self._listing(AlertFilter())
+            listing = self._listing(_Query(AlertFilter(), [], query.searches))
             while not self._alert_states.look(listing):
                 yield None
             self._states_of, self._states_at_us = states_of, now_us
@@ -256,40 +269,48 @@ class AlertQueries:
         if wanted.group_id:
             found = yield from self._find(wanted.group_id)
             groups = [found] if found else []
-        return (
-            yield from summarize(self._listing(wanted), self._alert_states, groups, wanted, page, passing)
-        )
+        return (yield from summarize(self._listing(query), self._alert_states, groups, wanted, page, passing))
 
     async def labels(self, wanted: AlertFilter, asked: LabelsAsked) -> bytes:
         """Count the labels of alerts, for suggestions."""
-        return await self._worked_out(lambda: self._label_steps(wanted, asked))
+        return await self._worked_out(wanted, partial(self._label_steps, asked))
 
-    def _label_steps(self, wanted: AlertFilter, asked: LabelsAsked) -> Generator[object, None, bytes]:
+    def _label_steps(self, asked: LabelsAsked, query: _Query) -> Generator[object, None, bytes]:
+        wanted = query.wanted
         if not wanted.group_id:
-            return (yield from count_labels(self._listing(wanted), asked))
+            return (yield from count_labels(self._listing(query), asked))
         group = yield from self._find(wanted.group_id)
         if group is None:
             return NO_LABELS
-        return (yield from count_labels(self._listing(wanted), asked, group.members))
+        return (yield from count_labels(self._listing(query), asked, group.members))
 
     async def silenced(self, wanted: AlertFilter) -> bytes:
         """Return as JSON how many of the wanted alerts each silence matches."""
-        return await self._worked_out(lambda: count_by_silence(self._listing(wanted)))
+        return await self._worked_out(wanted, lambda query: count_by_silence(self._listing(query)))
 
-    async def _worked_out(self, begin: Callable[[], Generator[object, None, bytes]]) -> bytes:
-        """Run the steps with pauses, and start again if a reload replaces the groups meanwhile."""
+    async def _worked_out(
+        self, wanted: AlertFilter, begin: Callable[[_Query], Generator[object, None, T]]
+    ) -> T:
+        """Run the steps of a query. They begin again after a reload, and after a search for a filter."""
+        query = self._query(wanted)
         while True:
             await self.wait_loaded()
             dispatcher = self.dispatcher
-            steps = begin()
+            steps = begin(query)
             while self.dispatcher is dispatcher:
                 try:
-                    next(steps)
+                    step = next(steps)
                 except StopIteration as end:
-                    return bytes(end.value)
-                await self._clock.pause()
+                    return cast("T", end.value)
+                except UndecidedError as error:
+                    await _search_for(error)()
+                    break
+                await (step() if callable(step) else self._between_steps(query))
 
-    def _unless_reloaded(self, portions: Iterator[bytes]) -> Iterator[bytes]:
+    def _between_steps(self, query: _Query) -> Awaitable[None]:
+        return (_pending(query) or self._clock.pause)()
+
+    def _unless_reloaded(self, portions: Iterator[Part]) -> Iterator[Part]:
         """End the list with an error when a reload replaces the groups, so that a part does not look like the whole."""
         dispatcher = self.dispatcher
         for portion in portions:
@@ -299,14 +320,15 @@ class AlertQueries:
 
     async def count(self) -> None:
         """Count the alerts for the next :meth:`metrics`, with pauses."""
-        self._counted = await in_steps(self._count(), self._clock.pause)
+        query = self._query(AlertFilter())
+        self._counted = await in_steps(self._count(query), partial(self._between_steps, query))
 
-    def _count(self) -> Generator[None, None, Counted]:
+    def _count(self, query: _Query) -> Generator[None, None, Counted]:
         """Count active and suppressed alerts, in all or for each group.
 
         An alert in several groups counts once in all.
         """
-        listing = self._listing(AlertFilter())
+        listing = self._listing(query)
         if not self._keys_in_metrics:
             while (total := listing.count()) is None:
                 yield
@@ -316,8 +338,8 @@ class AlertQueries:
         for number, (key, members) in enumerate(groups, 1):
             while (found := listing.count_in(members)) is None:
                 yield
-            before = counted.get((key,), (0, 0))  # Groups on routes with the same matchers share a key.
-            counted[key,] = (before[0] + found[0], before[1] + found[1])
+            before = counted.get((key,), (0, 0, 0))  # Groups on routes with the same matchers share a key.
+            counted[key,] = tuple(map(sum, zip(before, found, strict=True)))
             if number % STEP_ITEMS == 0:
                 yield
         return counted
@@ -326,27 +348,32 @@ class AlertQueries:
         """The numbers of alerts by state."""
         counted, self._counted = self._counted, None
         if counted is None:
-            counted = completed(self._count())
+            counted = completed(self._count(_Query(AlertFilter(), [], None)))
         samples = (  # This is a generator, as each of many groups may have three samples.
             ((state, *key), count)
-            for key, (active, suppressed) in counted.items()
-            for state, count in (("active", active), ("suppressed", suppressed), ("unprocessed", 0))
+            for key, counts in counted.items()
+            for state, count in zip(("active", "suppressed", "unprocessed"), counts, strict=True)
         )
         yield Family(
             "alertmanager_alerts",
             "gauge",
-            "Alerts that have not ended, by state. unprocessed is always 0: the state is worked out when asked for.",
+            "Alerts that have not ended, by state. An alert is unprocessed while a long search for what mutes it runs.",
             samples,
             ("state", "group_key") if self._keys_in_metrics else ("state",),
         )
 
-    def _listing(self, wanted: AlertFilter) -> Listing:
-        # Equalities come first because they cost least, and other matchers see only what is left.
-        matchers = sorted(wanted.matchers, key=lambda matcher: matcher.type not in _EQUALITIES)
+    def _query(self, wanted: AlertFilter) -> _Query:
+        # Equalities come first: they cost least, and other matchers see only what is left.
+        matchers = sorted(wanted.matchers, key=lambda matcher: matcher.type not in EQUALITIES)
+        return _Query(wanted, list(map(self._condition, matchers)), ListSearches(self.mutes, self._clock))
+
+    def _listing(self, query: _Query) -> Listing:
+        wanted = query.wanted
         return Listing(
             self._store.places,
             self.mutes,
-            [self._condition(matcher) for matcher in matchers],
+            query.conditions,
+            searches=query.searches,
             active=wanted.active,
             silenced=wanted.silenced,
             inhibited=wanted.inhibited,
@@ -356,16 +383,14 @@ class AlertQueries:
         )
 
 
-def _condition(matcher: Matcher) -> Condition:
-    name = matcher.name
-    return Condition(
-        name,
-        matcher.value if matcher.type in _EQUALITIES else None,
-        # An alert that has the label at all fulfils ``name!=""``.
-        matcher.type is MatchType.EQUAL,
-        matcher.matches_filter({}),
-        matcher.matches if matcher.value else lambda value: matcher.matches_filter({name: value}),
-    )
+def _pending(query: _Query) -> Callable[[], Awaitable[None]] | None:
+    """The search for what mutes an alert that has to be awaited before the next step, if any."""
+    return None if query.searches is None else query.searches.take_pending()
+
+
+def _search_for(error: UndecidedError) -> Callable[[], Awaitable[None]]:
+    test, value = error.args
+    return partial(test.search, value)
 
 
 def _without_text(work: Generator[None, None, T]) -> Generator[bytes, None, T]:
@@ -378,14 +403,13 @@ def _without_text(work: Generator[None, None, T]) -> Generator[bytes, None, T]:
         yield b""
 
 
-def _portions(listing: Listing, portion: Callable[[], bytes]) -> Iterator[bytes]:
+def _portions(query: _Query, listing: Listing, portion: Callable[[], bytes]) -> Iterator[Part]:
     while not listing.is_done:
         try:
-            made = portion()
-        except LongSearchError:
-            if not listing.is_looking:
-                raise AmfastError(
-                    "an alert came of which it takes long to find out if it is listed"
-                ) from None
-            made = b""
+            made: Part = portion()
+        except UndecidedError as error:
+            made = _search_for(error)
+        pending = _pending(query)
         yield made
+        if pending is not None:
+            yield pending

@@ -39,6 +39,7 @@ from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
 from amfast.history.history import History
 from amfast.matching.matcher import Matcher
+from amfast.matching.search_thread import SearchThread
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Measured, single
@@ -129,6 +130,7 @@ class App:
         self._muted_by = LastMutes(), LastMutes()
         """What inhibition and silences have muted, as far as the history knows."""
         self._store.report_freed(self._forget_alerts)
+        self._explain_thread = SearchThread(clock)
         self._origins = AllowedOrigins(options.web_cors_origin)
         self._web_settings = parts.web_settings(options)
         self._server = parts.web_server(self._web_settings, self._answer, clock, rng)
@@ -238,6 +240,7 @@ class App:
             intervals=() if self._coordinator is None else self._coordinator.config.intervals,
             peer=self._peer,
             wait_s=self._cluster_wait_s(),
+            thread=self._explain_thread,
         )
         return await explainer.answer(its_parts, matchers, limit)
 

@@ -20,7 +20,6 @@ from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.dispatch.route import Route, build_routes
-from amfast.matching.work_queue import WorkQueue
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
@@ -40,6 +39,7 @@ from amfast.receivers.template_warnings import typos
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread, in_steps
 from amfast.runtime.tasks import Tasks
+from amfast.runtime.work_queue import WorkQueue
 from amfast.template import data as seen
 from amfast.template.rendering import Renderer, brief
 

@@ -1,17 +1,17 @@
-"""Tells lists of alerts what mutes each, and the table of alerts which label pairs matter for that."""
+"""Finds what mutes each alert of a list, and marks in the table of alerts the label pairs that matter for that."""
 
 from __future__ import annotations
 
 import string
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import lru_cache, partial
 from typing import Any, Final
 
 from amfast._ext.alerts.table import ALL_MARKS, SILENCE_ANCHOR, SOURCE_ANCHOR, TARGET_ANCHOR, Table
 from amfast._ext.listing.listing import ask_rules_again
 from amfast._ext.matching.pair_cache import CandidatePairs, Prefilter
-from amfast.matching.matcher_index import MatcherIndex, Pair
-from amfast.matching.regex_threads import LongSearchError, UnfinishedError, searches
+from amfast.matching.budget import Budget
+from amfast.matching.matcher_index import MatcherIndex, Pair, may_match
 from amfast.model.json_text import encode_for_html, receivers_json
 from amfast.model.labels import Labels
 from amfast.mute.inhibition import Inhibitor
@@ -20,11 +20,7 @@ from amfast.runtime.clock import Clock
 
 STATUSES_REMEMBERED: Final = 4096
 """How many statuses of alerts are kept as JSON. Each takes some hundred bytes."""
-WAIT_US: Final = 1_000_000
-"""For which lists wait for searches in large labels. Then an alert counts as not muted until they are over."""
-PAUSE_US: Final = 100_000
-"""After so long without such a wait, the next one is that of another list."""
-_PLAIN: Final = (string.ascii_letters + string.digits + "-").encode()
+_UNESCAPED: Final = (string.ascii_letters + string.digits + "-").encode()
 
 
 class Mutes:
@@ -36,7 +32,7 @@ class Mutes:
 
     def __init__(self, table: Table, silences: Silences, clock: Clock) -> None:
         self._table = table
-        self._silences = silences
+        self.silences = silences
         self._clock = clock
         self.inhibitor = Inhibitor((), clock)
         self._watched_for = self.inhibitor
@@ -49,9 +45,6 @@ class Mutes:
         """How many changes of what the silences need the table knows of."""
         self._rules_seen: tuple[Inhibitor, int] = (self.inhibitor, -1)
         self._rules_version = 0
-        self._is_unsure = False
-        """Whether an alert counts as not inhibited because it takes long to find out."""
-        self._waited_us = self._waits_until_us = -PAUSE_US
         self._watched: dict[int, set[Pair]] = {}
         self._answers: dict[int, tuple[str]] = {}
         """The status of inhibited alerts, by the alert that inhibits them."""
@@ -60,35 +53,38 @@ class Mutes:
     @property
     def silences_version(self) -> int:
         """Changes when a silence came, went or changed."""
-        version = self._silences.version + 1
+        version = self.silences.version + 1
         if version != self._silences_seen:
             self._silences_seen = version
-            index, known = self._silences.index, self._silences_everywhere
-            news = index.changed_since(self._silences_index_seen)
-            if news is None:
+            index, known = self.silences.index, self._silences_everywhere
+            changes = index.changed_since(self._silences_index_seen)
+            if changes is None:
                 self._watch(SILENCE_ANCHOR, index)
             else:
-                self._watch_more(SILENCE_ANCHOR, *news)
+                self._watch_more(SILENCE_ANCHOR, *changes)
+            came = [] if changes is None else changes[0]
+            tests: list[tuple[str, Callable[[str], bool]]] = [
+                (name, partial(may_match, one)) for name, one in came if not isinstance(one, str)
+            ]
             if (
                 index.tries_always
                 or not index.patterns
-                or not isinstance(known, CandidatePairs)
-                or news is None
-                or not known.add([(name, one.may_match) for name, one in news[0] if not isinstance(one, str)])
+                or changes is None
+                or not (isinstance(known, CandidatePairs) and known.add(tests))
             ):
                 self._silences_everywhere = found = _unmarked(index)
-                self._table.silences_want = found if isinstance(found, CandidatePairs) else None
+                self._table.silence_pairs = found if isinstance(found, CandidatePairs) else None
             self._silences_index_seen = index.changes
         return version
 
     @property
     def silences_everywhere(self) -> bool | CandidatePairs:
-        """Whether a silence may match any alert, or any with a wanted pair. Otherwise only those with a marked pair."""
+        """Whether a silence may match any alert, or any with a candidate pair, beside those with a marked pair."""
         return self._silences_everywhere
 
     def silences_steady_until_ns(self) -> int:
         """When the next silence begins or ends by itself."""
-        return self._silences.steady_until_ns()
+        return self.silences.steady_until_ns()
 
     def silence_marks(self) -> int:
         """The marks of which an alert has one if a silence may mute it now."""
@@ -101,36 +97,23 @@ class Mutes:
         everything = self._rules_everywhere is True or inhibitor is not self._watched_for
         return ALL_MARKS if everything else TARGET_ANCHOR
 
-    def matching(self, labels: Labels, key: int) -> tuple[str, ...] | None:
-        """The silences that match; None if this turn of the event loop is too short to find out: ask again then."""
-        unanswered = searches.unanswered
-        try:
-            found = self._silences.matching(labels, key)
-        except UnfinishedError:
-            return None
-        return None if searches.unanswered != unanswered and self._may_wait() else found
-
-    def _may_wait(self) -> bool:
-        """Whether a list that needs the answer of a search is to ask again."""
-        now_us = self._clock.monotonic_us()
-        if now_us - self._waited_us >= PAUSE_US:
-            self._waits_until_us = now_us + WAIT_US
-        self._waited_us = now_us
-        return now_us < self._waits_until_us
+    def matching(self, labels: Labels, key: int) -> tuple[str, ...]:
+        """The silences that match, however long that takes."""
+        return self.silences.matching(labels, key)
 
     @property
     def silences_in_force(self) -> dict[str, bool]:
-        """Whether silences are active now, by id, as far as somebody has asked :meth:`active` and noted it here."""
-        version, now_ns = self._silences.version, self._clock.now_ns()
+        """Whether silences are active now, by id, as far as summaries have cached :meth:`active` here."""
+        version, now_ns = self.silences.version, self._clock.now_ns()
         since_ns, until_ns = self._in_force_between_ns
         if version != self._in_force_for or not since_ns <= now_ns < until_ns:
             self._in_force = {}
             self._in_force_for = version
-            self._in_force_between_ns = now_ns, self._silences.steady_until_ns()
+            self._in_force_between_ns = now_ns, self.silences.steady_until_ns()
         return self._in_force
 
     def active(self, silence_ids: tuple[str, ...]) -> tuple[str, ...]:
-        return self._silences.active(silence_ids)
+        return self.silences.active(silence_ids)
 
     def watch_for(self, inhibitor: Inhibitor) -> None:
         """Have the table report every alert that could inhibit others by these rules."""
@@ -138,11 +121,11 @@ class Mutes:
         self._watch(SOURCE_ANCHOR, inhibitor.sources)
         found = _unmarked(inhibitor.sources)
         self._table.all_are_sources = found is not False
-        self._table.sources_want = found if isinstance(found, CandidatePairs) else None
+        self._table.source_pairs = found if isinstance(found, CandidatePairs) else None
         self._watch(TARGET_ANCHOR, inhibitor.targets)
         self._table.watch(TARGET_ANCHOR, (), ())  # other rules may ask for the same pairs
         self._rules_everywhere = found = _unmarked(inhibitor.targets)
-        self._table.rules_want = found if isinstance(found, CandidatePairs) else None
+        self._table.target_pairs = found if isinstance(found, CandidatePairs) else None
 
     @property
     def rules_version(self) -> int:
@@ -152,8 +135,7 @@ class Mutes:
         """
         is_settled = self.inhibitor.expire()
         seen = (self.inhibitor, self.inhibitor.forgotten)
-        if seen != self._rules_seen or not is_settled or (self._is_unsure and not searches.are_under_way):
-            self._is_unsure = False
+        if seen != self._rules_seen or not is_settled:
             self._rules_seen = seen
             self._rules_version += 1
             self.inhibitor.on_changed = partial(ask_rules_again, self._table)
@@ -166,7 +148,7 @@ class Mutes:
 
     @property
     def rules_everywhere(self) -> bool | CandidatePairs:
-        """The same as :attr:`silences_everywhere`, for inhibition rules."""
+        """Whether a rule may mute any alert, or any with a candidate pair. Otherwise only those with a marked pair."""
         return self._rules_everywhere
 
     def can_be_inhibited(self, labels: Labels) -> bool:
@@ -176,21 +158,15 @@ class Mutes:
         """Whether a rule may mute such an alert. The answer holds until :meth:`watch_for` gets other rules."""
         return self.inhibitor is not self._watched_for or self.inhibitor.can_inhibit(labels)
 
-    def inhibiting(self, labels: Labels, key: int, row: int | None = None) -> tuple[str, ...] | None:
-        """The alert that inhibits this one, as the API names it; empty if none does. None as for :meth:`matching`.
+    def inhibiting(
+        self, labels: Labels, key: int, row: int | None = None, budget: Budget | None = None
+    ) -> tuple[str, ...]:
+        """The alert that inhibits this one, as the API names it; empty if none does.
 
         All alerts that the same one inhibits get the same object, so that a list writes their status once. If there is
-        a ``row``, the table hears when the answer may change.
+        a ``row``, the row is marked when the answer may change.
         """
-        try:
-            found = self.inhibitor.verdict(labels, key, row=row)
-        except UnfinishedError:
-            return None
-        except LongSearchError:
-            if self._may_wait():
-                return None
-            self._is_unsure = True
-            return ()
+        found = self.inhibitor.verdict(labels, key, row=row, budget=budget)
         if found is None:
             return ()
         source = found[1].fingerprint
@@ -222,9 +198,13 @@ class Mutes:
             before -= removed
 
     def status_json(
-        self, silenced_by: tuple[str, ...], inhibited_by: tuple[str, ...], muted_by: tuple[str, ...]
+        self,
+        silenced_by: tuple[str, ...],
+        inhibited_by: tuple[str, ...],
+        muted_by: tuple[str, ...],
+        is_known: bool = True,
     ) -> bytes:
-        return _status_json(silenced_by, inhibited_by, muted_by)
+        return _status_json(silenced_by, inhibited_by, muted_by, is_known)
 
     def receivers_json(self, names: tuple[str, ...]) -> bytes:
         return receivers_json(names)
@@ -239,10 +219,12 @@ def _unmarked(index: MatcherIndex[Any]) -> bool | CandidatePairs:
 
 @lru_cache(STATUSES_REMEMBERED)
 def _status_json(
-    silenced_by: tuple[str, ...], inhibited_by: tuple[str, ...], muted_by: tuple[str, ...]
+    silenced_by: tuple[str, ...], inhibited_by: tuple[str, ...], muted_by: tuple[str, ...], is_known: bool
 ) -> bytes:
     """The status of an alert as JSON. Whatever mutes an alert makes it suppressed."""
-    state = "suppressed" if silenced_by or inhibited_by or muted_by else "active"
+    state = (
+        "suppressed" if silenced_by or inhibited_by or muted_by else "active" if is_known else "unprocessed"
+    )
     return (
         f'{{"inhibitedBy":{_list_json(inhibited_by)},"mutedBy":{_list_json(muted_by)},'
         f'"silencedBy":{_list_json(silenced_by)},"state":"{state}"}}'
@@ -254,6 +236,6 @@ def _list_json(texts: tuple[str, ...]) -> str:
     if not texts:
         return "[]"
     letters = "".join(texts)
-    if letters.isascii() and not letters.encode().translate(None, _PLAIN):
+    if letters.isascii() and not letters.encode().translate(None, _UNESCAPED):
         return '["' + '","'.join(texts) + '"]'
     return encode_for_html(texts)

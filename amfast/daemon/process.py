@@ -11,7 +11,6 @@ import resource
 import signal
 import sys
 from functools import partial
-from threading import get_ident
 from typing import Final
 
 from amfast._ext.runtime.allocator import keep_freed
@@ -21,7 +20,6 @@ from amfast.daemon.app import App
 from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
 from amfast.logs import log_unhandled
-from amfast.matching.regex_threads import searches
 from amfast.runtime.tasks import Tasks
 
 try:
@@ -43,7 +41,6 @@ def run(options: Options) -> int:
     _raise_file_limit()
     keep_freed(FREED_BYTES_KEPT)
     sys.setswitchinterval(SWITCH_INTERVAL_S)
-    searches.event_loop = get_ident()
     # This does what Python's own handler does. asyncio's runner replaces only that one, and its replacement takes long
     # to remove: Python then writes the whole task as text.
     signal.signal(signal.SIGINT, partial(signal.default_int_handler))

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from amfast.cluster.peer import Peer
 from amfast.daemon.coordinator import Coordinator
 from amfast.dispatch.route import Route
+from amfast.matching.budget import Budget
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
 from amfast.notify.attempts import Attempt
@@ -58,9 +59,9 @@ class StatusQueries:
             )
             counts[config.kind] += 1
 
-    def routes(self, labels: Labels) -> RouteStatus:
+    def routes(self, labels: Labels, budget: Budget | None) -> RouteStatus:
         root = self._coordinator.routes
-        taking = frozenset(map(id, root.match(labels))) if labels else frozenset[int]()
+        taking = frozenset(map(id, root.match(labels, budget))) if labels else frozenset[int]()
         return _shown(root, taking)
 
     def cluster(self) -> ClusterStatus:

@@ -1,4 +1,4 @@
-"""Where alerts go, remembered for all whom the routing tree cannot tell apart."""
+"""Caches where alerts go, for all alerts that are the same to the routing tree."""
 
 from __future__ import annotations
 
@@ -7,16 +7,14 @@ from typing import Final
 
 from amfast.dispatch.route import Route
 from amfast.dispatch.value_kinds import ValueKinds
+from amfast.matching.budget import Budget
 from amfast.matching.regex import literals_of
-from amfast.matching.regex_threads import LongSearchError
 from amfast.model.json_text import receivers_json
 from amfast.model.labels import Labels
 
 REMEMBERED: Final = 1000
 LETTERS_REMEMBERED: Final = 1000
-"""In the names and values by which one destination is known; where there are more, the tree is asked each time."""
-LETTERS_AT_ONCE: Final = 50_000
-"""Of labels that matchers look at. Expressions are searched for in them in less than a millisecond."""
+"""A cache key with more letters is kept as its hash, which no sender can make collide in this process."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,31 +36,24 @@ class Destinations:
     def __init__(self, root: Route) -> None:
         self._root = root
         self._asked = _asked(root)
-        self._known: dict[tuple[str | None, ...], Destination] = {}
+        self._known: dict[tuple[str | None, ...] | int, Destination] = {}
         self._by_routes: dict[tuple[Route, ...], Destination] = {}
         """Where there is a group for each alert, each is asked about, and most go the same way."""
         self.kinds = ValueKinds(root)
 
-    def of(self, labels: Labels) -> Destination:
-        """Where an alert goes that has these labels among others that no matcher of the tree looks at.
-
-        Raises LongSearchError where that takes long; then :meth:`find` it.
-        """
+    def of(self, labels: Labels, budget: Budget | None = None) -> Destination:
+        """Where an alert with these labels goes. A thread may call this, without a budget."""
         key = self._cache_key(labels)
-        if key is None:
-            if sum([len(value) for name, value in labels.items() if name in self._asked]) > LETTERS_AT_ONCE:
-                raise LongSearchError
-            return self.find(labels)
         found = self._known.get(key)
         if found is None:
-            found = self.find(labels)
+            found = self._find(labels, budget)
             if len(self._known) >= REMEMBERED:
                 self._known.clear()
             self._known[key] = found
         return found
 
-    def _cache_key(self, labels: Labels) -> tuple[str | None, ...] | None:
-        """Each name that matchers use, and its value if one may single it out. None if that is too long to keep."""
+    def _cache_key(self, labels: Labels) -> tuple[str | None, ...] | int:
+        """Each name that matchers use, and its value if one may single it out."""
         key: list[str | None] = []
         letters = 0
         for name, value in labels.items():
@@ -71,11 +62,10 @@ class Destinations:
                 kept = value if values is None or value in values else None
                 key += name, kept
                 letters += len(name) + len(kept or "")
-        return tuple(key) if letters <= LETTERS_REMEMBERED else None
+        return tuple(key) if letters <= LETTERS_REMEMBERED else hash(tuple(key))
 
-    def find(self, labels: Labels) -> Destination:
-        """Ask the tree. Raises LongSearchError while an expression is being searched for."""
-        routes = tuple(self._root.match(labels))
+    def _find(self, labels: Labels, budget: Budget | None) -> Destination:
+        routes = tuple(self._root.match(labels, budget))
         found = self._by_routes.get(routes)
         if found is None:
             if len(self._by_routes) >= REMEMBERED:

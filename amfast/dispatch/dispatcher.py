@@ -20,8 +20,8 @@ from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.route import Route
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
-from amfast.matching.regex_threads import LongSearchError
-from amfast.matching.work_queue import WorkQueue
+from amfast.matching.budget import Budget, OverBudgetError
+from amfast.matching.search_thread import SearchThread
 from amfast.model.alert import Alert, make_alert
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
@@ -30,6 +30,7 @@ from amfast.model.metric import Family, single
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
 from amfast.runtime.slices import completed, emptying, in_steps, portions
+from amfast.runtime.work_queue import WorkQueue
 
 ANSWER_S = 1.0
 """At a reload or a stop, attempts that are under way get this long to be answered."""
@@ -88,6 +89,7 @@ class Dispatcher:
         )
         self._late = WorkQueue(clock)
         """Finds the groups of alerts for which that takes long."""
+        self._thread = SearchThread(clock)
         self._is_running = False
         self.loaded = asyncio.Event()
         """Set once the alerts that were stored before have their groups."""
@@ -125,8 +127,8 @@ class Dispatcher:
                 continue
             labels = self._places.routed_labels(stored)
             try:
-                to = self._destinations.of(labels)
-            except LongSearchError:
+                to = self._destinations.of(labels, Budget())
+            except OverBudgetError:
                 self._late.add(partial(self._place_late, stored))
             else:
                 self._put(stored, labels, to)
@@ -145,13 +147,14 @@ class Dispatcher:
             groups.append(group.members)
         self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
 
-    def _place_late(self, stored: StoredAlert) -> None:
-        """Find the groups of one alert, and record them. Raises LongSearchError."""
+    async def _place_late(self, stored: StoredAlert) -> None:
+        """Find the groups of one alert, and record them."""
         if self._places.join(stored):
             return
         labels = self._places.routed_labels(stored)
-        to = self._destinations.find(labels)
-        self._put(stored, labels, to)
+        to = await self._thread.within_budget_or_apart(partial(self._destinations.of, labels))
+        if not self._places.join(stored):  # An alert like it may have got its groups meanwhile.
+            self._put(stored, labels, to)
         record = self._context.recording.record
         if record is not None:
             self._record_groups(record, make_alert(*stored.fields()), to.routes)
@@ -178,8 +181,8 @@ class Dispatcher:
             if is_new:
                 record(AlertCreated(alert))
         for _, alert in posted:
-            with contextlib.suppress(LongSearchError):  # It is recorded when it has its groups.
-                self._record_groups(record, alert, self._destinations.of(alert.labels).routes)
+            with contextlib.suppress(OverBudgetError):  # It is recorded when it has its groups.
+                self._record_groups(record, alert, self._destinations.of(alert.labels, Budget()).routes)
 
     def _record_groups(self, record: Callable[[Event], None], alert: Alert, routes: Iterable[Route]) -> None:
         for route in routes:

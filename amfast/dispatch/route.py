@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_GROUP_WAIT_NS, DEFAULT_REPEAT_INTERVAL_NS
 from amfast.config.types import Route as RouteConfig
+from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
@@ -72,16 +73,16 @@ class Route:
                 index.add(place, child.matchers)
             object.__setattr__(self, "_index", index)
 
-    def match(self, labels: Labels) -> list[Route]:
+    def match(self, labels: Labels, budget: Budget | None = None) -> list[Route]:
         """The routes that take an alert with these labels: depth first, left to right."""
-        if not fulfils_any((self.matchers,), labels):
+        if not fulfils_any((self.matchers,), labels, budget):
             return []
         if self._index is None:
             return [self]
         found: list[Route] = []
-        for place in sorted(self._index.candidates(labels)):
+        for place in sorted(self._index.candidates(labels, budget)):
             child = self.children[place]
-            taken = child.match(labels)
+            taken = child.match(labels, budget)
             found += taken
             if taken and not child.goes_on:
                 break
@@ -111,7 +112,7 @@ class Route:
         return frozenset(names)
 
     def group_values(self, labels: Labels) -> tuple[str, ...]:
-        """What tells the groups of this route apart; an empty value stands for a label that is not there."""
+        """What distinguishes the groups of this route; an empty value stands for a label that is not there."""
         if self.options.group_by_all:
             return *labels, *labels.values()
         return label_values(labels, self.options.group_by)

@@ -1,4 +1,4 @@
-"""Says which values of a label are all the same to the routing tree.
+"""Finds which values of a label are all the same to the routing tree.
 
 To a route for ``instance=~"db.*"`` there are two kinds of instances. So the tree is asked about two alerts, and not
 about each.
@@ -10,14 +10,13 @@ from typing import Final
 
 from amfast._ext.matching.pair_cache import Prefilter
 from amfast.dispatch.route import Route
-from amfast.matching.budget import Budget
+from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.matcher_index import PAIR_CHARS_MAX, Key, filed_by
 from amfast.matching.pattern_set import PatternSet
 from amfast.matching.regex import Pattern
 
 KINDS_MAX: Final = 250
 """Beyond this many kinds, each value is a kind of its own."""
-CANDIDATES_MAX: Final = 16
 
 
 class ValueKinds:
@@ -44,11 +43,12 @@ class ValueKinds:
         """The kind of a value: 0 if it is as good as none, None if no other value is known to be like it."""
         if len(value) > PAIR_CHARS_MAX or value in self._literals[name]:
             return None
-        candidates = self._patterns[name].candidates(value, Budget()) if name in self._patterns else []
-        verdicts = [one.quickly(value) for one in candidates[:CANDIDATES_MAX]]
-        if None in verdicts or len(candidates) > CANDIDATES_MAX:
+        budget = Budget()
+        candidates = self._patterns[name].candidates(value, budget) if name in self._patterns else []
+        try:
+            found = frozenset([one for one in candidates if one.matches(value, budget)])
+        except OverBudgetError:
             return None
-        found = frozenset([one for one, is_match in zip(candidates, verdicts, strict=True) if is_match])
         if not found:
             return 0
         kind = self._kinds.get((name, found))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from heapq import nsmallest
 from typing import NamedTuple, Protocol, Self
 
@@ -21,10 +22,12 @@ from amfast.explain.dry_run import key_of
 from amfast.explain.explanation_json import as_json
 from amfast.explain.forecast import Forecast, due_us
 from amfast.explain.intervals import muting_intervals
+from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.search_thread import SearchThread
 from amfast.model.alert import NEVER_NS
 from amfast.model.group_name import id_of
-from amfast.model.labels import Labels, make_labels
+from amfast.model.labels import Labels, label_key, make_labels
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
 from amfast.mute.silences import Silences
@@ -62,6 +65,7 @@ class Parts:
     """The node's membership of the cluster; None if clustering is off."""
     wait_s: float
     """How long this node waits for the others to notify first."""
+    thread: SearchThread
 
 
 async def explain(parts: Parts, matchers: Sequence[Matcher], limit: int) -> tuple[int, list[ex.Explanation]]:
@@ -118,12 +122,17 @@ async def _find(
             its_labels = alert.labels
             if its_labels == labels:
                 return 1, [alert]
-            if all(matcher.matches_filter(its_labels) for matcher in others):
+            if await parts.thread.within_budget_or_apart(partial(_passes, others, its_labels)):
                 count += 1
                 found.append(alert)
+            await parts.clock.pause()
         found = nsmallest(limit, found, key=lambda alert: (alert.ends_at_ns <= now_ns, alert.fingerprint))
         await parts.clock.pause()
     return count, found
+
+
+def _passes(matchers: Iterable[Matcher], labels: Labels, budget: Budget | None) -> bool:
+    return all(matcher.matches_filter(labels, budget) for matcher in matchers)
 
 
 class _Explainer:
@@ -142,9 +151,14 @@ class _Explainer:
         """Explain an alert, or what would happen to one with these labels."""
         await self._parts.clock.pause()
         now_ns = self._now_ns
-        silences = tuple(self._silences(labels, now_ns))
+        silence_ids, _ = await self._parts.silences.search(labels, label_key(labels))
+        silences = tuple(self._silences(silence_ids, now_ns))
         dispatcher = self._parts.routing.dispatcher
-        routes = [] if dispatcher is None else dispatcher.root.match(labels)
+        routes = (
+            []
+            if dispatcher is None
+            else await self._parts.thread.within_budget_or_apart(partial(dispatcher.root.match, labels))
+        )
         about = _About(labels, alert_hash(labels), alert is not None, now_ns, silences)
         groups = [await self._group(about, dispatcher, route) for route in routes if dispatcher]
         ends_at_ns = None if alert is None or alert.ends_at_ns >= NEVER_NS else alert.ends_at_ns
@@ -157,7 +171,7 @@ class _Explainer:
             starts_at_ns=None if alert is None else alert.starts_at_ns,
             ends_at_ns=ends_at_ns,
             silences=silences,
-            inhibited=self._inhibited(labels),
+            inhibited=await self._inhibited(labels),
             groups=tuple(groups),
             turn=self._turn(),
         )
@@ -175,8 +189,8 @@ class _Explainer:
         before = tuple(ex.Member(*member) for member in peer.members()[: peer.position()])
         return ex.Turn(peer.name, before, int(self._parts.wait_s * (1 + STAGGER) * 1e9), peer.is_settled)
 
-    def _silences(self, labels: Labels, now_ns: int) -> Iterator[ex.Silenced]:
-        for silence_id in self._parts.silences.matching(labels, None):
+    def _silences(self, silence_ids: Iterable[str], now_ns: int) -> Iterator[ex.Silenced]:
+        for silence_id in silence_ids:
             silence = self._parts.silences.get(silence_id)
             if silence is not None and silence.state(now_ns) != "expired":
                 holds = silence.state(now_ns) == "active"  # the clock may have been ahead when it was written
@@ -186,8 +200,8 @@ class _Explainer:
                 )
                 yield ex.Silenced(silence.id, *times, silence.created_by, silence.comment)
 
-    def _inhibited(self, labels: Labels) -> ex.Inhibited | None:
-        found = self._parts.inhibitor().verdict(labels)
+    async def _inhibited(self, labels: Labels) -> ex.Inhibited | None:
+        found, _ = await self._parts.inhibitor().search(labels, label_key(labels))
         if found is None:
             return None
         rule, source = found
@@ -195,6 +209,9 @@ class _Explainer:
         return ex.Inhibited(fingerprint, source.labels, rule.name, rule.source, rule.target, rule.equal)
 
     async def _group(self, about: _About, dispatcher: Dispatcher, route: Route) -> ex.Group:
+        refusals = await self._parts.thread.within_budget_or_apart(
+            lambda budget: tuple(_refusals(dispatcher.root, route, about.labels, budget))
+        )
         group = dispatcher.group_of(route, about.labels)
         pipeline = dispatcher.pipeline_of(route)
         deliveries = pipeline.deliveries if isinstance(pipeline, Pipeline) else ()
@@ -215,7 +232,7 @@ class _Explainer:
             labels=labels,
             receiver=options.receiver,
             matchers=route.matchers,
-            refusals=tuple(_refusals(dispatcher.root, route, about.labels)),
+            refusals=refusals,
             group_wait_ns=options.group_wait_ns,
             group_interval_ns=options.group_interval_ns,
             repeat_interval_ns=options.repeat_interval_ns,
@@ -298,13 +315,13 @@ class _About(NamedTuple):
     silences: tuple[ex.Silenced, ...]
 
 
-def _refusals(root: Route, taker: Route, labels: Labels) -> Iterator[ex.Refusal]:
+def _refusals(root: Route, taker: Route, labels: Labels, budget: Budget | None) -> Iterator[ex.Refusal]:
     """The routes that were asked before one took the labels. A route is asked after those below it."""
     way: Route | None = root
     while way is not None:
         route, way = way, None
         for child in route.children:
-            mismatch = next((one for one in child.matchers if not one.matches_labels(labels)), None)
+            mismatch = next((one for one in child.matchers if not one.matches_labels(labels, budget)), None)
             if mismatch is not None:
                 yield ex.Refusal(child.options.receiver, child.matchers, mismatch)
             elif route is not taker and taker in child.walk():

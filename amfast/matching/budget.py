@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-QUICK_STEPS: Final = 100_000
-"""The engine takes this many steps in about a millisecond. Other work is charged by the steps that take as long."""
+QUICK_STEPS: Final = 50_000
+"""The engine takes this many steps in half a millisecond. Other work is charged by the steps that take as long."""
 
 
 class OverBudgetError(Exception):

@@ -9,6 +9,7 @@ from enum import Enum, IntEnum
 from functools import lru_cache
 from typing import Final
 
+from amfast.matching.budget import Budget
 from amfast.matching.matcher_grammar import (
     RESERVED,
     SIMPLE,
@@ -78,7 +79,8 @@ _CLASSIC_NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 class Matcher:
     """One condition on one label; a label that is not there has the empty value.
 
-    Raises MatcherError when built with a regular expression that does not compile.
+    Raises MatcherError when built with a regular expression that does not compile. A method that is given a
+    budget raises OverBudgetError where :meth:`Pattern.matches` does.
     """
 
     type: MatchType
@@ -99,25 +101,25 @@ class Matcher:
         object.__setattr__(self, "pattern", pattern)
         object.__setattr__(self, "negative", self.type in _NEGATIVE)
 
-    def matches(self, value: str) -> bool:
+    def matches(self, value: str, budget: Budget | None = None) -> bool:
         """Whether ``value`` fulfils the condition."""
-        hit = value == self.value if self.pattern is None else self.pattern.matches(value)
+        hit = value == self.value if self.pattern is None else self.pattern.matches(value, budget)
         return hit is not self.negative
 
-    def matches_labels(self, labels: Labels) -> bool:
+    def matches_labels(self, labels: Labels, budget: Budget | None = None) -> bool:
         """Whether the label set fulfils the condition."""
         value = labels.get(self.name, "")
-        hit = value == self.value if self.pattern is None else self.pattern.matches(value)
+        hit = value == self.value if self.pattern is None else self.pattern.matches(value, budget)
         return hit is not self.negative
 
-    def matches_filter(self, labels: Labels) -> bool:
+    def matches_filter(self, labels: Labels, budget: Budget | None = None) -> bool:
         """As :meth:`matches_labels`, with the exceptions of API filters (docs/alertmanager/api.md, Listing alerts).
 
         With an empty value, a positive matcher takes a missing label, a negative one any label that is there.
         """
         if not self.value and (self.name in labels) is self.negative:
             return True
-        return self.matches_labels(labels)
+        return self.matches_labels(labels, budget)
 
     def __str__(self) -> str:
         """See :func:`written`."""
@@ -150,7 +152,7 @@ def valid_label_name(name: str, mode: MatcherMode) -> bool:
 
 
 def _ignore(_warning: str) -> None:
-    """Take a warning that nobody asked for."""
+    """Drop a warning."""
 
 
 def parse_matchers(
@@ -225,7 +227,7 @@ def _build(parsed: Iterable[Parsed]) -> tuple[Matcher, ...]:
 
 
 def _is_unicode(text: str) -> bool:
-    """False for text with lone surrogates, which no UTF-8 can say."""
+    """False for text with lone surrogates, which UTF-8 cannot encode."""
     if text.isascii():
         return True
     try:

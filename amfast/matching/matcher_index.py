@@ -6,10 +6,11 @@ pattern. The index only proposes candidates. Whether a candidate matches is alwa
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Final, Generic, TypeVar
 
-from amfast.matching.budget import Budget
+from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.pattern_set import PatternSet
 from amfast.matching.regex import Pattern, PatternError, literals_of
@@ -32,6 +33,13 @@ DEPTH_MAX: Final = 4
 CHANGES_KEPT: Final = 2048
 PAIR_CHARS_MAX: Final = 256
 """A longer value is not searched on its own, but only when the whole alert is matched."""
+_MATCHER_STEPS: Final = 15
+"""Trying a matcher takes as long as this many steps of a search."""
+_LOAD_STEPS: Final = 2000
+_ITEM_STEPS: Final = QUICK_STEPS // 5
+"""This is the budget of one item or pair where the event loop goes through many."""
+_UNION_STEPS: Final = 10 * QUICK_STEPS
+"""Beyond this many steps, the patterns of a union are tried one by one even where there is time."""
 
 
 def needs_of(matchers: Iterable[Matcher]) -> Needs:
@@ -57,15 +65,38 @@ def filed_by(text: str) -> tuple[str | Pattern, ...] | None:
     return None if pattern.matches("") else (pattern,)
 
 
-def fulfils_any(sets: MatcherSets, labels: Labels) -> bool:
+def fulfils_any(sets: MatcherSets, labels: Labels, budget: Budget | None = None) -> bool:
     """Whether labels fulfil all matchers of at least one list."""
     for matchers in sets:
+        if budget is not None:
+            budget.spend(_MATCHER_STEPS * len(matchers))
         for matcher in matchers:
-            if not matcher.matches_labels(labels):
+            if not matcher.matches_labels(labels, budget):
                 break
         else:
             return True
     return False
+
+
+def may_match(pattern: Pattern, value: str) -> bool:
+    """Whether a value matches, or takes too long to be searched on its own."""
+    try:
+        return len(value) > PAIR_CHARS_MAX or pattern.matches(value, Budget(_ITEM_STEPS))
+    except OverBudgetError:
+        return True
+
+
+@dataclass(frozen=True, slots=True)
+class Selection(Generic[T]):
+    """The items that are known to match some labels, and those that take long to decide."""
+
+    labels: Labels
+    found: list[T]
+    undecided: list[tuple[T, MatcherSets]]
+
+    def finish(self) -> list[T]:
+        """Give all items that match. A thread may call this, as it does not touch the index."""
+        return self.found + [item for item, sets in self.undecided if fulfils_any(sets, self.labels)]
 
 
 class _Node(Generic[T]):
@@ -214,26 +245,54 @@ class MatcherIndex(Generic[T]):
     # Matching
 
     def candidates(self, labels: Labels, budget: Budget | None = None) -> list[T]:
-        """All items that match, and perhaps others, in no order. An item with several lists may come twice."""
+        """All items that match, and perhaps others, in no order. An item with several lists may come twice.
+
+        This takes a few milliseconds at most, and never raises OverBudgetError.
+        """
         proposed = {}
         for name, patterns in self.patterns.items():
             if name in labels:
-                budget = budget or Budget()
+                budget = budget or Budget(_UNION_STEPS)
                 proposed[name] = patterns.candidates(labels[name], budget)
         found: list[T] = []
         self._root.collect(found, labels, proposed)
         return found
 
-    def matching(self, labels: Labels) -> list[T]:
+    def matching(self, labels: Labels, budget: Budget | None = None) -> list[T]:
         """The :meth:`candidates` that match."""
-        return self.select(self.candidates(labels), labels)
+        return self.select(self.candidates(labels, budget), labels, budget)
 
-    def select(self, items: Sequence[T], labels: Labels) -> list[T]:
+    def select(self, items: Sequence[T], labels: Labels, budget: Budget | None = None) -> list[T]:
         """Those of some items that match."""
-        self.tried += len(items)
-        return [item for item in items if fulfils_any(self.sets_of(item), labels)]
+        found = []
+        for item in items:
+            sets = self._sets.get(item)
+            if sets is None:
+                if budget is not None:
+                    budget.spend(_LOAD_STEPS)
+                sets = self._sets_of(item)
+            self.tried += 1
+            if fulfils_any(sets, labels, budget):
+                found.append(item)
+        return found
 
-    def sets_of(self, item: T) -> MatcherSets:
+    async def select_in_steps(
+        self, items: Sequence[T], labels: Labels, pause: Callable[[], Awaitable[None]]
+    ) -> Selection[T]:
+        """Try any number of items with pauses between them, and set aside those that need a long search."""
+        selection: Selection[T] = Selection(labels, [], [])
+        for item in items:
+            await pause()
+            sets = self._sets_of(item)
+            self.tried += 1
+            try:
+                if fulfils_any(sets, labels, Budget(_ITEM_STEPS)):
+                    selection.found.append(item)
+            except OverBudgetError:
+                selection.undecided.append((item, sets))
+        return selection
+
+    def _sets_of(self, item: T) -> MatcherSets:
         """The matchers of an item. An item that is not there has none."""
         sets = self._sets.get(item)
         if sets is None:
@@ -259,9 +318,13 @@ class MatcherIndex(Generic[T]):
         patterns, by_value = self.patterns.get(name), self._root.buckets.get(name)
         if patterns is None or by_value is None:
             return False
-        return len(value) > PAIR_CHARS_MAX or any(
-            one in by_value and one.may_match(value) for one in patterns.candidates(value, Budget())
-        )
+        budget = Budget(_ITEM_STEPS)
+        try:
+            return len(value) > PAIR_CHARS_MAX or any(
+                one in by_value and one.matches(value, budget) for one in patterns.candidates(value, budget)
+            )
+        except OverBudgetError:
+            return True
 
     def changed_since(self, changes: int) -> tuple[list[Key], set[Key]] | None:
         """The keys that came and those that went since :attr:`changes` had a value. None if that is too long ago."""

@@ -46,7 +46,7 @@ class _Shard:
         if not self.is_compiled:
             self.compile()
         tags = None
-        if self.union is not None:
+        if self.union is not None and budget.left > 0:
             tags = self.union.expected_after_end(value, budget.left)
             budget.left -= self.union.last_cost
         if tags is None:

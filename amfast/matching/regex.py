@@ -15,13 +15,14 @@ from typing import Final, Self, cast
 from weakref import ref
 
 from amfast._ext.matching.regex_search import Regex
-from amfast.matching.budget import QUICK_STEPS
-from amfast.matching.regex_threads import STEPS_MAX, searches
+from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
 
+STEPS_MAX: Final = 4_000_000_000
+"""A search is broken off after this many steps, which take half a minute at worst."""
 EFFORT_MAX: Final = 16 << 20
 """The programs of all patterns of one request may have this many steps. A million are compiled in 15 ms."""
 LITERALS_MAX: Final = 256
-"""A list of up to this many plain values is filed under each of them. A longer one is filed as a pattern."""
+"""A list of up to this many literal values is filed under each of them. A longer one is filed as a pattern."""
 PATTERNS_REMEMBERED: Final = 64
 """The latest short patterns are kept, so that what is checked first and stored later is compiled once."""
 _SHORT_CHARS: Final = 1024
@@ -30,6 +31,9 @@ _SMALL_STEPS: Final = 4096
 """A program of up to this size is kept as long as its pattern."""
 _LARGE_STEPS_MAX: Final = 16 << 20
 """Larger programs are kept up to this size in all, as a short text can have a program of many megabytes."""
+_QUICK_COMPILE_STEPS: Final = 100_000
+_CALL_STEPS: Final = 30
+"""A call of :meth:`Pattern.matches` takes as long as this many steps."""
 _LOGGED_CHARS: Final = 200
 
 _COUNTS: Final = re.compile(r"\{(\d+)(?:,(\d*))?\}")
@@ -43,7 +47,7 @@ class PatternError(ValueError):
 
 
 class Pattern:
-    """An anchored pattern. The same text gives the same object as long as somebody has it."""
+    """An anchored pattern. The same text gives the same object as long as that is in use."""
 
     __slots__ = ("__weakref__", "_matches_empty", "_program", "compile_cost", "effort", "is_whole", "text")
 
@@ -90,32 +94,36 @@ class Pattern:
         self.effort = program.size
         return program
 
-    def matches(self, value: str) -> bool:
-        """Whether all of a value matches. For what takes long see :class:`RegexThreads`."""
-        found = self.quickly(value)
-        return searches.matches(self.text, value, self.apart) if found is None else found
+    def matches(self, value: str, budget: Budget | None = None) -> bool:
+        """Whether all of a value matches.
 
-    def may_match(self, value: str) -> bool:
-        """Whether a value matches, or takes too long to search."""
-        return self.quickly(value) is not False
-
-    def quickly(self, value: str) -> bool | None:
-        """Whether a value matches, or None if it takes long to find out."""
+        Without a budget the call blocks until it knows, and lets other threads run meanwhile. With one it raises
+        OverBudgetError where it would take longer.
+        """
         if not value and self.effort:
             return self._matches_empty
-        if (known := searches.known(self.text, value)) is not None:
-            return known
-        if len(value) > _SHORT_CHARS and not searches.may_compare(32 * len(value)):
-            return None
         program = self._program or _large.get(self.text)
-        return None if program is None else program.matches(value, QUICK_STEPS)
+        if budget is None:
+            program = program or self._compile()
+            found = program.matches(value, QUICK_STEPS)
+            return self._search_to_end(program, value) if found is None else found
+        if program is not None and budget.left > 0:
+            found = program.matches(value, budget.left)
+            budget.left -= program.last_cost + _CALL_STEPS
+            if found is not None:
+                return found
+        raise OverBudgetError
 
-    def apart(self, value: str, most: int) -> bool:
-        """Search in a thread, within so many steps."""
-        program = self._program or _large.get(self.text) or self._compile()
-        found = program.matches(value, most, is_apart=True)
+    def _search_to_end(self, program: Regex, value: str) -> bool:
+        found = program.matches(value, STEPS_MAX, is_apart=True)
         if found is None:
-            _warn_of_limit(self.text, value, most)
+            attrs = {
+                "expression": self.text[:_LOGGED_CHARS],
+                "value_length": len(value),
+                "limit_steps": STEPS_MAX,
+            }
+            message = "A regular expression takes too long to search for, and does not match"
+            logging.getLogger("amfast.background").warning(message, extra={"attrs": attrs})
         return found is True
 
 
@@ -125,7 +133,7 @@ _latest: Final[deque[Pattern]] = deque(maxlen=PATTERNS_REMEMBERED)
 
 
 def literals_of(text: str) -> tuple[str, ...] | None:
-    """The only values that an expression matches, if it is a short list of plain alternatives such as ``a|b``."""
+    """The only values that an expression matches, if it is a short list of literal alternatives such as ``a|b``."""
     found = _LITERALS.fullmatch(text) if len(text) <= _LITERALS_CHARS_MAX else None
     if found is None or found[1].count("(") != found[3].count(")"):
         return None
@@ -181,17 +189,10 @@ class _LargePrograms:
 _large: Final = _LargePrograms()
 
 
-def _warn_of_limit(text: str, value: str, most: int) -> None:
-
-    attrs = {"expression": text[:_LOGGED_CHARS], "value_length": len(value), "limit_steps": most}
-    message = "A regular expression takes too long to search for, and does not match"
-    logging.getLogger("amfast.background").warning(message, extra={"attrs": attrs})
-
-
 def may_be_large(text: str) -> bool:
     """Whether it may take milliseconds to compile a pattern."""
-    if len(text) > QUICK_STEPS or "{" not in text:
-        return len(text) > QUICK_STEPS
+    if len(text) > _QUICK_COMPILE_STEPS or "{" not in text:
+        return len(text) > _QUICK_COMPILE_STEPS
     steps, groups = len(text), 1
     for found in _COUNTS.finditer(text):
         least, most = found.groups()
@@ -200,9 +201,9 @@ def may_be_large(text: str) -> bool:
             groups *= times  # as if each repeated all others
         else:
             steps += times
-        if steps * groups > QUICK_STEPS:
+        if steps * groups > _QUICK_COMPILE_STEPS:
             break
-    return steps * groups > QUICK_STEPS
+    return steps * groups > _QUICK_COMPILE_STEPS
 
 
 def _read(text: str) -> Regex:

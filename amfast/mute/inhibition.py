@@ -1,21 +1,19 @@
-"""Says which alerts are held back because others fire (docs/alertmanager/notify.md, Inhibition).
+"""Decides which alerts are held back because others fire (docs/alertmanager/notify.md, Inhibition).
 
 Alerts find their sources by the rules whose sides they are on and the values of their equal labels. So an alert costs
 what its own labels cost, however many rules and sources there are. Sources that have ended stop inhibiting by time
 alone, as every question looks at the end of the source that it finds.
 
-Whoever remembers answers need not ask again for every alert when a source comes or goes. It can note the versions of
-the :class:`Targets` that an answer is about, or be told of the alerts that are concerned
-(:attr:`Inhibitor.on_changed`).
+A caller that caches answers need not ask again for every alert when a source comes or goes:
+:attr:`Inhibitor.on_changed` names the alerts that are concerned.
 
-Large expressions may take long to be searched for in large labels, and thousands of rules to be tried. Then
-LongSearchError comes in place of an answer; for ten seconds at most where it is about another alert.
+It may take a long search to find out whether an alert is a source. That runs in the background, and until it is over
+"not inhibited" is not known of any target.
 """
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Callable, Collection, Generator, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Collection, Generator, Iterable, Sequence
 from functools import partial
 from itertools import islice
 from operator import attrgetter
@@ -23,30 +21,23 @@ from typing import Any, Final
 
 from amfast._ext.containers.large import LargeDict
 from amfast.config.types import InhibitRule
+from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.matcher_index import MatcherIndex
-from amfast.matching.regex_threads import WAIT_MAX_S, LongSearchError
-from amfast.matching.unfinished import AT_ONCE, Steps, Unfinished, everything_matching, matching_of_few
+from amfast.matching.search_thread import FLUSH_WAIT_US, SearchThread, wait_until
 from amfast.model.labels import Labels, label_key
-from amfast.mute.inhibition_shelves import NOTHING, Equal, Found, Source, SourceAlert, Sources, Targets
-from amfast.mute.rule_sides import NO_RULE, RuleSides, Side, first_between
+from amfast.mute.inhibition_buckets import NOTHING, Equal, Found, Source, SourceAlert, Sources, Targets
+from amfast.mute.rule_sides import NO_RULE, RuleSides, Sides, first_between
 from amfast.mute.source_ends import SourceEnds
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import LET_GO_AT_ONCE, batches, emptying
+from amfast.runtime.gate import Gate
+from amfast.runtime.slices import batches, emptying
 
 COMPARED_MAX: Final = 16
 """When a source has ended, the one that ends last is looked for among so many that agree in the equal labels."""
 REMEMBERED_MAX: Final = 200_000
 """The rules of so many label sets are remembered. Beyond it they are worked out anew, which is slower but bounded."""
-LETTERS_AT_ONCE: Final = 50_000
-"""Of the labels of an alert that is looked at when it is heard of."""
-EQUALS_AT_ONCE: Final = 64
-"""Lists of equal labels that are looked at in a step of what takes long."""
 
 _end_ns = attrgetter("end_ns")
-
-
-def _at_once(work: Callable[[], object]) -> object:
-    return work()
 
 
 Verdict = tuple[InhibitRule, SourceAlert]
@@ -61,14 +52,13 @@ class Inhibitor:
         rules: Sequence[InhibitRule],
         clock: Clock,
         on_forgotten: Callable[[Any], object] = id,
-        later: Callable[[Callable[[], object]], object] = _at_once,
+        later: Callable[[Callable[[], Awaitable[object]]], object] | None = None,
     ) -> None:
         """``on_forgotten`` gets each alert that is no source because it has ended.
 
-        Whoever reports must then tell of it when it is next said to fire, whatever was known of it: that it has ended
-        may have been an error of the clock.
+        The caller must then report it again when it is next posted as firing, because the clock may have been wrong.
 
-        ``later`` has work done in a turn of its own, again for each LongSearchError that it raises.
+        ``later`` runs work in the background. Without it, :meth:`observe` blocks for as long as its searches take.
         """
         self._clock = clock
         self._on_forgotten = on_forgotten
@@ -78,28 +68,28 @@ class Inhibitor:
         self._equals = [Equal(names) for names in self._sides.equals]
         self._sources: LargeDict[int, Source] = LargeDict()
         self._undecided: dict[int, SourceAlert] = {}
-        """Alerts of which it takes long to find out whether they are sources, by their keys."""
-        self._waits_until_us = 0
-        """Then the undecided ones count as no sources until they are found to be some, or nobody would be notified."""
-        self._hearing: Unfinished[None] = Unfinished()
-        self._asking: Unfinished[tuple[Targets, ...]] = Unfinished()
+        """It is still being found out whether these alerts are sources."""
+        self._all_decided = Gate()
+        self._undecided_until_us = 0
+        """No flush waits for undecided alerts beyond this time, or a stream of them would delay every flush."""
+        self._thread = SearchThread(clock)
         self._ends = SourceEnds(self._sources)
-        self._heard = 0
-        """How many sources ever came."""
+        self._arrivals = 0
+        """Counts the sources that ever came."""
         self._known: LargeDict[int, tuple[Targets, ...]] = LargeDict()
-        """What was found out of alerts as targets, by their keys."""
+        """The targets that each alert belongs to, by its key."""
         self._leaving: list[LargeDict[Any, Any]] = []
-        """The same, no longer needed."""
+        """These caches are no longer needed, and wait to be emptied."""
         self.on_changed: Callable[[Collection[int]], object] = len
         """Gets the rows, as given to :meth:`verdict`, for which another answer may be true from now on.
 
-        Each is named once; to hear of it again, ask again. When sources end by themselves, it is called by
-        :meth:`expire`.
+        A row is named once for each time that it was asked about. For sources that end by themselves, the call comes
+        from :meth:`expire`.
         """
         self.version = 0
         """Grows whenever an answer may have changed, also by the passing of time once :meth:`expire` has seen it."""
         self.forgotten = 0
-        """Grows whenever it is forgotten who asked, so that ``on_changed`` will not name them."""
+        """Grows whenever the rows that were asked about are forgotten, so that ``on_changed`` will not name them."""
 
     @property
     def sources(self) -> MatcherIndex[int]:
@@ -114,33 +104,25 @@ class Inhibitor:
     def can_inhibit(self, labels: Labels) -> bool:
         """Whether there is a rule that holds back alerts with these labels, once one fires on its other side.
 
-        Also true if it takes long to find out.
+        In doubt there is one.
         """
         try:
-            return matching_of_few(self._sides.by_target, labels, AT_ONCE) != []
-        except LongSearchError:
+            return bool(self._sides.by_target.matching(labels, Budget()))
+        except OverBudgetError:
             return True
 
-    # Hearing
+    # Sources
 
     def observe(self, alert: SourceAlert) -> None:
-        """Hear of an alert that came to fire, has ended, or ends earlier than it was said to before."""
+        """Take note of an alert that has begun to fire, is resolved, or has an earlier end than before."""
         key, end_ns = alert.key, alert.ends_at_ns
-        was_undecided = self._undecided.pop(key, None) is not None
-        if was_undecided:  # all that was found out is of what was said before
-            self._hearing.forget(key)
-            if key in self._sources:
-                self._forget(key)
         source = self._sources.get(key)
         now_ns = self._clock.now_ns()
+        if key in self._undecided:
+            self._undecided[key] = alert
+            return
         if source is None:
-            try:
-                self._look_at(alert)
-            except LongSearchError:
-                if not self._undecided and not was_undecided:
-                    self._waits_until_us = self._clock.monotonic_us() + int(WAIT_MAX_S * 1e6)
-                self._undecided[key] = alert
-                self._later(partial(self._decide, alert))
+            self._examine(alert)
             return
         source.alert = alert
         if end_ns <= now_ns:
@@ -152,41 +134,44 @@ class Inhibitor:
             source.queued_ns = end_ns
             self._ends.add(source)
 
-    def _look_at(self, alert: SourceAlert, letters: int = LETTERS_AT_ONCE) -> None:
-        """See whether an alert is a source, and of which rules.
-
-        Raises LongSearchError where that takes long, as with more letters in its labels.
-        """
+    def _examine(self, alert: SourceAlert) -> None:
+        """Add an alert if it is a source, now or after a search."""
         labels = alert.labels
-        if sum(map(len, labels.values())) > letters:
-            raise LongSearchError
-        if alert.key in self._hearing or matching_of_few(self._sides.by_source, labels, AT_ONCE) != []:
-            self._hearing.answer(alert.key, partial(self._take_in, alert, labels))
+        try:
+            sides = self._sides.of_source(labels, None if self._later is None else Budget())
+        except OverBudgetError:
+            assert self._later is not None  # noqa: S101 - or there was no budget
+            if not self._undecided:
+                self._undecided_until_us = self._clock.monotonic_us() + FLUSH_WAIT_US
+                self._all_decided.clear()
+            self._undecided[alert.key] = alert
+            self._later(partial(self._decide, alert.key))
+        else:
+            self._add_source(alert, labels, sides)
 
-    def _decide(self, alert: SourceAlert) -> None:
-        """See whether an undecided alert is a source, unless it was said to be another one since."""
-        if self._undecided.get(alert.key) is alert:
-            self._look_at(alert, sys.maxsize)
-            del self._undecided[alert.key]
+    async def _decide(self, key: int) -> None:
+        try:
+            if key in self._undecided:
+                labels = self._undecided[key].labels
+                sides = await self._sides.select_in_steps(labels, self._clock.pause, is_source=True)
+                found = await self._thread.run(sides) if callable(sides) else sides
+                if key in self._undecided:  # Otherwise other rules are in force by now.
+                    self._add_source(self._undecided[key], labels, found)
+        finally:
+            self._undecided.pop(key, None)
+            if not self._undecided:
+                self._all_decided.set()
 
-    def _take_in(self, alert: SourceAlert, labels: Labels) -> Steps[None]:
-        as_source = yield from everything_matching(self._sides.by_source, labels)
-        if not as_source:
+    def _add_source(self, alert: SourceAlert, labels: Labels, sides: Sides) -> None:
+        if not sides.as_source:
             return
-        as_target = yield from everything_matching(self._sides.by_target, labels)
         if alert.ends_at_ns <= self._clock.now_ns():
             self._on_forgotten(alert)
             return
-        if alert.key in self._sources:  # from a look that was given up
-            self._forget(alert.key)
-        self._heard += 1
-        source = self._sources[alert.key] = Source(alert, self._heard)
+        self._arrivals += 1
+        source = self._sources[alert.key] = Source(alert, self._arrivals)
         self._ends.add(source)
-        for count, (number, side) in enumerate(self._sides.sides(as_source, as_target).as_source):
-            if count and count % EQUALS_AT_ONCE == 0:
-                yield False
-                if self._sources.get(alert.key) is not source:
-                    return  # it has ended meanwhile
+        for number, side in sides.as_source:
             sources = self._equals[number].sources_like(labels, side)
             if sources.add(source):
                 self._changed(sources)
@@ -222,23 +207,36 @@ class Inhibitor:
         """The fingerprint of an alert that inhibits one with these labels now, in hexadecimal, or nothing.
 
         Of several, it is the one that ends last, of the first rule that has any. ``key`` is a number that no
-        other labels have, and ``now_ns`` the present, for who has them at hand.
+        other labels have, and ``now_ns`` the present, if the caller has them.
         """
         found = self.verdict(labels, key, now_ns)
         return () if found is None else (f"{found[1].fingerprint:016x}",)
 
     def verdict(
-        self, labels: Labels, key: int | None = None, now_ns: int | None = None, row: int | None = None
+        self,
+        labels: Labels,
+        key: int | None = None,
+        now_ns: int | None = None,
+        row: int | None = None,
+        budget: Budget | None = None,
     ) -> Verdict | None:
-        """As :meth:`inhibiting`, but gives the rule and the alert itself. :attr:`on_changed` will name ``row``."""
-        if self._undecided and self._clock.monotonic_us() < self._waits_until_us:
-            raise LongSearchError
-        if not self._sources and row is None:
+        """As :meth:`inhibiting`, but gives the rule and the alert itself. :attr:`on_changed` will name ``row``.
+
+        With a budget it also raises OverBudgetError if an undecided alert may inhibit this one. Without a budget it
+        goes by the sources that are known.
+        """
+        if not self._sources and not self._undecided and row is None:
             return None
-        its = self._look_up(labels, key)
+        if key is None:
+            key = label_key(labels)
+        its = self._known.get(key)
+        if its is None:
+            its = self._keep_targets(labels, key, self._sides.of_target(labels, budget))
         if not its:
             return None
         found = self._find(its, self._clock.now_ns() if now_ns is None else now_ns)
+        if found is None and self._undecided and budget is not None:
+            raise OverBudgetError
         if row is not None:  # only now, as what was found to have ended may have concerned any of them
             for targets in its:
                 if targets.rows is None:
@@ -246,23 +244,37 @@ class Inhibitor:
                 targets.rows.add(row)
         return found
 
-    def verdicts(
-        self, labels_at: Callable[[int], Labels], asked: Sequence[tuple[int, int]], now_ns: int
-    ) -> list[Verdict | None]:
-        """As :meth:`verdict`, of each of many alerts that are named by places and keys.
+    def known(self, key: int, now_ns: int) -> tuple[Verdict | None, bool]:
+        """The verdict on an alert that was asked about before, and whether it is known without the labels."""
+        its = self._known.get(key)
+        found = self._find(its, now_ns) if its else None
+        return found, found is not None or its == () or (its is not None and not self._undecided)
 
-        The labels are needed only of those that nobody has asked about before.
+    async def search(
+        self, labels: Labels, key: int, deadline_us: int | None = None, now_ns: int | None = None
+    ) -> tuple[Verdict | None, bool]:
+        """Do as :meth:`verdict` does without holding the event loop, and report whether the verdict is known.
+
+        It is unknown if a long search is not over by the monotonic deadline.
         """
-        if self._undecided and self._clock.monotonic_us() < self._waits_until_us:
-            raise LongSearchError
-        known = self._known.get
-        found: list[Verdict | None] = []
-        for place, key in asked:
-            its = known(key)
-            if its is None:
-                its = self._look_up(labels_at(place), key)
-            found.append(self._find(its, now_ns) if its else None)
-        return found
+        has_waited = False
+        while True:
+            found, is_known = self.known(key, self._clock.now_ns() if now_ns is None else now_ns)
+            if is_known:
+                return found, True
+            if self._known.get(key) is None:
+                sides = await self._sides.select_in_steps(labels, self._clock.pause, is_source=False)
+                keep = partial(self._keep_targets, labels, key)
+                if not callable(sides):
+                    keep(sides)
+                elif not await self._thread.run_until(deadline_us, key, sides, keep):
+                    return None, False
+            elif has_waited:
+                return None, False
+            else:
+                until_us = None if deadline_us is None else min(deadline_us, self._undecided_until_us)
+                await wait_until(until_us, self._all_decided, self._clock)
+                has_waited = until_us is not None and self._clock.monotonic_us() >= until_us
 
     def _find(self, its: tuple[Targets, ...], now_ns: int) -> Verdict | None:
         """The source that ends last, of the first rule that has any."""
@@ -276,11 +288,11 @@ class Inhibitor:
         return None if source is None else (self._rules[first], source.alert)
 
     def _firing_against(self, targets: Targets, now_ns: int) -> Found:
-        """The same of the sources that agree in some equal labels."""
-        shelf = targets.equal.sources.get(targets.equal_values)
-        if shelf is None:
+        """Find the first rule and its source for targets that agree in some equal labels."""
+        bucket = targets.equal.sources.get(targets.equal_values)
+        if bucket is None:
             return NOTHING
-        for last, some in shelf.in_turn(targets.side.rules):
+        for last, some in bucket.in_rule_order(targets.side.rules):
             first, found = NOTHING
             for sources in some:
                 rule = first_between(sources.side, targets.side)
@@ -293,46 +305,14 @@ class Inhibitor:
                 return first, found
         return NOTHING
 
-    def _look_up(self, labels: Labels, key: int | None) -> tuple[Targets, ...]:
-        """What is the same for other targets. That does not depend on time."""
-        if key is None:
-            key = label_key(labels)
-        found = self._known.get(key)
-        if found is not None:
-            return found
-        sides = None if key in self._asking else self._few_sides(labels)
-        if sides is None:
-            found = self._asking.answer(key, partial(self._find_out, labels))
-        else:
-            found = tuple([self._equals[number].targets_like(labels, side) for number, side in sides])
+    def _keep_targets(self, labels: Labels, key: int, sides: Sides) -> tuple[Targets, ...]:
+        """Cache which other targets an alert shares its verdicts with. That does not depend on time."""
         if len(self._known) >= REMEMBERED_MAX:
-            self._leaving = [self._known]  # only the last, or there would be no bound
+            self._leaving = [self._known]  # Only the last one is kept, or there would be no bound.
             self._known = LargeDict()
+        found = tuple([self._equals[number].targets_like(labels, side) for number, side in sides.as_target])
         self._known[key] = found
         return found
-
-    def _few_sides(self, labels: Labels) -> tuple[tuple[int, Side], ...] | None:
-        """Where an alert is as a target; None if that, or to do something for each, takes more than a step."""
-        as_target = matching_of_few(self._sides.by_target, labels, AT_ONCE)
-        if not as_target:
-            return None if as_target is None else ()
-        as_source = matching_of_few(self._sides.by_source, labels, AT_ONCE)
-        if as_source is None:
-            return None
-        found = self._sides.sides(as_source, as_target).as_target
-        return found if len(found) <= EQUALS_AT_ONCE else None
-
-    def _find_out(self, labels: Labels) -> Steps[tuple[Targets, ...]]:
-        """The same, a step at a time."""
-        as_target = yield from everything_matching(self._sides.by_target, labels)
-        if not as_target:
-            return ()
-        as_source = yield from everything_matching(self._sides.by_source, labels)
-        found: list[Targets] = []
-        for some in batches(self._sides.sides(as_source, as_target).as_target, EQUALS_AT_ONCE):
-            found += [self._equals[number].targets_like(labels, side) for number, side in some]
-            yield False
-        return tuple(found)
 
     def _firing(self, sources: Sources, now_ns: int) -> Source | None:
         """Find the source that ends last. Those that are found to have ended are forgotten."""
@@ -353,13 +333,12 @@ class Inhibitor:
         return self._ends.next_ns
 
     def expire(self) -> bool:
-        """Forget sources that have ended; False when there are more than a slice of them."""
+        """Forget sources that have ended; the result is False if there are more than one call handles."""
         return self._ends.expire(self._clock.now_ns(), self._forget)
 
     def collect_garbage(self) -> Generator[None, None, None]:
-        """Forget sources that have ended and label sets that nobody asks about, a slice at a time."""
+        """Forget sources that have ended and label sets that nobody asks about, in steps."""
         self.forgotten += 1
-        self._asking.forget_all()  # as part of the answers are objects that are not told of changes from now on
         for some in self._forget_targets():
             yield from emptying(some)
         yield from self._ends.tidy()
@@ -372,7 +351,7 @@ class Inhibitor:
             self._known.pop(key)
 
     def _forget_targets(self) -> list[LargeDict[Any, Any]]:
-        """Begin anew with those who ask. Returns what is to be let go of."""
+        """Replace the caches of targets by empty ones, and return the old ones."""
         leaving = [*self._leaving, self._known, *[equal.targets for equal in self._equals]]
         self._leaving, self._known = [], LargeDict()
         for equal in self._equals:
@@ -380,14 +359,16 @@ class Inhibitor:
         return leaving
 
     def let_go(self) -> Generator[None, None, None]:
-        """Forget everything, a slice at each step, when other rules are in force."""
+        """Forget everything, in steps, when other rules are in force."""
+        self._undecided.clear()
+        self._all_decided.set()
         sources, self._sources = self._sources, LargeDict()
         self._ends = SourceEnds(self._sources)
         leaving = [sources, *self._forget_targets(), *[equal.sources for equal in self._equals]]
         for equal in self._equals:
             equal.sources = LargeDict()
         for part in sources.parts:
-            for some in batches(list(part.values()), LET_GO_AT_ONCE):
+            for some in batches(list(part.values())):
                 for source in some:
                     source.places.clear()  # or it would be part of a circle of references
                 yield

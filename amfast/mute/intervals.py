@@ -1,4 +1,4 @@
-"""Says which of the named time intervals of a configuration hold a moment, and until when."""
+"""Decides which of the named time intervals of a configuration hold a moment, and until when."""
 
 from __future__ import annotations
 

@@ -35,8 +35,7 @@ class LargeSilences:
         self._unread: dict[str, None] = {}
         self._are_read = Gate()
         self.on_unread: Callable[[], object] | None = None
-        """Called when there is something to read, to have somebody run :meth:`read_all`. While it is None, nobody
-        does, and a silence is read at once."""
+        """This is called to have :meth:`read_all` run. While it is None, a silence is read at once."""
 
     def add(self, silence_id: str) -> None:
         """Have a silence read that was just stored."""
@@ -82,7 +81,7 @@ def read(silence: Silence) -> MatcherSets | Exception:
     """The matchers of a silence, or why it has none. Any failure is logged, and then the silence mutes nothing."""
     try:
         return compile_sets(silence)
-    except Exception as error:  # noqa: BLE001 - it is for who asked
+    except Exception as error:  # noqa: BLE001 - the caller logs it
         return error
 
 

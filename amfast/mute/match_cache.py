@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
-from threading import get_ident
 from typing import Final
 
 from amfast._ext.containers.large import LargeDict
+from amfast.matching.budget import Budget
 from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs
-from amfast.matching.regex_threads import searches
-from amfast.matching.unfinished import Steps, Unfinished, matching, matching_of_few
+from amfast.matching.search_thread import SearchThread
 from amfast.model.labels import Labels, label_key
+from amfast.runtime.clock import Clock
 from amfast.runtime.slices import emptying
 
 REMEMBERED_MAX: Final = 1_000_000
@@ -23,8 +23,7 @@ REMEMBERED_MAX: Final = 1_000_000
 SHARED_MAX: Final = 1000
 """So many answers are kept to be given again to other alerts."""
 _FEW: Final = 8
-"""So many silences are tried one by one. If more might match, it is worth while to work out a number for the label set.
-If more are new, the index knows sooner which might match."""
+"""Up to this many new silences are tried one by one. For more, the index is quicker."""
 
 
 class MatchCache:
@@ -32,10 +31,13 @@ class MatchCache:
 
     def __init__(
         self,
+        clock: Clock,
         load: Callable[[str], MatcherSets],
         in_order: Callable[[list[str]], tuple[str, ...]],
     ) -> None:
-        """Both are asked about silences that are here. ``in_order`` gives each once, in the order they came."""
+        """``load`` gives the matchers of a silence. ``in_order`` gives each id once, in the order they came."""
+        self._clock = clock
+        self._thread = SearchThread(clock)
         self._index: MatcherIndex[str] = MatcherIndex(load)
         self._sorted = in_order
         self._order: list[str] = []
@@ -46,9 +48,11 @@ class MatchCache:
         """What was known at the last :meth:`age`, and was not asked about since."""
         self._leaving: list[LargeDict[int, tuple[int, tuple[str, ...]]]] = []
         """What is no longer needed, until the next :meth:`age`."""
-        self._unfinished: Unfinished[list[str]] = Unfinished()
-        self._unanswered = 0
-        """How many searches had gone without an answer before the present question."""
+        self._removals = 0
+        """A search whose silences were taken before a removal is of no use after it."""
+        self._is_answer_owed = False
+        self.late_answers = 0
+        """Counts the searches that ended after a caller had gone on with an incomplete answer."""
         self._shared: dict[tuple[str, ...], tuple[str, ...]] = {}
         self.spared = 0
         """Counts silences that were not tried, as it was known whether they match. :attr:`tried` has the others."""
@@ -62,7 +66,7 @@ class MatchCache:
         return len(self._order)
 
     def add(self, silence_id: str, sets: MatcherSets) -> None:
-        """Add a silence that has these sets of conditions; without any it matches nothing."""
+        """Add a silence that has these sets of matchers. Without any it matches nothing."""
         if not sets:
             return
         self._order.append(silence_id)
@@ -73,7 +77,7 @@ class MatchCache:
     def file(self, silence_ids: list[str], needs: list[Needs]) -> None:
         """Add the first silences, one after the other, by what their sets of matchers need.
 
-        One with several sets comes as many times. Conditions are made later.
+        One with several sets comes as many times. The matchers are loaded later.
         """
         self._order += silence_ids
         self._added += len(silence_ids)
@@ -93,7 +97,7 @@ class MatchCache:
         self._order = [silence_id for silence_id in self._order if silence_id not in gone]
         self._leaving += self._known, self._old
         self._known, self._old = LargeDict(), LargeDict()
-        self._unfinished.forget_all()
+        self._removals += 1
 
     def forget_alerts(self, keys: Sequence[int]) -> None:
         """Forget which silences match the label sets with these keys."""
@@ -102,14 +106,13 @@ class MatchCache:
             self._old.pop(key)
 
     def age(self) -> Iterator[None]:
-        """Forget the label sets that nobody has asked about since the last call: alerts come and go.
+        """Forget the label sets that were not asked about since the last call: alerts come and go.
 
-        Memory is given back a slice at each step.
+        Memory is given back in steps.
         """
         leaving = [*self._leaving, self._old]
         self._leaving, self._old, self._known = [], self._known, LargeDict()
         self._shared.clear()
-        self._unfinished.forget_all()
         for some in leaving:
             yield from emptying(some)
 
@@ -118,62 +121,51 @@ class MatchCache:
         """What the silences need."""
         return self._index
 
-    def matching(self, labels: Labels, key: int | None = None) -> tuple[str, ...]:
-        """Ids of all silences that match, active or not. ``key`` is a number that no other labels have, if known.
-
-        Raises UnfinishedError where more are to be tried than the event loop has time for.
-        """
-        self._unanswered = searches.unanswered
-        searches.hasty = get_ident()
-        try:
-            return self._matching(labels, key)
-        finally:
-            searches.hasty = None
-
-    def _matching(self, labels: Labels, key: int | None) -> tuple[str, ...]:
-        known = None if key is None else self._recall(key)
-        if known is None and key not in self._unfinished:
-            few = matching_of_few(self._index, labels, _FEW)
-            if few is not None:
-                found = self._in_order(few) if few else ()
-                if key is not None:  # to work out a key takes as long as to try a few silences
-                    self._remember(key, found)
-                return found
+    def matching(self, labels: Labels, key: int | None, budget: Budget | None) -> tuple[str, ...]:
+        """Ids of all silences that match, active or not. ``key`` is a number that no other labels have, if known."""
         if key is None:
             key = label_key(labels)
-            known = self._recall(key)
-        seen, found = known or (-1, ())
+        seen, found = self._recall(key) or (-1, ())
         self.spared += max(seen, 0)
         unseen = self._added - seen
         if not unseen:
             return found
         if seen >= 0 and unseen <= _FEW:
-            new = self._index.select(self._order[-unseen:], labels)
-            found = self._in_order([*found, *new]) if new else found
+            new = self._index.select(self._order[-unseen:], labels, budget)
         else:
-            found = self._in_order(self._unfinished.answer(key, partial(self._try_all, labels)))
-        self._remember(key, found)
-        return found
+            new = self._index.matching(labels, budget)
+        return (
+            self._remember(key, self._added, [*found, *new]) if new else self._keep(key, self._added, found)
+        )
 
-    def _try_all(self, labels: Labels) -> Steps[list[str]]:
-        added, candidates = self._added, self._index.candidates(labels)
-        found: list[str] = []
+    async def search(self, labels: Labels, key: int, deadline_us: int | None) -> tuple[tuple[str, ...], bool]:
+        """Do as :meth:`matching` does, with pauses and with a thread for long searches.
+
+        The second result is False if a search is not over by the monotonic deadline. More silences may match then.
+        """
         while True:
-            steps = matching(self._index, candidates, labels)
-            while True:
-                try:
-                    has_to_wait = next(steps)
-                except StopIteration as end:
-                    found += end.value
-                    break
-                if searches.unanswered == self._unanswered:
-                    yield has_to_wait  # else what is found later is told only to who has an answer by then
-            if added == self._added:
-                return found
-            candidates, added = self._order[added - self._added :], self._added
+            seen, found = self._recall(key) or (-1, ())
+            added, removals = self._added, self._removals
+            if seen == added:
+                return found, True
+            untried = self._index.candidates(labels) if seen < 0 else self._order[seen - added :]
+            selection = await self._index.select_in_steps(untried, labels, self._clock.pause)
+            selection.found.extend(found)
+            keep = partial(self._remember_unless_removed, key, added, removals)
+            if not selection.undecided:
+                keep(selection.found)
+            elif not await self._thread.run_until(deadline_us, key, selection.finish, keep):
+                self._is_answer_owed = True
+                return self._sorted([one for one in selection.found if one in self._index]), False
+
+    def _remember_unless_removed(self, key: int, added: int, removals: int, silence_ids: list[str]) -> None:
+        self.late_answers += self._is_answer_owed
+        self._is_answer_owed = False
+        if removals == self._removals:
+            self._remember(key, added, silence_ids)
 
     def known(self, key: int) -> tuple[str, ...] | None:
-        """What :meth:`matching` would say of the labels with this key; None if it would have to look."""
+        """The cached answer of :meth:`matching` for a key, or None if there is no current one."""
         seen, found = self._recall(key) or (-1, ())
         return found if seen == self._added else None
 
@@ -187,17 +179,16 @@ class MatchCache:
             self._known[key] = known
         return known
 
-    def _remember(self, key: int, found: tuple[str, ...]) -> None:
-        if searches.unanswered != self._unanswered:
-            return  # more may match
-        if len(self._known) >= REMEMBERED_MAX:
-            self._leaving = [self._known]  # only the last, or there would be no bound
-            self._known = LargeDict()
-        self._known[key] = (self._added, found)
-
-    def _in_order(self, silence_ids: list[str]) -> tuple[str, ...]:
-        """Each of them once, in the order they came. All alerts that the same silences mute get the same tuple."""
+    def _remember(self, key: int, added: int, silence_ids: list[str]) -> tuple[str, ...]:
+        """Keep the ids, each once and in order. All alerts that the same silences mute share one tuple."""
         found = self._sorted(silence_ids)
         if len(self._shared) >= SHARED_MAX:
             self._shared.clear()
-        return self._shared.setdefault(found, found)
+        return self._keep(key, added, self._shared.setdefault(found, found))
+
+    def _keep(self, key: int, added: int, found: tuple[str, ...]) -> tuple[str, ...]:
+        if len(self._known) >= REMEMBERED_MAX:
+            self._leaving = [self._known]  # Only the last one is kept, or there would be no bound.
+            self._known = LargeDict()
+        self._known[key] = (added, found)
+        return found

@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from functools import partial
-from typing import Final
+from typing import Final, TypeVar
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast._ext.containers.large import LargeDict
 from amfast.events import InhibitionMuted, Recording, Silenced, SilenceMuted
-from amfast.matching.regex_threads import WAIT_MAX_S, searches
+from amfast.matching.budget import Budget, OverBudgetError
+from amfast.matching.search_thread import FLUSH_WAIT_US
 from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
 from amfast.model.silence import Silence
 from amfast.mute.inhibition import Inhibitor, Verdict
 from amfast.mute.silences import Silences
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
+
+T = TypeVar("T")
 
 REMEMBERED_MAX: Final = 100_000
 """For this many alerts the node remembers what muted them last."""
@@ -49,6 +53,42 @@ class LastMutes:
             self._last.pop(key)
 
 
+class _Searches:
+    """Waits for long searches on behalf of flushes, until one deadline for each alert.
+
+    A flush may run out of time while it waits. If the next one began to wait anew, the page would never go out.
+    """
+
+    def __init__(self, clock: Clock, *, may_block: bool) -> None:
+        self._clock = clock
+        self._may_block = may_block
+        self.deadlines: dict[int, int] = {}
+        """By the key of an alert whose verdict is unknown, the monotonic time until which flushes wait for it."""
+
+    def deadline_us(self) -> int:
+        return self._clock.monotonic_us() + FLUSH_WAIT_US
+
+    async def answer(
+        self,
+        match: Callable[..., T],
+        search: Callable[[Labels, int, int], Awaitable[tuple[T, bool]]],
+        labels: Labels,
+        key: int,
+        deadline_us: int,
+    ) -> tuple[T, bool]:
+        """Match within a budget, or else search until a deadline. Also gives whether the answer is complete."""
+        try:
+            found, is_known = match(labels, key, budget=None if self._may_block else Budget()), True
+        except OverBudgetError:
+            if len(self.deadlines) >= REMEMBERED_MAX:
+                self.deadlines.clear()
+            found, is_known = await search(labels, key, self.deadlines.setdefault(key, deadline_us))
+        if is_known:
+            self.deadlines.pop(key, None)
+        await self._clock.pause()
+        return found, is_known
+
+
 class RecordingInhibitor:
     """See :class:`amfast.notify.stages.Muter`."""
 
@@ -59,7 +99,11 @@ class RecordingInhibitor:
         clock: Clock,
         recording: Recording,
         last: LastMutes | None = None,
+        *,
+        may_block: bool = False,
     ) -> None:
+        """With ``may_block`` a search holds the event loop to its end, which suits virtual time."""
+        self._searches = _Searches(clock, may_block=may_block)
         self._inhibitor = inhibitor
         self._marks = marks
         self._clock = clock
@@ -68,20 +112,27 @@ class RecordingInhibitor:
 
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are inhibited."""
-        muted = []
+        inhibitor, deadlines, muted = self._inhibitor, self._searches.deadlines, []
+        deadline_us = 0
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
                 await self._clock.pause()
-            asked = alerts.marked(start, STEP_ITEMS, self._marks())
-            if not asked:
-                continue
-            ask = partial(self._inhibitor.verdicts, alerts.labels_at, asked, now_ns)
-            for (position, key), verdict in zip(
-                asked, await searches.patiently(ask, self._clock), strict=True
-            ):
+            for position, key in alerts.marked(start, STEP_ITEMS, self._marks()):
+                verdict, is_known = inhibitor.known(key, now_ns)
+                if not is_known:
+                    deadline_us = deadline_us or self._searches.deadline_us()
+                    verdict, is_known = await self._searches.answer(
+                        partial(inhibitor.verdict, now_ns=now_ns),
+                        partial(inhibitor.search, now_ns=now_ns),
+                        alerts.labels_at(position),
+                        key,
+                        deadline_us,
+                    )
+                elif deadlines:
+                    deadlines.pop(key, None)
                 if verdict is not None:
                     muted.append(position)
-                if is_recorded:
+                if is_recorded and is_known:
                     self._record(alerts, position, key, verdict)
         return muted
 
@@ -118,7 +169,11 @@ class RecordingSilences:
         clock: Clock,
         recording: Recording,
         last: LastMutes | None = None,
+        *,
+        may_block: bool = False,
     ) -> None:
+        """With ``may_block`` a search holds the event loop to its end, which suits virtual time."""
+        self._searches = _Searches(clock, may_block=may_block)
         self._silences = silences
         self._marks = marks
         self._clock = clock
@@ -131,47 +186,52 @@ class RecordingSilences:
         """The positions of the alerts that are silenced."""
         silences = self._silences
         muted: list[int] = []
+        deadline_us = self._searches.deadline_us()
         for _ in range(PASSES_MAX):
             while (wait := silences.settled_matchers()) is not None:
                 await wait()  # A silence that has arrived mutes nothing until its matchers are indexed.
-            version, unanswered = silences.version, searches.unanswered
+            version = silences.version
             muted = []
-            for count, (position, key, matching) in enumerate(await self._matching(alerts), 1):
+            for count, (position, key, matching, is_known) in enumerate(
+                await self._matching(alerts, deadline_us), 1
+            ):
                 ids = silences.active(matching, now_ns) if matching else ()
                 if ids:
                     muted.append(position)
-                if is_recorded:
+                if is_recorded and (ids or is_known):
                     self._record(alerts, position, key, ids)
                 if len(matching) > STEP_ITEMS or count % STEP_ITEMS == 0:
                     await self._clock.pause()
-            if searches.unanswered != unanswered:
-                await searches.settled(self._clock, WAIT_MAX_S)
             if silences.version == version:
                 break  # Otherwise an alert that was checked early may be silenced by now, or no longer.
         return muted
 
     async def next_change_ns(self, alerts: Alerts, since_ns: int) -> int | None:
         """The first time after ``since_ns`` at which a silence of one of the alerts begins or ends."""
-        found = {matching for _, _, matching in await self._matching(alerts)}
+        found = {matching for _, _, matching, _ in await self._matching(alerts, self._searches.deadline_us())}
         times = (self._silences.next_change_ns(matching, since_ns) for matching in found)
         return min((time for time in times if time is not None), default=None)
 
-    async def _matching(self, alerts: Alerts) -> list[tuple[int, int, tuple[str, ...]]]:
-        """The position, the key and the matching silences of each alert that a silence may match."""
-        silences, found = self._silences, []
+    async def _matching(
+        self, alerts: Alerts, deadline_us: int
+    ) -> list[tuple[int, int, tuple[str, ...], bool]]:
+        """For each alert that a silence may match: its position, its key, the silences, and whether these are all."""
+        silences, deadlines, found = self._silences, self._searches.deadlines, []
         cached = 0
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
                 await self._clock.pause()
             for position, key in alerts.marked(start, STEP_ITEMS, self._marks()):
-                matching = silences.known(key)
-                if matching is None:
-                    ask = partial(silences.matching, alerts.labels_at(position), key)
-                    matching = await searches.patiently(ask, self._clock)
-                    await self._clock.pause()
-                else:
+                if (matching := silences.known(key)) is not None:
                     cached += 1
-                found.append((position, key, matching))
+                    deadlines.pop(key, None)
+                    found.append((position, key, matching, True))
+                    continue
+                labels = alerts.labels_at(position)
+                ids, is_known = await self._searches.answer(
+                    silences.matching, silences.search, labels, key, deadline_us
+                )
+                found.append((position, key, ids, is_known))
         if cached:
             silences.count_known(cached)
         return found
@@ -183,10 +243,8 @@ class RecordingSilences:
         if not ids or (record is None and keep is None):
             return
         labels = alerts.labels_at(position)
-        if (
-            ids,
-            self._silences.version,
-        ) != self._stored_for:  # The same silences mute many alerts of a group.
+        # The same silences mute many alerts of a group.
+        if (ids, self._silences.version) != self._stored_for:
             self._stored, self._stored_for = self._silences.stored(ids), (ids, self._silences.version)
         if record is not None:
             fingerprint = label_fingerprint(labels)

@@ -1,4 +1,4 @@
-"""Says on which sides of the inhibition rules an alert is, and which rule applies between two alerts.
+"""Finds on which sides of the inhibition rules an alert is, and which rule applies between two alerts.
 
 Rules with the same equal labels are looked at together. Sets of them are the bits of a number, the first rule the
 lowest. So an alert that thousands of rules concern costs little more than one that a single rule does.
@@ -7,18 +7,22 @@ lowest. So an alert that thousands of rules concern costs little more than one t
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Final, NamedTuple
 
 from amfast._ext.containers.bits import with_bits
 from amfast.config.types import InhibitRule
+from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher
 from amfast.matching.matcher_index import MatcherIndex
+from amfast.model.labels import Labels
 
 NO_RULE: Final = sys.maxsize
 """Stands after every rule."""
 REMEMBERED_MAX: Final = 10_000
 """So many combinations of sides are remembered."""
+_BUCKET_STEPS: Final = 300
+"""Finding the bucket of an alert for one list of equal labels takes as long as this many steps of a search."""
 
 
 class Side(NamedTuple):
@@ -26,7 +30,7 @@ class Side(NamedTuple):
 
     rules: int
     two_sided: int
-    """Those on whose other side it is, too."""
+    """The alert is on both sides of these rules."""
 
 
 class Sides(NamedTuple):
@@ -34,6 +38,9 @@ class Sides(NamedTuple):
 
     as_source: tuple[tuple[int, Side], ...]
     as_target: tuple[tuple[int, Side], ...]
+
+
+NO_SIDES: Final = Sides((), ())
 
 
 def first_between(source: Side, target: Side) -> int:
@@ -46,7 +53,7 @@ def first_between(source: Side, target: Side) -> int:
 
 
 class RuleSides:
-    """The sides of all rules. Those that ask the same are looked at once."""
+    """The sides of all rules. Sides with the same matchers are tried once."""
 
     def __init__(self, rules: Sequence[InhibitRule]) -> None:
         sources: dict[tuple[Matcher, ...], list[int]] = {}
@@ -70,7 +77,44 @@ class RuleSides:
         self._of_targets = list(targets.values())
         self._known: dict[tuple[int, int], Sides] = {}
 
-    def sides(self, sources: list[int], targets: list[int]) -> Sides:
+    def of_source(self, labels: Labels, budget: Budget | None) -> Sides:
+        """The sides that an alert is on, or none if it is the source of no rule."""
+        sources = self.by_source.matching(labels, budget)
+        return (
+            self._charged(sources, self.by_target.matching(labels, budget), budget) if sources else NO_SIDES
+        )
+
+    def of_target(self, labels: Labels, budget: Budget | None) -> Sides:
+        """The sides that an alert is on, or none if it is the target of no rule."""
+        targets = self.by_target.matching(labels, budget)
+        return (
+            self._charged(self.by_source.matching(labels, budget), targets, budget) if targets else NO_SIDES
+        )
+
+    def _charged(self, sources: list[int], targets: list[int], budget: Budget | None) -> Sides:
+        sides = self._sides(sources, targets)
+        if budget is not None:
+            budget.spend(_BUCKET_STEPS * max(len(sides.as_source), len(sides.as_target)))
+        return sides
+
+    async def select_in_steps(
+        self, labels: Labels, pause: Callable[[], Awaitable[None]], *, is_source: bool
+    ) -> Sides | Callable[[], Sides]:
+        """Do as :meth:`of_source` or :meth:`of_target` does, with pauses. Long searches are left to a function."""
+        own, other = (self.by_source, self.by_target) if is_source else (self.by_target, self.by_source)
+        first = await own.select_in_steps(own.candidates(labels), labels, pause)
+        if not first.found and not first.undecided:
+            return NO_SIDES
+        second = await other.select_in_steps(other.candidates(labels), labels, pause)
+
+        def finish() -> Sides:
+            if not (found := first.finish()):
+                return NO_SIDES
+            return self._sides(found, second.finish()) if is_source else self._sides(second.finish(), found)
+
+        return finish if first.undecided or second.undecided else finish()
+
+    def _sides(self, sources: list[int], targets: list[int]) -> Sides:
         """Where an alert is that matches these sources and targets, as the indexes name them."""
         asked = with_bits(sources, self._count), with_bits(targets, self._count)
         found = self._known.get(asked)

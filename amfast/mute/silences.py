@@ -28,9 +28,9 @@ from amfast._ext.codec.silence_records import (
 from amfast._ext.containers.large import large_list
 from amfast._ext.http.request_timer import Timed
 from amfast.events import Recording, SilenceChanged, SilenceCreated, SilenceUpdated
+from amfast.matching.budget import Budget
 from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs, filed_by
 from amfast.matching.regex import Pattern, may_be_large
-from amfast.matching.regex_threads import searches
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
@@ -42,19 +42,13 @@ from amfast.mute.stored_silences import StoredSilences, decoded, record_of
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
-from amfast.runtime.slices import Slices, batches, completed
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, Slices, batches, completed
 
 TIMED_EVERY = 16
 """One question in so many is timed, as reading the clock costs nearly what an answer does."""
-CHECKED_AT_ONCE = 100
+CHECKED_MAX = 100
 """If so many silences come in one merge, or fewer, their matchers are checked at once, else when an alert might match
 them."""
-A_SLICE = 100
-"""So many silences are filed by what their matchers need, or forgotten, before the event loop may go on."""
-SCANNED_A_SLICE = 1000
-"""So many are looked at, or copied."""
-SLICE_BYTES = 256 << 10
-"""Of records, that are read, stored or copied in one slice. A record may be larger."""
 CREATED_BYTES_MAX = DELIMITED_BYTES_MAX - 100
 """The size of the largest silence that may be created, with its length. Peers, and this node when it starts again, can
 read it even if its times take more bytes later."""
@@ -92,6 +86,7 @@ class Silences:
         self._by_id: dict[str, SilenceRecord] = {}
         """Most silences are never looked at again, so those from disk or a peer are decoded when they are asked for."""
         self._verdicts = MatchCache(
+            clock,
             self._load,
             lambda silence_ids: in_order(silence_ids, self._by_id),
         )
@@ -107,12 +102,6 @@ class Silences:
             self._query_times,
             TIMED_EVERY,
         )
-        self.matching: Callable[[Labels, int | None], tuple[str, ...]] = self._asked
-        """Gives the ids of all silences that match the labels, active or not, in the order they came.
-
-        It takes a ``key`` beside them as :meth:`silencing` does. The answer for the same labels changes only with
-        ``version``.
-        """
         self._expiry: Expiry[str] = Expiry(clock)
         self._arrivals = 0
         self._steady_ns = 0, 0
@@ -128,8 +117,8 @@ class Silences:
 
     @property
     def version(self) -> int:
-        """Grows whenever what was asked before may be answered otherwise: a silence was stored, or forgotten."""
-        return self._changes + searches.corrected
+        """Grows whenever an answer may change: a silence was stored or forgotten, or a long search has ended."""
+        return self._changes + self._verdicts.late_answers
 
     # Asking
 
@@ -143,7 +132,7 @@ class Silences:
         return None if stored is None or self._is_past(stored) else decoded(stored)
 
     def stored(self, silence_ids: Sequence[str]) -> Iterable[Silence]:
-        """The silences as they are now, which have to be here. Each is read when somebody comes to it."""
+        """The silences as they are now, which have to be here. Each is decoded when it is reached."""
         return StoredSilences([self._by_id[silence_id] for silence_id in silence_ids])
 
     def steady_until_ns(self) -> int:
@@ -166,10 +155,29 @@ class Silences:
         """Whether the silence is only kept to win over its older values."""
         return stored.ends_at_ns + self._retention_ns <= self._clock.now_ns()
 
+    def matching(
+        self, labels: Labels, key: int | None = None, budget: Budget | None = None
+    ) -> tuple[str, ...]:
+        """Ids of all silences that match the labels, active or not, in the order they came.
+
+        ``key`` is a number that no other labels have. The answer for the same labels changes only with ``version``.
+        """
+        found: tuple[str, ...] = self._asked(labels, key, budget)
+        return found
+
+    async def search(
+        self, labels: Labels, key: int, deadline_us: int | None = None
+    ) -> tuple[tuple[str, ...], bool]:
+        """Do as :meth:`matching` does without holding the event loop, and report whether the answer is complete.
+
+        It is incomplete if a long search is not over by the monotonic deadline.
+        """
+        return await self._verdicts.search(labels, key, deadline_us)
+
     def silencing(self, labels: Labels, key: int | None = None) -> tuple[str, ...]:
         """Ids of the silences active now that match the labels, in the order they came.
 
-        ``key`` is a number that no other labels have, for who has one at hand.
+        ``key`` is a number that no other labels have, if the caller has one.
         """
         matching = self.matching(labels, key)
         return self.active(matching) if matching else ()
@@ -179,11 +187,11 @@ class Silences:
         return active_of(silence_ids, self._by_id, self._clock.now_ns() if now_ns is None else now_ns)
 
     def settled_matchers(self) -> Callable[[], Awaitable[object]] | None:
-        """Something to call and wait for until every silence that came is found by its matchers; None if each is."""
+        """A function to await until every silence that came is found by its matchers; None if each is."""
         return self._slices.settled() or self.large.settled()
 
     def known(self, key: int) -> tuple[str, ...] | None:
-        """What :attr:`matching` would say of the labels with this key; None if it would have to look."""
+        """The cached answer of :meth:`matching` for a key, or None if there is no current one."""
         return self._verdicts.known(key)
 
     def count_known(self, questions: int) -> None:
@@ -270,7 +278,7 @@ class Silences:
         self.on_change(record.data)
 
     def settled(self) -> Awaitable[None] | None:
-        """Something to wait for until all changes so far are on disk; None if they are."""
+        """An awaitable that ends when all changes so far are on disk, or None if they are."""
         return self.persistence.settled()
 
     def _check_limits(self, record: SilenceRecord, *, is_new: bool) -> None:
@@ -300,7 +308,7 @@ class Silences:
         if not matches_others:
             return
         if is_large(record):
-            if is_checked:  # whoever checked it still has the expressions, so this is quick
+            if is_checked:  # The caller that checked it still holds the patterns, so this is quick.
                 self._file_large(record.id, read(decoded(record)))
             else:
                 self._unfiled.add(record.id)
@@ -327,7 +335,7 @@ class Silences:
         return changed, others
 
     def _take_in(self, records: Iterable[SilenceRecord]) -> Iterator[None]:
-        for some in _portions(records, A_SLICE):
+        for some in _portions(records):
             small = []
             for record in some:
                 self._keep(record)
@@ -344,7 +352,7 @@ class Silences:
             yield
 
     def _keep(self, record: SilenceRecord) -> None:
-        """Have the history know."""
+        """Record a silence in the history."""
         if self._recording.keep is not None:
             self._recording.keep(SilenceChanged(decoded(record)))
 
@@ -411,38 +419,38 @@ class Silences:
         return b"".join(self.marshalling())
 
     def marshalling(self) -> Iterator[bytes]:
-        """Give the parts of what :meth:`marshal` does, a slice at each step."""
-        return map(join_records, _portions(large_list(self._by_id.values()), SCANNED_A_SLICE))
+        """Give the parts of what :meth:`marshal` does, in steps."""
+        return map(join_records, _portions(large_list(self._by_id.values())))
 
     def merge(self, data: bytes) -> int:
         """Take over what is newer than what is stored; returns how many silences changed.
 
         Raises ValueError, with nothing merged, for data that does not decode.
         """
-        news = scan_news(data, self._by_id)
-        return self._take(news, are_many=len(news) > CHECKED_AT_ONCE)
+        changes = scan_news(data, self._by_id)
+        return self._take(changes, are_many=len(changes) > CHECKED_MAX)
 
     def merging(self, data: bytes | memoryview) -> Iterator[None]:
-        """Do as :meth:`merge` does, a slice at each step."""
-        news = []
-        for portion in in_portions(data, SLICE_BYTES):
-            news += scan_news(portion, self._by_id)
+        """Do as :meth:`merge` does, in steps."""
+        changes = []
+        for portion in in_portions(data, STEP_BYTES):
+            changes += scan_news(portion, self._by_id)
             yield
-        for some in _portions(news, SCANNED_A_SLICE):
-            self._take(some, are_many=len(news) > CHECKED_AT_ONCE)
+        for some in _portions(changes):
+            self._take(some, are_many=len(changes) > CHECKED_MAX)
             yield
 
-    def _take(self, news: Sequence[SilenceRecord], *, are_many: bool) -> int:
+    def _take(self, changes: Sequence[SilenceRecord], *, are_many: bool) -> int:
         """Take over those that are newer; returns how many."""
         now_ns = self._clock.now_ns()
         changed = 0
         if are_many:
-            changed, news = self._store_many(news)
-        for number, record in enumerate(news):
+            changed, changes = self._store_many(changes)
+        for number, record in enumerate(changes):
             old, latest = self._by_id.get(record.id), record
-            is_news = old is None or old.updated_at_ns < record.updated_at_ns
+            is_newer = old is None or old.updated_at_ns < record.updated_at_ns
             if old is not None:
-                latest, other = (record, old) if is_news else (old, record)
+                latest, other = (record, old) if is_newer else (old, record)
                 if latest.expires_at_ns < other.expires_at_ns:
                     latest = kept_as_long(latest, other)
             if latest is old or latest.expires_at_ns < now_ns:
@@ -450,9 +458,9 @@ class Silences:
             if len(latest.data) > DELIMITED_BYTES_MAX:
                 self._refuse(latest)
                 continue
-            self._store(latest, is_lazy=number >= CHECKED_AT_ONCE)
+            self._store(latest, is_lazy=number >= CHECKED_MAX)
             self.persistence.add(latest.data)
-            changed += is_news
+            changed += is_newer
         return changed
 
     def _refuse(self, record: SilenceRecord) -> None:
@@ -500,16 +508,16 @@ class Silences:
         self._verdicts.forget_alerts(keys)
 
     def collect_garbage(self) -> int:
-        """Forget silences whose retention has been over for a while, a slice at a time; returns how many."""
+        """Forget silences whose retention has been over for a while, in steps; returns how many."""
         return completed(self.collecting())
 
     def collecting(self) -> Generator[None, None, int]:
-        """Do as :meth:`collect_garbage` does, and look at the silences in slices, too."""
+        """Do as :meth:`collect_garbage` does, and look at the silences in steps, too."""
         now_ns = self._clock.now_ns()
         self._refused.clear()
         yield from self._verdicts.age()
         over: list[str] = []
-        for some in batches(large_list(self._by_id.values()), SCANNED_A_SLICE):
+        for some in batches(large_list(self._by_id.values())):
             over += [one.id for one in some if one.expires_at_ns <= now_ns]
             yield
         gone = yield from self._expiry.look(over)
@@ -519,8 +527,8 @@ class Silences:
 
     def _forget(self, silence_ids: Sequence[str]) -> Iterator[None]:
         now_ns = self._clock.now_ns()
-        for start in range(0, len(silence_ids), A_SLICE):
-            some = (self._by_id.get(silence_id) for silence_id in silence_ids[start : start + A_SLICE])
+        for batch in batches(silence_ids):
+            some = map(self._by_id.get, batch)
             # A peer may have sent a later one meanwhile.
             gone = [one.id for one in some if one is not None and one.expires_at_ns <= now_ns]
             self._changes += 1
@@ -576,14 +584,14 @@ class Silences:
         yield "gc_errors_total", "counter", "Always 0: forgetting a silence needs nothing that can fail.", 0
 
 
-def _portions(records: Iterable[SilenceRecord], most: int) -> Iterator[list[SilenceRecord]]:
-    """So many of them at a time, or fewer if they are long."""
+def _portions(records: Iterable[SilenceRecord]) -> Iterator[list[SilenceRecord]]:
+    """Cut records into steps, which have fewer records if these are long."""
     some: list[SilenceRecord] = []
     size = 0
     for record in records:
         some.append(record)
         size += record.size
-        if len(some) == most or size >= SLICE_BYTES:
+        if len(some) == STEP_ITEMS or size >= STEP_BYTES:
             yield some
             some, size = [], 0
     if some:

@@ -7,11 +7,11 @@ from heapq import heappop, heappush, heapreplace
 from typing import Final
 
 from amfast._ext.containers.large import LargeDict
-from amfast.mute.inhibition_shelves import Source
-from amfast.runtime.slices import batches, emptying
+from amfast.mute.inhibition_buckets import Source
+from amfast.runtime.slices import STEP_ITEMS, batches, emptying
 
-SLICE: Final = 1_000
-"""So many ends are looked at before somebody else may have a turn."""
+EXPIRED_MAX: Final = 10 * STEP_ITEMS
+"""One call of :meth:`SourceEnds.expire` looks at this many entries."""
 NEVER: Final = 1 << 80
 """The end of an alert without one."""
 
@@ -43,9 +43,9 @@ class SourceEnds:
             heappush(self._new_heap, (source.queued_ns, source.key))
 
     def expire(self, now_ns: int, forget: Callable[[int], object]) -> bool:
-        """Have the sources that have ended forgotten, by their keys; False when there are more than a slice of them."""
+        """Call ``forget`` with the keys of sources that have ended. The result is False if more are left."""
         heap = self._heap
-        for _ in range(SLICE):
+        for _ in range(EXPIRED_MAX):
             if not heap or heap[0][0] > now_ns:
                 return True
             end_ns, key = heap[0]
@@ -63,15 +63,15 @@ class SourceEnds:
         return False
 
     def tidy(self) -> Iterator[None]:
-        """Drop entries that do not count, if there are many, a slice at a time.
+        """Drop entries that do not count, if there are many, in steps.
 
         Alerts that come and go, each time with an end far away, leave more behind than there are sources.
         """
-        if len(self._heap) <= 2 * len(self._sources) + SLICE:
+        if len(self._heap) <= 2 * len(self._sources) + EXPIRED_MAX:
             return
         heap = self._new_heap = []
         for part in self._sources.parts:
-            for some in batches(list(part), SLICE):
+            for some in batches(list(part)):
                 for key in some:
                     source = self._sources.get(key)
                     if source is not None:

@@ -1,4 +1,4 @@
-"""Silences as the records that say them, and back."""
+"""Converts between silences and the records that encode them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from amfast.model.silence import MatcherSpec, Silence
 
 
 class StoredSilences:
-    """Silences of which each is read when somebody comes to it: there may be thousands."""
+    """Decodes each silence when it is reached, as there may be thousands."""
 
     __slots__ = ("_records",)
 

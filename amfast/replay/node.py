@@ -146,8 +146,10 @@ class _Node:
         marks = partial(self._mutes.inhibition_marks, self._inhibitor)
         stages = build_stages(
             Muters(
-                RecordingInhibitor(self._inhibitor, marks, clock, context.recording),
-                RecordingSilences(self._silences, self._mutes.silence_marks, clock, context.recording),
+                RecordingInhibitor(self._inhibitor, marks, clock, context.recording, may_block=True),
+                RecordingSilences(
+                    self._silences, self._mutes.silence_marks, clock, context.recording, may_block=True
+                ),
                 NamedIntervals(config.intervals),
             )
         )

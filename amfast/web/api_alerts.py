@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Iterator, Sequence
+from functools import partial
 from typing import Final
 
 from amfast._ext.alerts.alert_parser import BodyEmpty, BodyError, BodyInvalid, PostedAlerts
+from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatcherMode
 from amfast.model.goquote import quote
 from amfast.model.metric import Family
 from amfast.web.errors import RequestRefused, body_unreadable, required, wrong_format
-from amfast.web.filters import BadParameter, read_filter, read_labels_asked, read_page
+from amfast.web.filters import read_filter, read_labels_asked, read_page
 from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
-from amfast.web.message import Request, Response
+from amfast.web.large_queries import Answer, LargeQueries
+from amfast.web.message import Part, Request, Response
 from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, AlertReader, AlertSink, StatusReader
 
@@ -34,12 +37,19 @@ class AlertsApi:
     """Receives and lists alerts."""
 
     def __init__(
-        self, *, sink: AlertSink, reader: AlertReader, status: StatusReader, mode: MatcherMode
+        self,
+        *,
+        sink: AlertSink,
+        reader: AlertReader,
+        status: StatusReader,
+        mode: MatcherMode,
+        large: LargeQueries,
     ) -> None:
         self._sink = sink
         self._reader = reader
         self._status = status
         self._mode = mode
+        self._large = large
         self._firing = 0
         self._resolved = 0
         self._invalid = 0
@@ -83,18 +93,15 @@ class AlertsApi:
 
     def get(self, request: Request) -> Response | Awaitable[Response]:
         """List alerts by fingerprint."""
-        try:
-            wanted = self._filter(request)
-        except BadParameter as error:
-            return json_response(400, str(error))
-        return self._list(request, wanted, in_groups=False)
+        return self._large.answer(
+            partial(self._filter, request), partial(self._list, request, in_groups=False)
+        )
 
     def get_groups(self, request: Request) -> Response | Awaitable[Response]:
         """List aggregation groups with the alerts that the filters leave in them."""
-        try:
-            wanted = self._filter(request)
-        except BadParameter as error:
-            return json_response(400, str(error))
+        return self._large.answer(partial(self._filter, request), partial(self._groups, request))
+
+    def _groups(self, request: Request, wanted: AlertFilter) -> Answer:
         if self._reader.is_loaded:
             return self._list(request, wanted, in_groups=True)
         return self._groups_once_loaded(request, wanted)
@@ -119,41 +126,42 @@ class AlertsApi:
         response.headers = (*response.headers, ("ETag", f'W/"{tag}"'))
         return response
 
-    def _portions(self, wanted: AlertFilter, *, in_groups: bool) -> Iterator[bytes]:
+    def _portions(self, wanted: AlertFilter, *, in_groups: bool) -> Iterator[Part]:
         return self._reader.groups(wanted) if in_groups else self._reader.alerts(wanted)
 
     def get_summary(self, request: Request) -> Response | Awaitable[Response]:
         """Return a page of the summary of groups, the worst first."""
-        try:
-            wanted = self._filter(request)
-            page = read_page(params_of(request.target.query))
-        except BadParameter as error:
-            return json_response(400, str(error))
         query = request.target.query
-        is_live = query.endswith(_LIVE)
-        return _as_json(self._reader.summary(wanted, page, query.removesuffix(_LIVE), is_live=is_live))
+        summary = partial(
+            self._reader.summary, query=query.removesuffix(_LIVE), is_live=query.endswith(_LIVE)
+        )
+        return self._large.answer(
+            lambda budget: (self._filter(request, budget), read_page(params_of(query))),
+            lambda asked: _as_json(summary(*asked)),
+        )
 
     def get_labels(self, request: Request) -> Response | Awaitable[Response]:
         """Return the labels that alerts have, as suggestions for a matcher."""
-        try:
-            wanted = self._filter(request)
-            asked = read_labels_asked(params_of(request.target.query))
-        except BadParameter as error:
-            return json_response(400, str(error))
-        return _as_json(self._reader.labels(wanted, asked))
+        return self._large.answer(
+            lambda budget: (
+                self._filter(request, budget),
+                read_labels_asked(params_of(request.target.query)),
+            ),
+            lambda asked: _as_json(self._reader.labels(*asked)),
+        )
 
     def get_silenced(self, request: Request) -> Response | Awaitable[Response]:
         """Return how many of the requested alerts each silence matches."""
-        try:
-            wanted = self._filter(request)
-        except BadParameter as error:
-            return json_response(400, str(error))
-        return _as_json(self._reader.silenced(wanted))
+        return self._large.answer(
+            partial(self._filter, request), lambda wanted: _as_json(self._reader.silenced(wanted))
+        )
 
-    def _filter(self, request: Request) -> AlertFilter:
+    def _filter(self, request: Request, budget: Budget | None) -> AlertFilter:
         if not request.target.query:
             return _EVERYTHING
-        return read_filter(params_of(request.target.query), self._mode, dict(self._status.receivers()))
+        return read_filter(
+            params_of(request.target.query), self._mode, dict(self._status.receivers()), budget
+        )
 
     def metrics(self) -> Iterator[Family]:
         received = (

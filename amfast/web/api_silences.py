@@ -13,11 +13,11 @@ from xxhash import xxh3_64
 from amfast._ext.codec.instant import format_times_ms
 from amfast._ext.messages.message import json_labels, json_text
 from amfast.matching.matcher import MatcherMode, valid_label_name
-from amfast.matching.regex import Pattern
+from amfast.matching.regex import Pattern, may_be_large
+from amfast.matching.search_thread import SearchThread
 from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
-from amfast.web.apart import apart, is_large
 from amfast.web.errors import wrong_format
 from amfast.web.filters import BadParameter, parse_filter
 from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
@@ -28,6 +28,8 @@ from amfast.web.ports import SilenceStore
 from amfast.web.uri import is_uuid
 
 _STATES: Final = ("active", "pending", "expired")
+LARGE_BYTES: Final = 16 * 1024
+"""A larger silence is read in a thread."""
 
 
 class SilencesApi:
@@ -37,6 +39,7 @@ class SilencesApi:
         self._store = store
         self._clock = clock
         self._mode = mode
+        self._thread = SearchThread(clock)
         self._is_name = partial(valid_label_name, mode=mode)
 
     def get(self, request: Request) -> Response | Awaitable[Response]:
@@ -84,7 +87,7 @@ class SilencesApi:
     def post(self, request: Request) -> Response | Awaitable[Response]:
         """Create or update a silence. Raises RequestRefused."""
         body = bytes(request.body)
-        if is_large(body.decode("latin-1")):
+        if len(body) > LARGE_BYTES or may_be_large(body.decode("latin-1")):
             return self._post_large(body)
         return self._set(partial(self._read, body))
 
@@ -93,7 +96,7 @@ class SilencesApi:
             return patterns_in(body), self._read(body)
 
         try:
-            kept, silence = await apart(read, self._clock)  # Holding the patterns keeps them compiled.
+            kept, silence = await self._thread.run(read)  # Patterns that are kept are not compiled again.
         except SilenceRefused as error:
             return json_response(400, str(error))
         answer = self._set(lambda: silence)

@@ -6,13 +6,17 @@ See docs/alertmanager/api.md, Status and receivers.
 from __future__ import annotations
 
 import logging
+from collections.abc import Sequence
+from functools import partial
 
+from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatcherMode, MatchType
 from amfast.model.duration import format_go_duration
-from amfast.model.labels import make_labels
+from amfast.model.labels import Labels, make_labels
 from amfast.model.timestamp import Time, format_ms
 from amfast.web.filters import BadParameter, parse_filter
 from amfast.web.json_out import json_response
+from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Request, Response
 from amfast.web.params import params_of
 from amfast.web.ports import BuildInfo, IntegrationStatus, RouteStatus, StatusReader
@@ -21,10 +25,13 @@ from amfast.web.ports import BuildInfo, IntegrationStatus, RouteStatus, StatusRe
 class StatusApi:
     """Shows the node's state and its receivers."""
 
-    def __init__(self, status: StatusReader, build: BuildInfo, mode: MatcherMode) -> None:
+    def __init__(
+        self, status: StatusReader, build: BuildInfo, mode: MatcherMode, large: LargeQueries
+    ) -> None:
         self._status = status
         self._build = build
         self._mode = mode
+        self._large = large
 
     def get(self, _request: Request) -> Response:
         """The state of the cluster, the configuration, the start of the API and the version."""
@@ -53,13 +60,20 @@ class StatusApi:
             },
         )
 
-    def get_receivers(self, request: Request) -> Response:
+    def get_receivers(self, request: Request) -> Answer:
         """Return the receivers whose labels satisfy ``receiver_matchers``, with the state of their deliveries."""
+        return self._large.answer(partial(self._find_receivers, request), self._show_receivers)
+
+    def _find_receivers(self, request: Request, budget: Budget | None) -> Sequence[tuple[str, Labels]]:
         texts = params_of(request.target.query).many("receiver_matchers")
-        try:
-            matchers = parse_filter(texts, self._mode, "failed to parse receiver_matchers param: ")
-        except BadParameter as error:
-            return json_response(400, str(error))
+        matchers = parse_filter(texts, self._mode, "failed to parse receiver_matchers param: ")
+        return [
+            (name, labels)
+            for name, labels in self._status.receivers()
+            if all(matcher.matches_filter(labels, budget) for matcher in matchers)
+        ]
+
+    def _show_receivers(self, receivers: Sequence[tuple[str, Labels]]) -> Response:
         return json_response(
             200,
             [
@@ -68,12 +82,11 @@ class StatusApi:
                     "labels": dict(labels),
                     "name": name,
                 }
-                for name, labels in self._status.receivers()
-                if all(matcher.matches_filter(labels) for matcher in matchers)
+                for name, labels in receivers
             ],
         )
 
-    def get_routes(self, request: Request) -> Response:
+    def get_routes(self, request: Request) -> Answer:
         """Return the tree of routes. Given the labels of an alert as ``filter=name="value"``, mark those that match."""
         try:
             matchers = parse_filter(params_of(request.target.query).many("filter"), self._mode)
@@ -82,7 +95,9 @@ class StatusApi:
         if any(matcher.type is not MatchType.EQUAL for matcher in matchers):
             return json_response(400, 'an alert has labels with one value each: name="value"')
         labels = make_labels({matcher.name: matcher.value for matcher in matchers})
-        return json_response(200, _route(self._status.routes(labels)))
+        return self._large.answer(
+            partial(self._status.routes, labels), lambda root: json_response(200, _route(root))
+        )
 
 
 def _route(route: RouteStatus) -> dict[str, object]:

@@ -10,7 +10,7 @@ from importlib import import_module
 from typing import Final, Protocol
 
 from amfast.runtime.slices import STEP_BYTES
-from amfast.web.message import Handler, Request, Response
+from amfast.web.message import Handler, Part, Request, Response
 
 GZIP: Final = 31
 """This value of ``wbits`` selects the gzip format in zlib."""
@@ -92,13 +92,14 @@ def _compressed(response: Response, coding: str) -> Response:
 
 @lru_cache(PACKED_KEPT)
 def _pack(body: bytes, coding: str) -> bytes:
-    return b"".join(_packed(iter((body,)), coding))
+    packer = _PACKERS[coding]()
+    return packer.compress(body) + packer.flush()
 
 
-def _packed(parts: Iterator[bytes], coding: str) -> Iterator[bytes]:
+def _packed(parts: Iterator[Part], coding: str) -> Iterator[Part]:
     packer = _PACKERS[coding]()
     for part in parts:
-        yield packer.compress(part)
+        yield packer.compress(part) if isinstance(part, bytes) else part
     yield packer.flush()
 
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final, cast
 from amfast._ext.http.http_protocol import ConnectionIO
 from amfast.web import bounds
 from amfast.web.answer_heads import BODILESS
-from amfast.web.message import Request, Response, refusal
+from amfast.web.message import Part, Request, Response, refusal
 from amfast.web.request_reader import RequestReader
 from amfast.web.server_context import ServerContext
 from amfast.web.streaming import Stream, close_parts, cut
@@ -262,7 +262,7 @@ class Connection(RequestReader):
             self._end()
 
     def _write_parts(
-        self, request: Request | None, response: Response, parts: Iterator[bytes], *, keep: bool
+        self, request: Request | None, response: Response, parts: Iterator[Part], *, keep: bool
     ) -> None:
         is_http10 = request is not None and request.is_http10
         keep = keep and not is_http10  # In HTTP/1.0, closing the connection marks the end of the body.

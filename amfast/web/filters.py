@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final, TypeAlias
 
+from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, parse_matcher, parse_matchers
 from amfast.matching.regex import CompileBudget, Pattern, PatternError
 from amfast.model.labels import Labels
@@ -47,7 +48,9 @@ def parse_filter(texts: Iterable[str], mode: MatcherMode, what: str = "") -> lis
     return matchers
 
 
-def read_filter(params: Params, mode: MatcherMode, receiver_labels: ReceiverLabels) -> AlertFilter:
+def read_filter(
+    params: Params, mode: MatcherMode, receiver_labels: ReceiverLabels, budget: Budget | None = None
+) -> AlertFilter:
     """What is to be listed. Raises BadParameter for the first parameter that is wrong."""
     matchers = parse_filter(params.many("filter"), mode)
     return AlertFilter(
@@ -56,7 +59,7 @@ def read_filter(params: Params, mode: MatcherMode, receiver_labels: ReceiverLabe
         params.flag("silenced"),
         params.flag("inhibited"),
         params.flag("muted"),
-        _receiver_filter(params, mode, receiver_labels),
+        _receiver_filter(params, mode, receiver_labels, budget),
         _words(params),
         params.last("id"),
     )
@@ -102,7 +105,7 @@ def read_page(params: Params) -> Page:
 
 
 def _receiver_filter(
-    params: Params, mode: MatcherMode, receiver_labels: ReceiverLabels
+    params: Params, mode: MatcherMode, receiver_labels: ReceiverLabels, budget: Budget | None
 ) -> ReceiverFilter | None:
     """Whether any of the receivers named passes; None when all do, even no receiver at all."""
     pattern = receiver_pattern(params)
@@ -112,14 +115,23 @@ def _receiver_filter(
     if pattern is None and not matchers:
         return None
 
-    def has_labels(name: str) -> bool:
-        labels = receiver_labels.get(name)
-        return labels is not None and all(matcher.matches_filter(labels) for matcher in matchers)
+    # The receivers are matched here, where a long search can be awaited, and not while the list is written.
+    by_name = {name: pattern is None or pattern.matches(name, budget) for name in receiver_labels}
+    by_labels = {
+        name
+        for name, labels in receiver_labels.items()
+        if all(one.matches_filter(labels, budget) for one in matchers)
+    }
+
+    def has_name(name: str) -> bool:
+        if name not in by_name:  # A reload has brought it since.
+            by_name[name] = pattern is None or pattern.matches(name)
+        return by_name[name]
 
     def takes(names: Collection[str]) -> bool:
-        if pattern is not None and not any(map(pattern.matches, names)):
+        if pattern is not None and not any(map(has_name, names)):
             return False
-        return not matchers or any(map(has_labels, names))
+        return not matchers or not by_labels.isdisjoint(names)
 
     return takes
 

@@ -7,7 +7,7 @@ from itertools import chain
 from typing import Any, Final
 
 from amfast.model.json_text import encode
-from amfast.web.message import Headers, Response
+from amfast.web.message import Headers, Part, Response
 
 JSON_HEADERS: Final[Headers] = (("Content-Type", "application/json"),)
 
@@ -22,9 +22,11 @@ def raw_json_response(status: int, text: str) -> Response:
     return Response(status, text.encode("utf-8", "replace") + b"\n", JSON_HEADERS)
 
 
-def json_in_portions(portions: Iterator[bytes]) -> Response:
+def json_in_portions(portions: Iterator[Part]) -> Response:
     """Return a whole response if there is only one portion, and otherwise a streamed one."""
     first = next(portions, b"")
+    if not isinstance(first, bytes):  # Nothing more may be made before it was awaited.
+        return Response(200, b"", JSON_HEADERS, parts=chain((first,), portions))
     second = next(portions, None)
     if second is None:
         return Response(200, first, JSON_HEADERS)

@@ -10,6 +10,8 @@ from urllib.parse import unquote_to_bytes
 from amfast._ext.http.http_message import RequestFields, ResponseFields
 
 Headers: TypeAlias = Sequence[tuple[str, str]]
+Part: TypeAlias = bytes | Callable[[], Awaitable[None]]
+"""A piece of a long answer, or a function to await before the next piece is made."""
 
 TEXT_HEADERS: Headers = (("Content-Type", "text/plain; charset=utf-8"), ("X-Content-Type-Options", "nosniff"))
 """Every plain text error has these headers."""

@@ -70,7 +70,7 @@ class AllowedOrigins:
         return self._are_all or origin in self._named or self._matches(origin)
 
     def _matches(self, origin: str) -> bool:
-        return len(origin) <= _SHOWN_CHARS and any(one.quickly(origin) for one in self._patterns)
+        return len(origin) <= _SHOWN_CHARS and any(one.matches(origin) for one in self._patterns)
 
     def _allowing(self, request: Request, method: str) -> Headers:
         origin = request.header(b"origin")

@@ -8,10 +8,12 @@ from typing import Literal, NamedTuple, Protocol, TypeAlias
 
 from amfast._ext.alerts.alert_parser import PostedAlerts
 from amfast.history.query import HistoryQuery
+from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher
 from amfast.model.labels import Labels
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time
+from amfast.web.message import Part
 
 
 class AlertSink(Protocol):
@@ -101,11 +103,11 @@ class AlertReader(Protocol):
 
     async def wait_loaded(self) -> None: ...
 
-    def alerts(self, wanted: AlertFilter) -> Iterator[bytes]:
+    def alerts(self, wanted: AlertFilter) -> Iterator[Part]:
         """The list of alerts, by fingerprint."""
         ...
 
-    def groups(self, wanted: AlertFilter) -> Iterator[bytes]:
+    def groups(self, wanted: AlertFilter) -> Iterator[Part]:
         """The list of groups with their alerts."""
         ...
 
@@ -235,7 +237,7 @@ class StatusReader(Protocol):
         """Return the integrations of a configured receiver, in their order."""
         ...
 
-    def routes(self, labels: Labels) -> RouteStatus:
+    def routes(self, labels: Labels, budget: Budget | None, /) -> RouteStatus:
         """The root of the routes in force; without labels none of them takes an alert."""
         ...
 

@@ -20,11 +20,11 @@ from amfast.web.api_history import HistoryApi
 from amfast.web.api_silences import SilencesApi
 from amfast.web.api_status import StatusApi, version_1_gone
 from amfast.web.http_metrics import HttpMetrics
+from amfast.web.large_queries import LargeQueries
 from amfast.web.limits import Limits
 from amfast.web.message import Handler, Request, Response, text_error
 from amfast.web.metrics import MetricsPage
 from amfast.web.origins import AllowedOrigins, OriginCheck
-from amfast.web.patience import patient
 from amfast.web.ports import BuildInfo, Ports
 from amfast.web.router import Match, Router, clean_path, redirect
 from amfast.web.traces import traced
@@ -67,10 +67,10 @@ class Site:
         self._tracing = tracing or Tracing()
         self._prefix = options.route_prefix.rstrip("/")
         self._v2_path = self._prefix + API_PATH
-        self._clock = clock
-        self._mode = options.mode
         self._log = log
+        self._large_queries = LargeQueries(clock, options.mode)
         self._alerts = AlertsApi(
+            large=self._large_queries,
             sink=ports.alerts,
             reader=ports.reader,
             status=ports.status,
@@ -79,7 +79,7 @@ class Site:
         self._v2 = V2(
             self._alerts,
             SilencesApi(ports.silences, clock, options.mode),
-            StatusApi(ports.status, options.build, options.mode),
+            StatusApi(ports.status, options.build, options.mode, self._large_queries),
             EventsApi(ports.reader, ports.silences, ports.status, clock),
             ExplainApi(ports.explain, clock, options.mode),
             HistoryApi(ports.history, clock, options.mode),
@@ -119,7 +119,7 @@ class Site:
             limited = answer_v2
             if request.method == "GET":
                 is_shared = is_summary(raw_path.removeprefix(self._prefix))
-                limited = self._limits.wrap(patient(answer_v2, self._clock, self._mode), is_shared=is_shared)
+                limited = self._limits.wrap(self._large_queries.wrap(answer_v2), is_shared=is_shared)
             return self._http.wrap(limited, request.method, label, sized=False)
         if raw_path == "*":
             return _answer_asterisk

@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 import socket
 import struct
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from typing import Final
 
 from amfast.runtime.clock import Clock, Timer
-from amfast.web.message import Response
+from amfast.web.message import Part, Response
 
 _RESET: Final = struct.pack("ii", 1, 0)
 """With a linger time of zero, closing a socket resets the connection."""
@@ -70,7 +70,7 @@ class Stream:
     def __init__(
         self,
         response: Response,
-        parts: Iterator[bytes],
+        parts: Iterator[Part],
         transport: asyncio.Transport,
         *,
         is_chunked: bool,
@@ -89,6 +89,8 @@ class Stream:
         self._task: asyncio.Task[None] | None = None
         self._pieces: list[bytes] = []
         self._held_bytes = 0
+        self._wait: Callable[[], Awaitable[None]] | None = None
+        """This has to be awaited before the next part is made."""
 
     def start(self, head: bytes, clock: Clock) -> None:
         """Begin to send. The first part is made at once, so that its error reaches the caller before any output."""
@@ -129,6 +131,10 @@ class Stream:
             if self._transport.is_closing():
                 return
             try:
+                if self._wait is not None:
+                    wait, self._wait = self._wait, None
+                    await wait()
+                    continue
                 part = next(self._parts, None)
             except Exception as error:  # noqa: BLE001 - the callback logs it
                 self._broken(error)
@@ -147,7 +153,10 @@ class Stream:
         self.close()
         self._done()
 
-    def _hold(self, part: bytes) -> None:
+    def _hold(self, part: Part) -> None:
+        if not isinstance(part, bytes):
+            self._wait = part
+            return
         self._held_bytes += len(part)
         self._response.sent_bytes += len(part)
         if self._is_chunked:
@@ -171,7 +180,7 @@ def cut(transport: asyncio.Transport) -> None:
     transport.abort()
 
 
-def close_parts(parts: Iterator[bytes]) -> None:
+def close_parts(parts: Iterator[Part]) -> None:
     """Close a generator, or any other source of parts that can be closed."""
     close = getattr(parts, "close", None)
     if close is not None:

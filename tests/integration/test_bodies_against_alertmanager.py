@@ -73,7 +73,7 @@ class Ours:
     def __init__(self, *, classic: bool) -> None:
         self.table = Table(random.getrandbits(64))
         self._intake = AlertParser(self.table, classic_names=classic, is_uri=is_request_uri)
-        self._api = AlertsApi(sink=self, reader=None, status=self, mode=MatcherMode.UTF8)  # type: ignore[arg-type]
+        self._api = AlertsApi(sink=self, reader=None, status=self, mode=MatcherMode.UTF8, large=None)  # type: ignore[arg-type]
 
     def resolve_timeout_ns(self) -> int:
         return 300 * NS

@@ -17,7 +17,6 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.dispatch.route import Route, build_routes
 from amfast.events import Recording
-from amfast.matching.work_queue import WorkQueue
 from amfast.model.alert import Alert, make_alert
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
@@ -25,6 +24,7 @@ from amfast.model.timestamp import NS, format_nano
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.runtime.clock import Clock
+from amfast.runtime.work_queue import WorkQueue
 from amfast.web.uri import is_request_uri
 
 LOG = logging.getLogger("test")

@@ -136,7 +136,7 @@ class Nodes:
         now_ns = self.nodes[node].now_ns()
         silence = Silence(
             id="",
-            matcher_sets=(tuple(MatcherSpec(0, one.name, one.value) for one in specs),),
+            matcher_sets=(tuple(MatcherSpec(one.type.value, one.name, one.value) for one in specs),),
             starts_at_ns=now_ns + round(from_s * NS),
             ends_at_ns=now_ns + round((from_s + for_s) * NS),
             updated_at_ns=0,
@@ -156,17 +156,19 @@ class Nodes:
     async def _expire(self, node: int, silence_id: str) -> None:
         self.nodes[node].app.silences.expire(silence_id)
 
-    def _within(self, node: int, work: Coroutine[Any, Any, T]) -> T:
-        """Have a node do something that takes no time."""
+    def _within(self, node: int, work: Coroutine[Any, Any, T], step_s: float = 0) -> T:
+        """Have a node do something. Time passes meanwhile only in steps of ``step_s``."""
         process = self.nodes[node].process
         assert process is not None
         task = process.spawn(work)
         while not task.done():
-            self.pass_s(0)
+            self.pass_s(step_s)
         return task.result()
 
-    def explain(self, *matchers: str, node: int = 0, limit: int = 10) -> tuple[int, list[Any]]:
+    def explain(
+        self, *matchers: str, node: int = 0, limit: int = 10, step_s: float = 0
+    ) -> tuple[int, list[Any]]:
         """What a node answers now."""
         parsed = [parse_matcher(text, MatcherMode.UTF8) for text in matchers]
-        total, alerts = self._within(node, self.nodes[node].app.explain(parsed, limit))
+        total, alerts = self._within(node, self.nodes[node].app.explain(parsed, limit), step_s)
         return total, json.loads(json.dumps(alerts))

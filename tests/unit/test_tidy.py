@@ -93,13 +93,6 @@ MAY_HAVE_OWN_PAUSES = (
     "load/",  # The load generator is a client, and has no Clock.
     "sim/",  # The simulator implements a Clock.
 )
-NOT_YET_CONVERTED = (
-    "_ext/matching/",
-    "dispatch/destination.py",
-    "matching/",
-    "mute/",
-    "web/patience.py",
-)
 
 SKIPPED_FOLDERS = {
     ".venv",
@@ -285,8 +278,7 @@ def test_long_work_pauses_through_the_clock_and_has_the_common_step_sizes():
     wrong = [
         f"{path.relative_to(ROOT)}:{number}: {line.strip()}"
         for path in sorted(PACKAGE.rglob("*.p[xy]*"))
-        if path.suffix != ".pyc"
-        and not str(path.relative_to(PACKAGE)).startswith(MAY_HAVE_OWN_PAUSES + NOT_YET_CONVERTED)
+        if path.suffix != ".pyc" and not str(path.relative_to(PACKAGE)).startswith(MAY_HAVE_OWN_PAUSES)
         for number, line in enumerate(path.read_text().splitlines(), 1)
         if OWN_PAUSES.search(line)
     ]

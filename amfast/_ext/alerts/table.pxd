@@ -81,7 +81,7 @@ cdef class Router:
     cdef int fit(self) except -1
 
 cdef class PairTest:
-    # The interface that checks whether a matcher needs label pairs that have no mark. See listing.pyx.
+    # Tests whether label pairs that are not marked may match a pattern; see matching/pair_cache.pyx.
     cdef bint has_any(self, Pool pool, const uint32_t* pairs, uint32_t count) except -1
 
 cdef class Table:
@@ -112,7 +112,7 @@ cdef class Table:
     cdef public bint keeps_posted
     cdef public list freed
     cdef Router router
-    cdef public PairTest silences_want, rules_want, sources_want
+    cdef public PairTest silence_pairs, target_pairs, source_pairs
     cdef uint32_t job, instance  # numbers of these names
     cdef uint32_t marks_version
 

@@ -44,11 +44,11 @@ class Table:
     all_are_sources: bool
     """Whether every alert may be a source of an inhibition rule, and not only those with a marked pair."""
 
-    silences_want: PairTest | None
+    silence_pairs: PairTest | None
     """This test finds the unmarked pairs that some silence asks for."""
-    rules_want: PairTest | None
+    target_pairs: PairTest | None
     """This test finds the unmarked pairs that the target of some inhibition rule asks for."""
-    sources_want: PairTest | None
+    source_pairs: PairTest | None
     """This test finds the unmarked pairs that the source of some rule asks for (:attr:`StoredAlert.may_inhibit`)."""
 
     def __new__(cls, seed: int = 0) -> Self:

@@ -624,11 +624,11 @@ cdef class Table:
             marks &= ~<uint32_t>POOL_TARGET_ANCHOR
         if row.marks & marks:
             return True
-        if marks & POOL_SILENCE_ANCHOR and self.silences_want is not None:
-            if self.silences_want.has_any(self.pool, row.labels, row.labels_size):
+        if marks & POOL_SILENCE_ANCHOR and self.silence_pairs is not None:
+            if self.silence_pairs.has_any(self.pool, row.labels, row.labels_size):
                 return True
-        if marks & POOL_TARGET_ANCHOR and self.rules_want is not None:
-            return self.rules_want.has_any(self.pool, row.labels, row.labels_size)
+        if marks & POOL_TARGET_ANCHOR and self.target_pairs is not None:
+            return self.target_pairs.has_any(self.pool, row.labels, row.labels_size)
         return False
 
     def watch(self, uint32_t mark, added, removed):
@@ -746,9 +746,9 @@ cdef class StoredAlert:
         cdef Row* row = &table.rows[self.row]
         if table.marks_of(self.row) & POOL_SOURCE_ANCHOR:
             return True
-        if table.sources_want is None:
+        if table.source_pairs is None:
             return table.all_are_sources
-        return table.sources_want.has_any(table.pool, row.labels, row.labels_size)
+        return table.source_pairs.has_any(table.pool, row.labels, row.labels_size)
 
     def forget(self):
         if self.table.states[self.row] & STORED:

@@ -1,6 +1,6 @@
 """The fields of an HTTP request and its response: values that are made for every request."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from typing import Any
 
 from typing_extensions import disjoint_base
@@ -51,7 +51,7 @@ class ResponseFields:
     headers: Sequence[tuple[str, str]]
     close: bool
     on_sent: Callable[[], None] | None
-    parts: Iterator[bytes] | None
+    parts: Iterator[bytes | Callable[[], Awaitable[None]]] | None
     seconds_left: float | None
     """The time limit for sending all parts, after which the connection is cut. None means no limit."""
     sent_bytes: int
@@ -64,5 +64,5 @@ class ResponseFields:
         headers: Sequence[tuple[str, str]] = (),
         close: bool = False,
         on_sent: Callable[[], None] | None = None,
-        parts: Iterator[bytes] | None = None,
+        parts: Iterator[bytes | Callable[[], Awaitable[None]]] | None = None,
     ) -> None: ...

@@ -22,7 +22,8 @@ cdef enum:
 cdef class Listing:
     cdef Table table
     cdef Places places
-    cdef object mutes
+    cdef object mutes, searches
+    cdef set unknown
     cdef list tests
     cdef list words
     cdef Py_ssize_t tests_size  # including the search words
@@ -37,10 +38,10 @@ cdef class Listing:
     cdef uint64_t rows_reused
     cdef size_t portion_bytes  # that are enough for this one
     cdef uint32_t effort  # that went into the portion so far
-    cdef uint32_t counted_to, unmuted, muted
+    cdef uint32_t counted_to, unmuted, muted, unprocessed
     cdef uint64_t touched  # so that no compiler leaves the touching out
     cdef bint has_begun, has_item
-    cdef readonly bint is_looking
+    cdef bint is_looking
     cdef public bint is_tagging
     cdef readonly uint64_t tag  # a hash of all that would have been written so far
     cdef readonly bint is_done
@@ -78,7 +79,8 @@ cdef class Listing:
     cdef bint _is_out(self, uint32_t id) noexcept
     cdef bint _passes(self, uint32_t id) except -1
     cdef tuple _status(self, uint32_t id)
-    cdef bint _is_wanted(self, everywhere, uint32_t id) except -1
+    cdef bint _is_unknown(self, uint32_t id) except -1
+    cdef bint _is_candidate(self, everywhere, uint32_t id) except -1
     cdef bint _see_mutes(self, uint32_t id) except -1
     cdef bint _show_alert(self, uint32_t id) except -1
     cdef bytes _receivers(self, uint32_t place)

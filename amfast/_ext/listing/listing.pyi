@@ -6,25 +6,33 @@ from amfast._ext.alerts.table import Table
 from amfast._ext.listing.text_search import TextSearch
 from amfast._ext.matching.pair_cache import CandidatePairs, Condition
 
-class _Mutes(Protocol):
-    """The questions that a listing asks about muting. Answers may depend on labels and versions, but not on time."""
+class _Matcher(Protocol):
+    """Finds what mutes an alert, whose ``StoredAlert.key`` is ``key``. None ends the step, and the next asks again."""
+
+    def matching(self, labels: dict[str, str], key: int, /) -> tuple[str, ...] | None:
+        """The silences that match, active or not."""
+
+    def inhibiting(self, labels: dict[str, str], key: int, row: int, /) -> tuple[str, ...] | None:
+        """What inhibits an alert. :func:`ask_rules_again` is to be called with the row when that may change."""
+
+class _Searches(_Matcher, Protocol):
+    @property
+    def unknown(self) -> set[int]:
+        """The answers for these keys are incomplete, and are not cached. It is always the same set."""
+
+class _Mutes(_Matcher, Protocol):
+    """What a listing asks about muting. Answers may depend on the labels and on the versions, not on time."""
 
     @property
     def silences_version(self) -> int: ...
     @property
     def silences_everywhere(self) -> bool | CandidatePairs:
-        """Whether alerts without a marked pair must be checked too: all of them, or those with a needed pair."""
+        """Whether alerts without a marked pair have to be asked about, too: all, or those with a candidate pair."""
 
     @property
     def rules_version(self) -> int: ...
     @property
     def rules_everywhere(self) -> bool | CandidatePairs: ...
-    def matching(self, labels: dict[str, str], key: int, /) -> tuple[str, ...] | None:
-        """Return the matching silences, active or not, or None if the call must be repeated after the event loop ran.
-
-        ``key`` is the ``StoredAlert.key`` of the labels.
-        """
-
     @property
     def silences_in_force(self) -> dict[str, bool]:
         """A cache of :meth:`active` by silence id, which summaries read and extend."""
@@ -35,13 +43,13 @@ class _Mutes(Protocol):
     def is_target(self, labels: dict[str, str], /) -> bool:
         """Return whether any rule may mute such an alert. The answer is cached until the table's marks change."""
 
-    def inhibiting(self, labels: dict[str, str], key: int, row: int, /) -> tuple[str, ...] | None:
-        """Return what inhibits an alert, or None if the call must be repeated after the event loop ran.
-
-        The implementation calls :func:`ask_rules_again` with the row when the answer may have changed.
-        """
     def status_json(
-        self, silenced_by: tuple[str, ...], inhibited_by: tuple[str, ...], muted_by: tuple[str, ...], /
+        self,
+        silenced_by: tuple[str, ...],
+        inhibited_by: tuple[str, ...],
+        muted_by: tuple[str, ...],
+        is_known: bool = True,
+        /,
     ) -> bytes: ...
     def receivers_json(self, names: tuple[str, ...], /) -> bytes: ...
 
@@ -55,8 +63,6 @@ class Listing:
     is_done: bool
     is_tagging: bool
     """Whether the listing only computes ``tag`` from what it would write, and returns empty portions."""
-    is_looking: bool
-    """Whether the filter is being applied to all alerts before writing. If it raises, the listing can be continued."""
     tag: int
     """A hash that changes with the content of the list. It is only comparable within one process."""
 
@@ -72,6 +78,7 @@ class Listing:
         takes_receivers: Callable[[Collection[str]], bool] | None,
         now_ns: int,
         words: list[TextSearch] | None = None,
+        searches: _Searches | None = None,
     ) -> Self:
         """All ``words`` have to occur in the labels or annotations of an alert."""
 
@@ -84,11 +91,11 @@ class Listing:
     def in_groups(self) -> bytes:
         """Return the next portion of the list of groups. It may be empty before the end."""
 
-    def count(self) -> tuple[int, int] | None:
-        """Count the firing alerts in groups that are not muted, and those that are.
+    def count(self) -> tuple[int, int, int] | None:
+        """Count the firing alerts in groups that are not muted, those that are, and those for which it is unknown.
 
         Returns None after a step that has not finished; the caller then calls again.
         """
 
-    def count_in(self, group: Members) -> tuple[int, int] | None:
+    def count_in(self, group: Members) -> tuple[int, int, int] | None:
         """Count as :meth:`count` does, in one group. The listing must not be used for anything else."""

@@ -26,6 +26,8 @@ from amfast._ext.alerts.verdicts cimport verdicts_follow, verdicts_refresh
 from amfast._ext.listing.text_search cimport TextSearch
 from amfast._ext.codec.xxh64 cimport xxh64_with
 
+from amfast._ext.matching.pair_cache import UndecidedError
+
 
 cdef extern from "Python.h":
     PyObject* PyBytes_FromStringAndSize(const char*, Py_ssize_t) except NULL
@@ -69,11 +71,13 @@ cdef class Listing:
 
     def __cinit__(
         self, Places places, mutes, list tests, *, bint active, bint silenced, bint inhibited, takes_receivers, now_ns,
-        list words=None
+        list words=None, searches=None
     ):
         self.places = places
         self.table = places.table
         self.mutes = mutes
+        self.searches = mutes if searches is None else searches
+        self.unknown = set() if searches is None else searches.unknown
         self.tests = tests
         self.words = words or []
         self.tests_size = len(tests) + len(self.words)
@@ -265,11 +269,6 @@ cdef class Listing:
         if not self.is_looking:
             self.is_looking = True
             self.rows_reused = self.table.rows_reused
-        # The results may be those of other alerts, so each is checked when it is listed.
-        if self.rows_reused != self.table.rows_reused:
-            self.passing_size = 0
-            self.is_looking = False
-            return True
         last = min(end, self.passing_size + PORTION_EFFORT)
         grown = realloc(self.passing, last + 1)
         if grown == NULL:
@@ -337,21 +336,32 @@ cdef class Listing:
             if self._is_known(id):
                 if not self.passing[id]:
                     return False
-            elif not self._fulfils(id):
-                return False
+            else:
+                try:
+                    if not self._fulfils(id):
+                        return False
+                except UndecidedError:
+                    if not self.has_begun:
+                        raise
+                    return False  # All alerts were looked at before the list began, so this one came too late for it.
         row = &self.table.rows[id]
         return is_unset(&row.ends) or not is_before(&row.ends, &self.now)
 
     cdef tuple _status(self, uint32_t id):
-        """Return an alert's status as JSON, whether the filter wants that status, whether it is muted, and how.
+        """Give the status of an alert as JSON, whether the filter takes it, whether it is muted, and how.
 
-        Returns None if that is not known yet. The caller then tries again in the next portion.
+        The result is None if a search has to be awaited first. The caller then ends its step and asks again.
         """
         cdef Row* row = &self.table.rows[id]
         if row.silences_seen != self.silences_version or row.rules_seen != self.rules_version:
             if not self._see_mutes(id):
                 return None
             row = &self.table.rows[id]
+            if self._is_unknown(id) and row.inhibited == NULL and (
+                row.silenced == NULL or not self.mutes.active(<tuple>row.silenced)
+            ):
+                text = self.mutes.status_json((), (), self.muted_by, False)
+                return text, bool(self.active), False, ACTIVE, None
         if self.last_status is not None and row.silenced == self.last_silenced and row.inhibited == self.last_inhibited:
             return self.last_status
         key = (<size_t>row.silenced, <size_t>row.inhibited)
@@ -371,18 +381,22 @@ cdef class Listing:
         self.last_status, self.last_silenced, self.last_inhibited = status, row.silenced, row.inhibited
         return status
 
-    cdef bint _is_wanted(self, everywhere, uint32_t id) except -1:
-        """Return whether an alert must be checked although none of its pairs is marked."""
+    cdef bint _is_unknown(self, uint32_t id) except -1:
+        """Whether the list has given up waiting for a search that concerns an alert."""
+        return len(self.unknown) > 0 and self.table.key_of(id) in self.unknown
+
+    cdef bint _is_candidate(self, everywhere, uint32_t id) except -1:
+        """Whether an alert has to be asked about though none of its pairs is marked."""
         cdef Row* row = &self.table.rows[id]
-        cdef CandidatePairs wanted
+        cdef CandidatePairs candidates
         cdef uint32_t asked
         cdef bint found
         if not isinstance(everywhere, CandidatePairs):
             return everywhere
-        wanted = <CandidatePairs>everywhere
-        asked = wanted.asked
-        found = wanted.has_any(self.table.pool, row.labels, row.labels_size)
-        self.effort += (wanted.asked - asked) * MATCH_EFFORT
+        candidates = <CandidatePairs>everywhere
+        asked = candidates.asked
+        found = candidates.has_any(self.table.pool, row.labels, row.labels_size)
+        self.effort += (candidates.asked - asked) * MATCH_EFFORT
         return found
 
     cdef bint _see_mutes(self, uint32_t id) except -1:
@@ -392,31 +406,31 @@ cdef class Listing:
         cdef Row* row = &self.table.rows[id]
         if row.silences_seen != self.silences_version:
             found = None
-            if marks & SILENCE_ANCHOR or self._is_wanted(self.silences_everywhere, id):
+            if marks & SILENCE_ANCHOR or self._is_candidate(self.silences_everywhere, id):
                 labels = self.table._texts(row.labels, row.labels_size)
-                found = self.mutes.matching(labels, self.table.key_of(id))
+                found = self.searches.matching(labels, self.table.key_of(id))
                 if found is None:
                     return False
                 self.effort += MUTE_EFFORT + STATUS_EFFORT * len(found)
             row = &self.table.rows[id]
             replace(&row.silenced, found)
-            row.silences_seen = self.silences_version
+            row.silences_seen = 0 if self._is_unknown(id) else self.silences_version
         if row.rules_seen != self.rules_version:
             found = None
-            if not marks & NO_TARGET and (marks & TARGET_ANCHOR or self._is_wanted(self.rules_everywhere, id)):
+            if not marks & NO_TARGET and (marks & TARGET_ANCHOR or self._is_candidate(self.rules_everywhere, id)):
                 if labels is None:
                     labels = self.table._texts(row.labels, row.labels_size)
                 if not marks & TARGET:
                     marks = TARGET if self.mutes.is_target(labels) else NO_TARGET
                     self.table.rows[id].marks |= marks
                 if marks & TARGET:
-                    found = self.mutes.inhibiting(labels, self.table.key_of(id), id)
+                    found = self.searches.inhibiting(labels, self.table.key_of(id), id)
                     if found is None:
                         return False
                 self.effort += MUTE_EFFORT
             row = &self.table.rows[id]
             replace(&row.inhibited, found)
-            row.rules_seen = self.rules_version
+            row.rules_seen = 0 if self._is_unknown(id) else self.rules_version
         return True
 
     # The list of alerts
@@ -514,12 +528,12 @@ cdef class Listing:
                 return None
             self.counted_to += 1
             self.effort += 1
-        return self.unmuted, self.muted
+        return self.unmuted, self.muted, self.unprocessed
 
     def count_in(self, Members group not None):
         self._refresh()
         if self.counted_to == 0:
-            self.unmuted = self.muted = 0
+            self.unmuted = self.muted = self.unprocessed = 0
         while self.counted_to < group.size:
             if self.effort >= PORTION_EFFORT:
                 return None
@@ -528,7 +542,7 @@ cdef class Listing:
             self.counted_to += 1
             self.effort += 1
         self.counted_to = 0
-        return self.unmuted, self.muted
+        return self.unmuted, self.muted, self.unprocessed
 
     cdef bint _count(self, uint32_t id) except -1:
         """Count an alert. Returns false if it is not known yet what mutes it."""
@@ -538,6 +552,8 @@ cdef class Listing:
                 return False
             if status[2]:
                 self.muted += 1
+            elif self._is_unknown(id):
+                self.unprocessed += 1
             else:
                 self.unmuted += 1
         return True

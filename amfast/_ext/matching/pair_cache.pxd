@@ -22,7 +22,7 @@ cdef class Condition:
     cdef bint wants_equal
     cdef bint without  # the verdict on an alert that lacks the label
     cdef Verdicts verdicts
-    cdef Verdicts of_rows  # so that who asks again, as dashboards do, reads no labels
+    cdef Verdicts of_rows  # so that a repeated list, as of a dashboard, reads no labels
     cdef uint32_t asked  # how often, so far
     cdef uint32_t label_at  # where the last alert had the label
 

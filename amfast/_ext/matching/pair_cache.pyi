@@ -27,6 +27,9 @@ class CandidatePairs(PairTest):
     def add(self, tests: list[tuple[str, Callable[[str], bool]]]) -> bool:
         """Also accept the values of these labels that pass these tests. False means that there are too many."""
 
+class UndecidedError(Exception):
+    """The test of a condition has answered None. The arguments are the test and the value."""
+
 @final
 class Condition:
     """One matcher of a filter, with its cached verdicts on label pairs and on rows."""
@@ -37,7 +40,7 @@ class Condition:
         value: str | None,
         wants_equal: bool,
         without: bool,
-        matches: Callable[[str], bool],
+        matches: Callable[[str], bool | None],
     ) -> Self:
         """With a ``value`` it is compared, else ``matches`` is asked, once for each value there is.
 

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Caches what matchers say of each label pair, as many alerts share a pair and lists are repeated."""
+"""Caches the verdicts of matchers on each label pair, as many alerts share a pair and lists are repeated."""
 
 cimport cython
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
@@ -12,8 +12,13 @@ from amfast._ext.alerts.table cimport PairTest, Row
 from amfast._ext.alerts.verdicts cimport verdicts_refresh
 
 cdef enum:
+    BYTES_A_CALL = 1024  # of a value, that are searched in the time of a call
     PREFILTER_BYTES = 256  # a prefilter rules out no longer value
     PREFILTER_STEPS = 1000  # nor one that takes longer to search, as it runs for all alerts of a request at once
+
+
+class UndecidedError(Exception):
+    pass
 
 
 @cython.final
@@ -43,8 +48,12 @@ cdef class Condition:
                 memcmp(pair.bytes + pair.value_at, <const char*>self.value, len(self.value)) == 0
             )
             return YES if hit == self.wants_equal else NO
-        self.asked += 1
-        return YES if self.matches(pool.value_text(id)) else NO
+        self.asked += 1 + pair.value_size // BYTES_A_CALL
+        value = pool.value_text(id)
+        found = self.matches(value)
+        if found is None:
+            raise UndecidedError(self.matches, value)
+        return YES if found else NO
 
 
 @cython.final

@@ -22,7 +22,7 @@ class Regex:
     def last_cost(self) -> int:
         """The last search that was not ``is_apart`` took this many steps."""
     def matches(self, value: str, most: int, is_apart: bool = False) -> bool | None:
-        """Say whether the expression is found in a value, or None if that takes more than ``most`` steps.
+        """Return whether the expression is found in a value, or None if that takes more than ``most`` steps.
 
         With ``is_apart`` the search releases the interpreter's lock, and may use more memory.
         """

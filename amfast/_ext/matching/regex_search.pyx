@@ -41,12 +41,13 @@ cdef enum:
     STATES_BYTES_PER_STEP = 32
     LENT_BYTES = 16 << 20  # more while a thread searches: a state is made in the time of a thousand characters
     KEPT_BYTES_MAX = 64 << 20  # of all automata between searches
-    CHARS_A_STEP = 4  # that pass through known states in the time of one step
+    STEP_CHARS = 4  # that pass through known states in the time of one step
     STATE_STEPS = 16  # in whose time a state is allocated
     # Most of ten thousand silences are searched once or twice, and their automata would take 100 MB. So a program of
     # up to FEW_STEPS keeps its automaton only after FEW_SEARCHES.
     FEW_STEPS = 256
     FEW_SEARCHES = 8
+    HUGE_STEPS = 1 << 17  # The automaton of a larger program is made only by a search that has the time.
     FAR_SIZE = 256
     LARGE = 4096  # bytes of an expression, beyond which others may go on while it is read
 
@@ -393,15 +394,15 @@ cdef uint32_t _behind_far(Automaton* automaton, uint32_t number, int32_t char) n
 
 
 cdef int _search(Automaton* automaton, const uint8_t* at, size_t size, int64_t most) noexcept nogil:
-    """Say whether a text in UTF-8 matches. The result is -1 after more than ``most`` steps, and -2 without memory."""
+    """Search a text in UTF-8. The result is whether it matches, -1 after more than ``most`` steps, and -2 without memory."""
     cdef const uint8_t* start = at
     cdef int found
     if automaton == NULL:
         return -2
     automaton.most = automaton.work + most
     automaton.last = NOTHING
-    found = _follow(automaton, &at, start + min(size, <size_t>max(most, 0) * CHARS_A_STEP), start + size)
-    automaton.work += (at - start) // CHARS_A_STEP
+    found = _follow(automaton, &at, start + min(size, <size_t>max(most, 0) * STEP_CHARS), start + size)
+    automaton.work += (at - start) // STEP_CHARS
     return found
 
 
@@ -470,7 +471,7 @@ cdef int _search_apart(Automaton* automaton, const uint8_t* at, size_t size, int
 @cython.no_gc
 cdef class Regex:
     cdef Program program
-    cdef Automaton* automaton  # NULL while nobody has asked, or somebody else has it
+    cdef Automaton* automaton  # NULL before the first searches, and while a thread uses it
     cdef size_t kept  # bytes of it
     cdef uint32_t searches  # counted up to FEW_SEARCHES
     cdef readonly int64_t last_cost
@@ -538,9 +539,9 @@ cdef class Regex:
         cdef Py_ssize_t size
         cdef int64_t before
         cdef int found
-        if self.program.size > most and (self.automaton == NULL or self.automaton.first == NOTHING):
+        if self.program.size > max(most, HUGE_STEPS) and (self.automaton == NULL or self.automaton.first == NOTHING):
             self.last_cost = 0
-            return -1  # the first state may take more
+            return -1
         try:
             at = <const uint8_t*>PyUnicode_AsUTF8AndSize(value, &size)
         except UnicodeEncodeError:

@@ -13,8 +13,9 @@ from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import SILENCE_ANCHOR, TARGET_ANCHOR, StoredAlert, Table
 from amfast._ext.listing.listing import Listing
-from amfast.daemon.alert_queries import _condition
+from amfast.daemon.list_searches import condition_of
 from amfast.matching.matcher import Matcher, MatcherMode, MatchType, valid_label_name
+from amfast.matching.search_thread import SearchThread
 from amfast.model.alert import Alert, make_alert
 from amfast.model.goquote import quote
 from amfast.model.json_text import encode_for_html
@@ -24,6 +25,7 @@ from amfast.web.errors import RequestRefused
 from amfast.web.uri import is_request_uri
 from tests.models.alerts import PlainTable, Verdict, Wanted, alert_json, group_order, is_shown, listing
 from tests.support.posts import NAMES, VALUES, Poster
+from tests.support.web import RealClock
 
 START_NS = 1_800_000_000 * NS
 TIMEOUT_NS = 300 * NS
@@ -255,7 +257,7 @@ class Side:
         return Listing(
             self.places,
             self.mutes,
-            [_condition(matcher) for matcher in wanted.matchers],
+            [condition_of(SearchThread(RealClock()), matcher) for matcher in wanted.matchers],
             active=wanted.active,
             silenced=wanted.silenced,
             inhibited=wanted.inhibited,

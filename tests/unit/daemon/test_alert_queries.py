@@ -33,7 +33,7 @@ class Asked:
     def __init__(self) -> None:
         self.count = 0
 
-    def matching(self, _labels: Labels, _fingerprint: int) -> tuple[str, ...]:
+    def matching(self, _labels: Labels, _key: int, _budget: object) -> tuple[str, ...]:
         self.count += 1
         return ()
 
@@ -47,7 +47,7 @@ def muted_by_anything(clock: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> t
     side, asked = AlertSide(clock), Asked()
     post(side.store, *(alert(a=str(i), ends=1000) for i in range(ALERTS)))
     monkeypatch.setattr(type(side.mutes), "silences_everywhere", True)
-    monkeypatch.setattr(side.mutes, "matching", asked.matching)
+    monkeypatch.setattr(side.silences, "matching", asked.matching)
     return side, asked
 
 
@@ -268,7 +268,9 @@ def test_a_list_that_the_cycle_collector_ends_lets_go_of_the_group_it_was_showin
         await side.dispatcher.run()
         post(side.store, *(alert(a=str(i), ends=100, annotations={"b": "x" * 500}) for i in range(ALERTS)))
         await clock.sleep(10)
-        listing = side.queries._listing(AlertFilter())  # the collector begins with what is oldest
+        listing = side.queries._listing(
+            side.queries._query(AlertFilter())
+        )  # The collector begins with the oldest.
         groups: list[object] = [*side.dispatcher.sorted_members()]
         listing.set_groups(groups)
         assert listing.in_groups()

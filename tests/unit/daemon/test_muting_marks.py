@@ -116,7 +116,7 @@ def test_a_pattern_that_comes_later_is_asked_about_no_pair_but_its_own(seed: int
             asked.append((name, value))
             return any(name == its and pattern.matches(value) for its, pattern in wanted)
 
-        side.store.table.silences_want = test = CandidatePairs(wants)
+        side.store.table.silence_pairs = test = CandidatePairs(wants)
         for _ in range(8):
             found = [place for place, _ in pipeline.alerts.marked(0, len(HOSTS), SILENCE_ANCHOR)]
             every = [pipeline.alerts.labels_at(place) for place in range(len(HOSTS))]
@@ -140,7 +140,7 @@ def test_nobody_is_asked_about_pairs_that_a_prefilter_rules_out() -> None:
         patterns = PatternSet()
         patterns.add(Pattern("db-1.*"))
         assert patterns.candidates("web", Budget()) == [], "this compiles the union"
-        side.store.table.silences_want = CandidatePairs(
+        side.store.table.silence_pairs = CandidatePairs(
             lambda *pair: asked.append(pair), Prefilter({"host": patterns})
         )
         assert not list(pipeline.alerts.marked(0, len(HOSTS), SILENCE_ANCHOR))

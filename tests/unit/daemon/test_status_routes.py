@@ -20,7 +20,7 @@ def test_the_routes_that_take_an_alert_are_marked_and_none_where_nobody_asks(tmp
         life = await Life(tmp_path, People(clock), clock, CONFIG).start()
         status = StatusQueries(life._running, None, ZERO, clock)
         for labels, taking in (({"team": "web"}, ["web", "all"]), ({"team": "x"}, ["all"]), ({}, [])):
-            root = status.routes(labels)
+            root = status.routes(labels, None)
             assert [one.receiver for one in (root, *root.children) if one.takes] == taking
         await life.stop()
 

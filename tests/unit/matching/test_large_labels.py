@@ -1,35 +1,34 @@
-"""What takes long to search for in a large label holds up nobody else, and nobody hears a wrong answer."""
+"""A long search in a large label holds up no other work, and no answer is given as known before it is."""
 
 from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Iterator
-from functools import partial
-from threading import Event, get_ident
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
 
 import pytest
 
-from amfast.events import AlertGrouped
-from amfast.matching.matcher import Matcher, MatcherMode, MatchType
-from amfast.matching.regex import Pattern
-from amfast.matching.regex_threads import WAIT_MAX_S, LongSearchError, searches
-from amfast.matching.work_queue import WorkQueue
+from amfast._ext.codec.pb import encode_silence
+from amfast.events import AlertGrouped, Recording
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.search_thread import FLUSH_WAIT_US
+from amfast.model.alert import Alert
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.runtime.clock import Clock
-from amfast.web.message import Request, Response, parse_target
-from amfast.web.patience import patient
-from amfast.web.ports import AlertFilter
+from amfast.runtime.slices import exhaust
+from amfast.web.ports import AlertFilter, LabelsAsked, Page
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
-from tests.support.flushes import silencer
+from tests.support.flushes import muters
+from tests.support.nodes import Nodes
+from tests.support.searches import HeldSearches, joined
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.support.waiting import PATIENCE_S, wait_until
 
+WAIT_S = FLUSH_WAIT_US / 1e6
 LONG = "it was closed; " * 30_000
-"""So long that an expression is searched for in a thread."""
+"""An expression is searched for in this value only in a thread."""
 CONFIG = """
 route:
   receiver: others
@@ -43,41 +42,43 @@ inhibit_rules:
 
 
 @pytest.fixture
-def may_end(monkeypatch: pytest.MonkeyPatch) -> Iterator[Event]:
-    """No search ends before this is set, and this thread is that of the event loop."""
-    event, search = Event(), Pattern.apart
-
-    def wait(self: Pattern, value: str, most: int) -> bool:
-        assert event.wait(PATIENCE_S)
-        return search(self, value, most)
-
-    monkeypatch.setattr(Pattern, "apart", wait)
-    monkeypatch.setattr(searches, "event_loop", get_ident())
-    monkeypatch.setattr(searches, "_known", {})
-    yield event
-    event.set()
-    wait_until(lambda: not searches.are_under_way)
+def held(monkeypatch: pytest.MonkeyPatch) -> HeldSearches:
+    return HeldSearches(monkeypatch)
 
 
 async def listed(side: AlertSide, **wanted: object) -> dict[str, tuple[list[str], str]]:
     """The receivers and the state of each alert that is listed, by its label a."""
-    portions = []
-    for portion in side.queries.alerts(AlertFilter(**wanted)):  # type: ignore[arg-type]
-        portions.append(portion)
-        await side.clock.sleep(0.01)
-    found = json.loads(b"".join(portions))
+    found = json.loads(await joined(side.queries.alerts(AlertFilter(**wanted))))  # type: ignore[arg-type]
     return {
         one["labels"]["a"]: ([its["name"] for its in one["receivers"]], one["status"]["state"])
         for one in found
     }
 
 
-async def until(clock: Clock, is_so: object) -> None:
-    while not is_so():  # type: ignore[operator]
-        await clock.sleep(0.001)
+def silence(side: AlertSide, name: str, expression: str) -> str:
+    now_ns, specs = side.clock.now_ns(), (MatcherSpec(1, name, expression),)
+    return side.silences.set(Silence("", (specs,), now_ns, now_ns + 3600 * NS, 0, "me", "", {}))
 
 
-def test_an_alert_gets_its_groups_once_it_is_known_which_and_others_do_not_wait(may_end: Event) -> None:
+class Flushes:
+    """Asks what a flush asks about one alert."""
+
+    def __init__(self, side: AlertSide) -> None:
+        self._clock = side.clock
+        self.history: list[object] = []
+        recording = Recording()
+        recording.keep = self.history.append
+        self._muters = muters(side.inhibitor, side.silences, side.clock, recording)
+
+    async def mute(self, one: Alert) -> bool:
+        now_ns = self._clock.now_ns()
+        for muter in (self._muters.inhibitions, self._muters.silences):
+            if await muter.muted(PlainAlerts((one,), now_ns), now_ns, is_recorded=True):
+                return True
+        return False
+
+
+def test_an_alert_gets_its_groups_once_it_is_known_which_and_others_do_not_wait(held: HeldSearches) -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         post(side.store, alert(a="full", message=f"{LONG}disk7 is full"), alert(a="fine", message=LONG))
@@ -88,7 +89,7 @@ def test_an_alert_gets_its_groups_once_it_is_known_which_and_others_do_not_wait(
             "fine": ([], "active"),
             "short": (["disks"], "active"),
         }
-        may_end.set()
+        held.release()
         await side.dispatcher.routed()
         assert await listed(side) == {
             "full": (["disks"], "active"),
@@ -99,27 +100,27 @@ def test_an_alert_gets_its_groups_once_it_is_known_which_and_others_do_not_wait(
     run_virtual(main)
 
 
-def test_an_alert_whose_end_is_posted_before_it_has_its_groups_gets_them_once(may_end: Event) -> None:
+def test_an_alert_whose_end_is_posted_before_it_has_its_groups_gets_them_once(held: HeldSearches) -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         labels = {"a": "full", "message": f"{LONG}disk7 is full"}
         post(side.store, alert(**labels))
         await clock.sleep(1)
         post(side.store, alert(ends=1.0, **labels))
-        may_end.set()
+        held.release()
         await side.dispatcher.routed()
         assert [len(group.members) for group in side.dispatcher.groups()] == [1]
 
     run_virtual(main)
 
 
-def test_a_halted_dispatcher_leaves_to_the_next_one_what_it_has_not_routed(may_end: Event) -> None:
+def test_a_halted_dispatcher_leaves_to_the_next_one_what_it_has_not_routed(held: HeldSearches) -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         post(side.store, alert(a="full", message=f"{LONG}disk7 is full"))
         await clock.sleep(1)
         await side.dispatcher.halt()
-        may_end.set()
+        held.release()
         post(side.store, alert(a="fine", message=LONG))
         await clock.sleep(1)
         assert not list(side.dispatcher.groups())
@@ -127,164 +128,223 @@ def test_a_halted_dispatcher_leaves_to_the_next_one_what_it_has_not_routed(may_e
     run_virtual(main)
 
 
-def test_the_recorder_hears_of_the_groups_when_they_are_known(may_end: Event) -> None:
+def test_the_recorder_gets_the_groups_when_they_are_known(held: HeldSearches) -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
-        told: list[object] = []
-        side.dispatcher._context.recording.record = told.append
+        events: list[object] = []
+        side.dispatcher._context.recording.record = events.append
         side.store.record(side.dispatcher.record)
         post(side.store, alert(a="full", message=f"{LONG}disk7 is full"))
-        assert not [event for event in told if isinstance(event, AlertGrouped)]
-        may_end.set()
+        assert not [event for event in events if isinstance(event, AlertGrouped)]
+        held.release()
         await side.dispatcher.routed()
-        assert [event.alert.labels["a"] for event in told if isinstance(event, AlertGrouped)] == ["full"]
+        assert [event.alert.labels["a"] for event in events if isinstance(event, AlertGrouped)] == ["full"]
 
     run_virtual(main)
 
 
-def test_nobody_is_told_of_an_alert_before_it_is_known_whether_another_inhibits_it(may_end: Event) -> None:
+def test_a_flush_waits_to_learn_whether_another_alert_inhibits(held: HeldSearches) -> None:
     async def main(clock: VirtualClock) -> None:
-        side = AlertSide(clock, CONFIG)
-        target = alert(a="target", team="a")
+        side, target = AlertSide(clock, CONFIG), alert(a="target", team="a")
         post(side.store, target, alert(a="source", message=f"{LONG}rack7 is dark"))
-        assert (await listed(side))["target"][1] == "active"
-        with pytest.raises(LongSearchError):
-            side.inhibitor.inhibiting(target.labels)
-        asking = asyncio.create_task(
-            searches.patiently(lambda: side.inhibitor.inhibiting(target.labels), clock)
-        )
-        await clock.sleep(WAIT_MAX_S - 1 - clock.elapsed_s)
-        may_end.set()
-        wait_until(lambda: not searches.are_under_way)
-        assert await asking
+        flushes = Flushes(side)
+        assert not await flushes.mute(alert(a="no target"))
+        assert clock.elapsed_s == 0
+        clock.call_later(WAIT_S - 1, held.release)
+        assert await flushes.mute(target)
         assert (await listed(side))["target"][1] == "suppressed"
 
     run_virtual(main)
 
 
-def test_nobody_waits_long_to_hear_whether_another_alert_inhibits(may_end: Event) -> None:
-    """However many flushes wait, and however many such alerts come."""
+def test_no_flush_waits_long_to_learn_whether_another_alert_inhibits(held: HeldSearches) -> None:
+    """That holds however many flushes wait, and however many such alerts come."""
 
     async def main(clock: VirtualClock) -> None:
-        side = AlertSide(clock, CONFIG)
-        target = alert(a="target", team="a")
-        ask = partial(side.inhibitor.inhibiting, target.labels)
+        side, target = AlertSide(clock, CONFIG), alert(a="target", team="a")
         post(side.store, target, alert(a="source", message=f"{LONG}rack7 is dark"))
-        asking = asyncio.gather(*[searches.patiently(ask, clock) for _ in range(5)])
-        await clock.sleep(WAIT_MAX_S - 1)
+        asking = asyncio.gather(*[Flushes(side).mute(target) for _ in range(5)])
+        await clock.sleep(WAIT_S - 1)
         post(side.store, alert(a="another", message=f"{LONG}rack8 is dark"))
-        assert await asking == [()] * 5
-        assert WAIT_MAX_S <= clock.elapsed_s <= WAIT_MAX_S + 1.1
-        assert (await listed(side))["target"][1] == "active"
-        may_end.set()
-        await until(clock, ask)
+        assert not await Flushes(side).mute(target)
+        assert await asking == [False] * 5
+        assert clock.elapsed_s == pytest.approx(WAIT_S, abs=0.01)
+        assert (await listed(side))["target"][1] == "unprocessed"
+        held.release()
+        await clock.sleep(1)
         assert (await listed(side))["target"][1] == "suppressed"
 
     run_virtual(main)
 
 
 @pytest.mark.parametrize(
-    ("message", "waited_s"), [("it was closed", 0), (LONG, WAIT_MAX_S)], ids=["short", "long"]
+    ("message", "waited_s"), [("it was closed", 0), (LONG, WAIT_S)], ids=["short", "long"]
 )
-def test_a_flush_waits_only_for_searches_that_concern_its_silences(
-    may_end: Event, message: str, waited_s: float
+def test_a_flush_waits_only_for_searches_that_concern_its_silences_and_only_once(
+    held: HeldSearches, message: str, waited_s: float
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        side, now_ns = AlertSide(clock, CONFIG), clock.now_ns()
-        specs = (MatcherSpec(1, "message", ".*(was )+closed[0-9]+.*"),)
-        side.silences.set(Silence("", (specs,), now_ns, now_ns + 3600 * NS, 0, "me", "", {}))
+        side, one = AlertSide(clock, CONFIG), alert(message=f"{message} was closed7")
+        silence(side, "message", ".*(was )+closed[0-9]+.*")
         post(side.store, alert(a="is being routed", message=f"{LONG}disk7 is full"))
-        await until(clock, lambda: searches.are_under_way)
-        began_s, alerts = clock.elapsed_s, PlainAlerts((alert(message=f"{message} was closed7"),), now_ns)
-        muted = await silencer(side.silences, clock).muted(alerts, now_ns, is_recorded=False)
-        assert len(muted) == (message is not LONG), "in the end it goes on without the answer"
-        assert clock.elapsed_s - began_s == pytest.approx(waited_s, abs=0.1)
-        may_end.set()
+        flushes = Flushes(side)
+        for _ in range(2):
+            assert await flushes.mute(one) is (message is not LONG), "it notifies without the answer"
+            assert clock.elapsed_s == pytest.approx(waited_s, abs=0.01)
+        version = side.silences.version
+        held.release()
+        await clock.sleep(1)
+        assert await flushes.mute(one)
+        assert (side.silences.version > version) is (message is LONG), "open pages are to ask again"
 
     run_virtual(main)
 
 
-@pytest.mark.parametrize(("search_s", "state"), [(0.5, "suppressed"), (5.0, "active")])
+@pytest.mark.usefixtures("held")
+def test_a_silence_that_is_known_to_match_mutes_while_another_is_searched_for() -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, one = AlertSide(clock), alert(a="it", message=LONG)
+        silence(side, "message", ".*disk[0-9]+")
+        silence(side, "a", "i.*")
+        post(side.store, one)
+        assert await Flushes(side).mute(one)
+        assert (await listed(side))["it"][1] == "suppressed"
+
+    run_virtual(main)
+
+
+def test_the_history_does_not_take_an_unknown_verdict_for_a_change(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, one = AlertSide(clock), alert(message=f"{LONG}disk7")
+        silence(side, "message", ".*disk[0-9]+")
+        flushes = Flushes(side)
+        for may_end in (True, False, True):
+            with monkeypatch.context() as patch:
+                held = HeldSearches(patch)
+                if may_end:
+                    held.release()
+                assert await flushes.mute(one) is may_end
+                held.release()
+                await clock.sleep(1)
+            for _ in range(2 * may_end):
+                exhaust(side.silences.collecting())  # Twice drops the cached verdict.
+        assert len(flushes.history) == 1
+
+    run_virtual(main)
+
+
+def test_a_search_that_began_before_a_silence_got_other_matchers_is_not_believed(held: HeldSearches) -> None:
+    async def main(clock: VirtualClock) -> None:
+        side, labels = AlertSide(clock), {"message": f"{LONG}disk7"}
+        old = side.silences.get(silence(side, "message", ".*disk[0-9]+"))
+        assert old is not None
+        search = asyncio.ensure_future(side.silences.search(labels, 1))
+        await clock.sleep(1)
+        new = replace(
+            old, matcher_sets=((MatcherSpec(1, "message", ".*rack"),),), updated_at_ns=clock.now_ns()
+        )
+        side.silences.merge(encode_silence(new, new.ends_at_ns))
+        held.release()
+        assert await search == ((), True)
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("search_s", "state"), [(0.5, "suppressed"), (5.0, "unprocessed")])
 @pytest.mark.parametrize("end", ["rack7 is dark", "disk7 is full"], ids=["inhibited", "silenced"])
-def test_a_list_waits_a_second_to_hear_whether_an_alert_is_muted(
-    may_end: Event, end: str, search_s: float, state: str
+def test_a_list_waits_a_second_to_learn_whether_an_alert_is_muted(
+    held: HeldSearches, end: str, search_s: float, state: str
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        side, now_ns = AlertSide(clock, CONFIG), clock.now_ns()
-        specs = (MatcherSpec(1, "text", ".*disk[0-9]+ (is )+full.*"),)
-        side.silences.set(Silence("", (specs,), now_ns, now_ns + 3600 * NS, 0, "me", "", {}))
+        side = AlertSide(clock, CONFIG)
+        silence(side, "text", ".*disk[0-9]+ (is )+full.*")
         source = [alert(a="source", message=f"{LONG}{end}")] if "rack" in end else []
         post(side.store, alert(a="it", team="a", text=f"{LONG}{end}"), *source)
-        listing = asyncio.create_task(listed(side))
-        await clock.sleep(search_s)
-        may_end.set()
-        wait_until(lambda: not searches.are_under_way)
-        assert (await listing)["it"][1] == state
+        clock.call_later(search_s, held.release)
+        assert (await listed(side))["it"][1] == state
+        assert clock.elapsed_s <= 1.01
+        await side.queries.count()
+        (family,) = side.queries.metrics()
+        assert dict(family.samples)[state,] == 1
+        await clock.sleep(5)
+        assert (await listed(side))["it"][1] == "suppressed"
 
     run_virtual(main)
 
 
-def test_a_short_value_may_match_while_it_takes_long_to_find_out(may_end: Event) -> None:
-    """The index remembers that. If it heard that the value does not match, it would never ask again."""
-    assert Pattern(".*" + "|.*".join(f"h?ost{number}" for number in range(50_000))).may_match("größe-7")
-    may_end.set()
+QUERIES: dict[str, Callable[[AlertSide, AlertFilter], Awaitable[bytes]]] = {
+    "alerts": lambda side, wanted: joined(side.queries.alerts(wanted)),
+    "groups": lambda side, wanted: joined(side.queries.groups(wanted)),
+    "summary": lambda side, wanted: side.queries.summary(wanted, Page(20, None, 5)),
+    "labels": lambda side, wanted: side.queries.labels(wanted, LabelsAsked("", "a", 20)),
+}
 
 
-def test_a_list_is_filtered_by_an_expression_that_takes_long_to_search_for(may_end: Event) -> None:
+@pytest.mark.parametrize("count", [1, 20])
+@pytest.mark.parametrize("query", QUERIES)
+def test_a_filter_is_waited_for_however_long_its_searches_take(
+    held: HeldSearches, query: str, count: int
+) -> None:
     async def main(clock: VirtualClock) -> None:
-        side = AlertSide(clock, "route: {receiver: d}\nreceivers: [{name: d}]")
-        post(side.store, alert(a="full", message=f"{LONG}disk7 is full"), alert(a="fine", message=LONG))
-        matcher = Matcher(MatchType.REGEXP, "message", ".*disk[0-9]+ (is )+full.*")
-        portions = side.queries.alerts(AlertFilter([matcher]))
-        assert [next(portions) for _ in range(3)] == [b"", b"", b""], "the event loop goes on in between"
-        may_end.set()
-        assert [one["labels"]["a"] for one in json.loads(b"".join(portions))] == ["full"]
+        side = AlertSide(clock)
+        post(side.store, alert(a="taken", message=f"{LONG}disk7 is full"), alert(a="left out", message=LONG))
+        await side.dispatcher.run()
+        matchers = [Matcher(MatchType.REGEXP, "message", f".*disk[0-9]+ is full|{n}") for n in range(count)]
+        clock.call_later(20, held.release)
+        text = await QUERIES[query](side, AlertFilter(matchers))
+        assert (b"taken" in text, b"left out" in text) == (True, False)
+        assert held.begun == count + 1
 
     run_virtual(main)
 
 
-def test_a_request_is_answered_once_the_search_is_over() -> None:
-    asked: list[Request] = []
-
-    def answer(request: Request) -> Response:
-        asked.append(request)
-        if len(asked) < 3:
-            raise LongSearchError
-        return Response(200, b"found")
-
-    async def answer_later(request: Request) -> Response:
-        return answer(request)
-
+def test_a_filtered_list_is_whole_though_alerts_come_and_go_while_it_waits(held: HeldSearches) -> None:
     async def main(clock: VirtualClock) -> None:
-        for handler in (answer, answer_later):
-            asked.clear()
-            request = Request("GET", parse_target(b"/api/v2/routes?filter=a=b"), [])
-            response = patient(handler, clock, MatcherMode.FALLBACK)(request)
-            assert not isinstance(response, Response)
-            assert (await response).body == b"found"
+        side = AlertSide(clock)
+        post(side.store, *[alert(a=a, message=f"{a}{LONG}disk7") for a in "xy"], alert(a="gone", ends=1))
+        await side.dispatcher.run()
+        listing = asyncio.ensure_future(
+            listed(side, matchers=[Matcher(MatchType.REGEXP, "message", ".*disk7")])
+        )
+        await clock.sleep(40)
+        await side.store.collect_garbage()
+        post(side.store, alert(a="new"))
+        held.release()
+        assert set(await listing) == {"x", "y"}
 
     run_virtual(main)
 
 
-def test_work_that_fails_is_told_and_does_not_keep_the_rest_from_being_done() -> None:
-    async def main(clock: VirtualClock) -> None:
-        queue, done = WorkQueue(clock), []
-        tries = iter([True, True, False])
+NODE_CONFIG = """
+route:
+  receiver: page
+  group_wait: 1s
+  group_interval: 1s
+  routes: [{receiver: page, matchers: ['route=~".*disk[0-9]+"']}]
+receivers: [{name: page, webhook_configs: [{url: "http://page/"}]}]
+inhibit_rules: [{source_matchers: [a=source], target_matchers: ['message=~".*rack[0-9]+"']}]
+"""
 
-        def search() -> None:
-            if next(tries):
-                raise LongSearchError
-            done.append("found")
 
-        queue.add(lambda: done.append("first"))
-        queue.add(search)
-        queue.add(lambda: done.append("last"))
-        assert not done, "it has a turn of its own"
-        await queue.done()
-        assert done == ["first", "found", "last"]
-        await queue.stop()
-        queue.add(lambda: done.append("too late"))
-        await queue.done()
-        assert len(done) == 3
+@pytest.mark.usefixtures("held")
+def test_a_page_goes_out_though_the_searches_for_what_mutes_it_never_end() -> None:
+    """Each wait is as long as a flush may take with so short an interval."""
+    with Nodes(NODE_CONFIG) as nodes:
+        nodes.silence('message=~".*rack7"', for_s=3600)
+        nodes.post({"a": "source"}, {"a": "it", "message": f"{LONG}rack7"})
+        nodes.pass_s(WAIT_S)
+        assert nodes.told == []
+        nodes.pass_s(2 * WAIT_S)
+        assert len(nodes.told) == 1
 
-    run_virtual(main)
+
+def test_explain_awaits_its_searches(held: HeldSearches) -> None:
+    held.release()
+    with Nodes(NODE_CONFIG) as nodes:
+        silence_id = nodes.silence('route=~".*disk7"', for_s=3600)
+        nodes.post({"a": "source"}, {"a": "it", "route": f"{LONG}disk7", "message": f"{LONG}rack7"})
+        nodes.pass_s(0.5)
+        _, (found,) = nodes.explain('message=~".*rack7"', step_s=0.001)
+        assert found["inhibitedBy"]["labels"] == {"a": "source"}
+        assert silence_id in json.dumps(found)
+        assert [group["matchers"] for group in found["groups"]] == [['route=~".*disk[0-9]+"']]

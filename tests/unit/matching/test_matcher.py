@@ -202,7 +202,7 @@ def test_a_value_that_could_hold_up_the_node_is_not_searched_and_the_log_says_so
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """A million letters would take this pattern many seconds."""
-    monkeypatch.setattr("amfast.matching.regex_threads.STEPS_MAX", 10_000_000)
+    monkeypatch.setattr("amfast.matching.regex.STEPS_MAX", 10_000_000)
     pattern = Pattern("[ab]*a[ab]{1000}")
     text = "".join(random.Random(1).choices("ab", k=1_000_000)) + "a" + "b" * 1000
     assert pattern.matches(text[-9_000:])

@@ -16,8 +16,8 @@ from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.alert import Alert
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import COMPARED_MAX, Inhibitor
-from amfast.mute.inhibition_shelves import Source, Sources, Targets
-from amfast.mute.source_ends import NEVER, SLICE
+from amfast.mute.inhibition_buckets import Source, Sources, Targets
+from amfast.mute.source_ends import EXPIRED_MAX, NEVER
 from amfast.runtime.slices import exhaust
 from tests.models.inhibition import inhibitors
 from tests.support.alerts import at
@@ -223,14 +223,14 @@ def test_the_version_grows_with_what_may_change_an_answer_and_with_nothing_else(
 
 def test_what_has_ended_is_forgotten_in_slices() -> None:
     inhibitor, clock = build(OVER_WARNINGS)
-    count = SLICE + 10
+    count = EXPIRED_MAX + 10
     for number in range(count):
         inhibitor.observe(alert(ends=60 if number else None, s="critical", i=str(number)))
     who(inhibitor, WARNING)
     clock.seconds = 60
     left = [len(inhibitor._sources) for _ in inhibitor.collect_garbage()]
     assert len(left) > 1
-    assert max(before - after for before, after in pairwise([count, *left])) <= SLICE
+    assert max(before - after for before, after in pairwise([count, *left])) <= EXPIRED_MAX
     assert len(inhibitor._sources) == 1, "one has no end"
     (equal,) = inhibitor._equals
     (sources,) = equal.sources.parts
@@ -258,11 +258,11 @@ def test_an_inhibitor_that_is_let_go_leaves_nothing_to_the_cycle_collector_and_m
 def test_ends_that_moved_do_not_pile_up() -> None:
     inhibitor, _ = build(OVER_WARNINGS)
     inhibitor.observe(alert(ends=2e6, s="critical", i="another"))
-    for number in range(3 * SLICE):
+    for number in range(3 * EXPIRED_MAX):
         inhibitor.observe(replace(CRITICAL, ends_at=at(1e6 - number)))
     exhaust(inhibitor.collect_garbage())
     assert len(inhibitor._ends) == 2
-    assert inhibitor.steady_until_ns() == at(1e6 - 3 * SLICE + 1).ns
+    assert inhibitor.steady_until_ns() == at(1e6 - 3 * EXPIRED_MAX + 1).ns
 
 
 def test_an_end_that_came_nearer_and_went_away_again_is_waited_for_once() -> None:
@@ -311,7 +311,7 @@ def test_however_many_are_asked_about_so_many_are_remembered(monkeypatch: pytest
 def file_by_rules(rng: random.Random, monkeypatch: pytest.MonkeyPatch) -> None:
     """In half of the cases treat a few alerts and rules as is done with very many."""
     if rng.random() < 0.5:
-        monkeypatch.setattr("amfast.mute.inhibition_shelves.CROWD", rng.randrange(4))
+        monkeypatch.setattr("amfast.mute.inhibition_buckets.SCANNED_MAX", rng.randrange(4))
 
 
 @pytest.mark.parametrize("seed", range(30))
@@ -333,12 +333,10 @@ def test_every_answer_is_that_of_a_look_at_all_rules_and_alerts(
         alerts[said.fingerprint] = said
         inhibitor.observe(said)
         some = rng.sample(list(alerts.values()), min(len(alerts), 6))
-        together = inhibitor.verdicts(
-            [one.labels for one in some].__getitem__,
-            [(place, one.key) for place, one in enumerate(some)],
-            clock.now_ns(),
-        )
-        for one, verdict in zip(some, together, strict=True):
+        for one in some:
+            verdict, is_known = inhibitor.known(one.key, clock.now_ns())
+            if not is_known:
+                verdict = inhibitor.verdict(one.labels, one.key)
             expected = inhibitors(rules, alerts.values(), one.labels, clock.now_ns())
             assert (verdict is not None) is bool(expected)
             assert verdict is None or f"{verdict[1].fingerprint:016x}" in expected

@@ -23,8 +23,8 @@ from amfast.events import Recording, Silenced
 from amfast.model.labels import Labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute import silences as module
-from amfast.mute.silences import A_SLICE, Silences
-from amfast.runtime.slices import Slices, exhaust
+from amfast.mute.silences import Silences
+from amfast.runtime.slices import STEP_ITEMS, Slices, exhaust
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
 from tests.support.flushes import silencer
@@ -81,11 +81,11 @@ def test_many_silences_are_known_at_once_and_found_a_slice_at_a_time() -> None:
         slices = Slices(clock)
         slices.on_work = lambda: asyncio.ensure_future(slices.run())
         silences = build(clock, slices)
-        data = many(10 * A_SLICE, clock.now_ns())
-        assert silences.merge(data) == 10 * A_SLICE
+        data = many(10 * STEP_ITEMS, clock.now_ns())
+        assert silences.merge(data) == 10 * STEP_ITEMS
         assert silences.marshal() == data
         changes = await sizes_of_slices(silences)
-        assert (sum(changes), max(changes)) == (10 * A_SLICE, A_SLICE)
+        assert (sum(changes), max(changes)) == (10 * STEP_ITEMS, STEP_ITEMS)
         assert silences.silencing({"pod": "pod999xy"}) == ("id-999",)
 
     run_virtual(main)
@@ -95,15 +95,15 @@ def test_many_silences_are_forgotten_a_slice_at_a_time_but_not_what_a_peer_has_c
     async def main(clock: VirtualClock) -> None:
         slices = Slices(clock)
         silences = build(clock, slices)
-        silences.merge(many(10 * A_SLICE, clock.now_ns()))
+        silences.merge(many(10 * STEP_ITEMS, clock.now_ns()))
         await clock.sleep(7201)
         assert silences.collect_garbage() == 0, "the clock may be wrong"
         await clock.sleep(3601)
         slices.on_work = lambda: asyncio.ensure_future(slices.run())
-        assert silences.collect_garbage() == 10 * A_SLICE
+        assert silences.collect_garbage() == 10 * STEP_ITEMS
         silences.merge(record("id-999", "pod999x", clock.now_ns()))
         changes = await sizes_of_slices(silences)
-        assert (sum(changes), max(changes)) == (10 * A_SLICE - 1, A_SLICE)
+        assert (sum(changes), max(changes)) == (10 * STEP_ITEMS - 1, STEP_ITEMS)
         assert [one.id for one in silences.list()] == ["id-999"]
 
     run_virtual(main)
@@ -147,7 +147,7 @@ def test_a_flush_waits_until_all_silences_that_came_are_found() -> None:
         app, busy_s = node.app, 30
         go_on, app._slices.on_work = app._slices.on_work, lambda: None  # the event loop has much else to do
         nodes.post({"pod": "pod500x"}, {"pod": "other"})
-        nodes.loop.at(nodes.loop.now_us, app.silences.merge, many(2 * A_SLICE + 400, node.now_ns()))
+        nodes.loop.at(nodes.loop.now_us, app.silences.merge, many(2 * STEP_ITEMS + 400, node.now_ns()))
         nodes.pass_s(busy_s)
         assert nodes.told == []
         nodes.loop.at(nodes.loop.now_us, go_on)
@@ -197,10 +197,9 @@ async def merge(silences: Silences, data: bytes, clock: VirtualClock, *, in_slic
 def test_many_at_once_come_to_the_same_as_one_after_the_other(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(module, "CHECKED_AT_ONCE", 2)
-    monkeypatch.setattr(module, "A_SLICE", 2)
-    monkeypatch.setattr(module, "SCANNED_A_SLICE", 3)
-    monkeypatch.setattr(module, "SLICE_BYTES", 300)
+    monkeypatch.setattr(module, "CHECKED_MAX", 2)
+    monkeypatch.setattr(module, "STEP_ITEMS", 2)
+    monkeypatch.setattr(module, "STEP_BYTES", 300)
     rng = Random(seed)
 
     async def main(clock: VirtualClock) -> None:

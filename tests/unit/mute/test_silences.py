@@ -665,21 +665,13 @@ def test_of_alerts_known_by_a_number_a_few_silences_are_tried_once_as_well() -> 
     ],
     ids=["a long value", "a large expression"],
 )
-def test_a_silence_holds_also_where_it_takes_long_to_find_that_out(
-    monkeypatch: pytest.MonkeyPatch, pattern: str, value: str
-) -> None:
-    """The event loop does not wait: who was told that nothing matches hears that there is another answer."""
-    monkeypatch.setattr("amfast.matching.regex_threads.SOON_S", 0.0)
-
+def test_a_silence_holds_also_where_it_takes_long_to_find_that_out(pattern: str, value: str) -> None:
     async def main(clock: VirtualClock) -> None:
         silences = build(clock)
         specs = [(MatcherSpec(1, "job", pattern + tail),) for tail in ("", "|x", "c")]
         ids = [silences.set(wish(clock, matcher_sets=(some,))) for some in specs]
-        seen, found = silences.version, silences.silencing({"job": value})
-        while found != tuple(ids[:2]):
-            while silences.version == seen:
-                await clock.sleep(0)
-            seen, found = silences.version, silences.silencing({"job": value})
+        assert await silences.search({"job": value}, 1) == (tuple(ids[:2]), True)
+        assert silences.silencing({"job": value}) == tuple(ids[:2])
 
     run_virtual(main)
 

@@ -57,7 +57,7 @@ class Fixed:
 def parse(body: bytes | str) -> Parsed:
     """Post a body to an empty table. Raises RequestRefused."""
     store = make_store(FixedClock(), offset_s=NOW.offset_s)
-    api = AlertsApi(sink=store, reader=None, status=Fixed(), mode=MatcherMode.FALLBACK)  # type: ignore[arg-type]
+    api = AlertsApi(sink=store, reader=None, status=Fixed(), mode=MatcherMode.FALLBACK, large=None)  # type: ignore[arg-type]
     target = Target("/api/v2/alerts", "/api/v2/alerts", "")
     request = Request("POST", target, [], body if isinstance(body, bytes) else body.encode())
     answer = asyncio.run(_answer(api, request)) if len(request.body) > 20_000 else api.post(request)

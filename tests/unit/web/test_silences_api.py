@@ -6,7 +6,6 @@ import asyncio
 import json
 import random
 
-from amfast.matching.regex_threads import searches
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
@@ -62,8 +61,6 @@ def test_a_silence_for_very_many_hosts_is_taken_in_slices() -> None:
         return asked.result(), turns
 
     def is_silenced(instance: str) -> bool:
-        stand_ins.silences.silencing({"instance": instance})
-        asyncio.run(searches.settled(RealClock()))  # a thread looks
         return bool(stand_ins.silences.silencing({"instance": instance}))
 
     response, turns = asyncio.run(post(f"({hosts}):[0-9]+"))

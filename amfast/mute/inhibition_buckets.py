@@ -1,4 +1,4 @@
-"""Keeps the sources and targets of inhibition rules where those find each other that agree in the equal labels.
+"""Keeps the sources and targets of inhibition rules in buckets, by the values of their equal labels.
 
 Alerts that agree and are on the same sides of all rules are kept together, as what holds for one holds for all.
 """
@@ -14,15 +14,15 @@ from amfast._ext.containers.large import LargeDict
 from amfast.model.labels import Labels, label_values
 from amfast.mute.rule_sides import NO_RULE, Side
 
-CROWD: Final = 64
-"""Things on a shelf that are looked through one by one. More are found by their rules."""
+SCANNED_MAX: Final = 64
+"""Up to this many entries of a bucket are scanned. More are indexed by their rules."""
 
 Values = tuple[str, ...]
 """The values that an alert has for the equal labels of a rule. A label that is not there has the empty value."""
 
 
 class SourceAlert(Protocol):
-    """An alert as the rules see it. Its end may move on by itself; it is reported when it comes nearer."""
+    """An alert as the rules see it. Its end may move on by itself; an earlier end is reported."""
 
     @property
     def key(self) -> int:
@@ -50,7 +50,7 @@ class Source:
         self.alert = alert
         self.key = alert.key
         self.number = number
-        """Those that came later have a larger one."""
+        """A source that came later has a larger number."""
         self.queued_ns = alert.ends_at_ns
         """Its time in the queue of ends, which is never after its end. Other entries of it do not count."""
         self.places: list[Sources] = []
@@ -78,7 +78,7 @@ class Sources(OrderedDict[int, Source]):
         """The source that ends last, by what was reported of each. Alertmanager names the same one."""
 
     def add(self, source: Source) -> bool:
-        """Add a source, and say whether it is the latest."""
+        """Add a source, and return whether it is the latest."""
         self[source.key] = source
         source.places.append(self)
         if source.is_after(self.latest):
@@ -86,7 +86,7 @@ class Sources(OrderedDict[int, Source]):
         return self.latest is source
 
     def remove(self, source: Source) -> bool:
-        """Take out a source, and say whether it was the latest."""
+        """Take out a source, and return whether it was the latest."""
         del self[source.key]
         was_latest = self.latest is source
         if was_latest:
@@ -97,7 +97,7 @@ class Sources(OrderedDict[int, Source]):
 
 
 class Targets:
-    """Alerts that somebody asked about, and that the same sources inhibit."""
+    """Alerts that were asked about, and that the same sources inhibit."""
 
     __slots__ = ("equal", "equal_values", "found", "rows", "side", "version")
 
@@ -110,7 +110,7 @@ class Targets:
         self.version = 0
         """Grows when they may be inhibited otherwise than before."""
         self.rows: set[int] | None = None
-        """The rows of those who have asked since then."""
+        """These rows were asked about since the last change."""
 
 
 Found = tuple[int, Source | None]
@@ -126,7 +126,7 @@ class _Sided(Protocol):
 T = TypeVar("T", bound=_Sided)
 
 
-class Shelf(Generic[T]):
+class Bucket(Generic[T]):
     """Everything that agrees in the equal labels, by the rules on whose sides it is."""
 
     __slots__ = ("_by_rule", "_rules", "by_side")
@@ -135,39 +135,39 @@ class Shelf(Generic[T]):
         self.by_side: dict[Side, T] = {}
         self._by_rule: dict[int, dict[Side, T]] | None = None
         self._rules = 0
-        """Those by which something is filed."""
+        """Entries are filed under these rules."""
 
-    def add(self, thing: T) -> None:
-        """Add what is on a side of its own."""
-        self.by_side[thing.side] = thing
+    def add(self, entry: T) -> None:
+        """Add an entry whose side no other has."""
+        self.by_side[entry.side] = entry
         if self._by_rule is not None:
-            self._file(self._by_rule, thing)
-        elif len(self.by_side) > CROWD:
+            self._file(self._by_rule, entry)
+        elif len(self.by_side) > SCANNED_MAX:
             self._by_rule = {}
             for one in self.by_side.values():
                 self._file(self._by_rule, one)
 
-    def _file(self, by_rule: dict[int, dict[Side, T]], thing: T) -> None:
-        for rule in bits_of(thing.side.rules):
-            by_rule.setdefault(rule, {})[thing.side] = thing
-        self._rules |= thing.side.rules
+    def _file(self, by_rule: dict[int, dict[Side, T]], entry: T) -> None:
+        for rule in bits_of(entry.side.rules):
+            by_rule.setdefault(rule, {})[entry.side] = entry
+        self._rules |= entry.side.rules
 
-    def remove(self, thing: T) -> None:
-        """Take it out again."""
-        del self.by_side[thing.side]
+    def remove(self, entry: T) -> None:
+        """Take out an entry."""
+        del self.by_side[entry.side]
         if self._by_rule is None:
             return
         gone = []
-        for rule in bits_of(thing.side.rules):
+        for rule in bits_of(entry.side.rules):
             its = self._by_rule[rule]
-            del its[thing.side]
+            del its[entry.side]
             if not its:
                 del self._by_rule[rule]
                 gone.append(rule)
         self._rules ^= with_bits(gone, self._rules.bit_length())
 
-    def in_turn(self, rules: int) -> Iterator[tuple[int, Collection[T]]]:
-        """What is on a side of these rules, with the last rule for which to look at it now; others may come later."""
+    def in_rule_order(self, rules: int) -> Iterator[tuple[int, Collection[T]]]:
+        """Give the entries on a side of these rules, in batches, each with the last rule that it may be used for."""
         if self._by_rule is None:
             yield NO_RULE, list(self.by_side.values())
             return
@@ -177,7 +177,7 @@ class Shelf(Generic[T]):
                 yield rule, list(its.values())
 
     def concerned(self, rules: int) -> Collection[T]:
-        """What is on a side of any of these rules."""
+        """The entries on a side of any of these rules."""
         if self._by_rule is not None:
             found: dict[Side, T] = {}
             seen = 0
@@ -189,18 +189,18 @@ class Shelf(Generic[T]):
                 found.update(its)
             else:
                 return found.values()
-        return [thing for thing in self.by_side.values() if thing.side.rules & rules]
+        return [entry for entry in self.by_side.values() if entry.side.rules & rules]
 
 
 class Equal:
-    """The rules with the same equal labels, and the shelves by the values of these."""
+    """The rules with the same equal labels, and the buckets by the values of these."""
 
     __slots__ = ("names", "sources", "targets")
 
     def __init__(self, names: tuple[str, ...]) -> None:
         self.names = names
-        self.sources: LargeDict[Values, Shelf[Sources]] = LargeDict()
-        self.targets: LargeDict[Values, Shelf[Targets]] = LargeDict()
+        self.sources: LargeDict[Values, Bucket[Sources]] = LargeDict()
+        self.targets: LargeDict[Values, Bucket[Targets]] = LargeDict()
 
     def sources_like(self, labels: Labels, side: Side) -> Sources:
         """Where a source with these labels belongs."""
@@ -212,30 +212,30 @@ class Equal:
 
     def _like(
         self,
-        shelves: LargeDict[Values, Shelf[T]],
+        buckets: LargeDict[Values, Bucket[T]],
         make: Callable[[Equal, Values, Side], T],
         labels: Labels,
         side: Side,
     ) -> T:
         values = label_values(labels, self.names)
-        shelf = shelves.get(values)
-        if shelf is None:
-            shelves[values] = shelf = Shelf()
-        found = shelf.by_side.get(side)
+        bucket = buckets.get(values)
+        if bucket is None:
+            buckets[values] = bucket = Bucket()
+        found = bucket.by_side.get(side)
         if found is None:
             found = make(self, values, side)
-            shelf.add(found)
+            bucket.add(found)
         return found
 
     def remove(self, sources: Sources) -> None:
         """Let go of a place where there are no sources any more."""
-        shelf = self.sources.get(sources.equal_values)
-        if shelf is not None:
-            shelf.remove(sources)
-            if not shelf.by_side:
+        bucket = self.sources.get(sources.equal_values)
+        if bucket is not None:
+            bucket.remove(sources)
+            if not bucket.by_side:
                 self.sources.pop(sources.equal_values)
 
     def concerned(self, sources: Sources) -> Collection[Targets]:
-        """Those that such sources may inhibit."""
-        shelf = self.targets.get(sources.equal_values)
-        return () if shelf is None else shelf.concerned(sources.side.rules)
+        """The targets that such sources may inhibit."""
+        bucket = self.targets.get(sources.equal_values)
+        return () if bucket is None else bucket.concerned(sources.side.rules)

@@ -1,28 +1,27 @@
-"""Does one thing after the other, each in a turn of its own of the event loop, as for alerts with large labels."""
+"""Runs coroutines in the background, one after the other."""
 
 from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 
-from amfast.matching.regex_threads import LongSearchError, searches
 from amfast.runtime.clock import Clock
-from amfast.runtime.tasks import Tasks, tell
+from amfast.runtime.tasks import Tasks, report_failure
 
 
 class WorkQueue:
-    """Runs while there is something to do."""
+    """A queue whose task exists only while there is work."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._tasks = Tasks(clock)
-        self._waiting: deque[Callable[[], object]] = deque()
+        self._waiting: deque[Callable[[], Awaitable[object]]] = deque()
         self._is_done = asyncio.Event()
         self._has_stopped = False
 
-    def add(self, work: Callable[[], object]) -> None:
-        """Have something done soon; nothing after :meth:`stop`. If it raises LongSearchError, it is done again."""
+    def add(self, work: Callable[[], Awaitable[object]]) -> None:
+        """Have work done after all that was added before. After :meth:`stop` it is dropped."""
         if self._has_stopped:
             return
         self._waiting.append(work)
@@ -31,12 +30,12 @@ class WorkQueue:
             self._tasks.begin(self._do_all())
 
     async def done(self) -> None:
-        """Return when there is nothing to do."""
+        """Return when the queue is empty."""
         if self._waiting:
             await self._is_done.wait()
 
     async def stop(self) -> None:
-        """Do nothing more."""
+        """Cancel the work that runs, and drop the rest."""
         self._has_stopped = True
         await self._tasks.cancel()
         self._waiting.clear()
@@ -44,13 +43,10 @@ class WorkQueue:
 
     async def _do_all(self) -> None:
         while self._waiting:
-            await self._clock.sleep(0)
+            await self._clock.pause()
             try:
-                self._waiting[0]()
-            except LongSearchError:
-                await searches.settled(self._clock)
-                continue
-            except Exception as error:  # noqa: BLE001 - it is told, and the rest is done
-                tell(error)
+                await self._waiting[0]()
+            except Exception as error:  # noqa: BLE001 - it is logged, and the rest is done
+                report_failure(error)
             self._waiting.popleft()
         self._is_done.set()

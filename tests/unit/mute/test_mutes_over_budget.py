@@ -1,21 +1,19 @@
-"""More silences and rules that may mute an alert than the event loop has time for in a turn: it goes on in the next."""
+"""Lists and flushes give the same answers where more silences and rules may mute an alert than a budget allows."""
 
 from __future__ import annotations
 
+import asyncio
 import json
 import random
 from collections.abc import Awaitable, Callable
 from functools import partial
-from threading import get_ident
 
 import pytest
 
 from amfast.events import Recording, SilenceMuted
-from amfast.matching import unfinished
+from amfast.matching import budget
 from amfast.matching.matcher import Matcher, MatchType
-from amfast.matching.regex_threads import LongSearchError, searches
 from amfast.model.silence import MatcherSpec, Silence
-from amfast.mute import inhibition
 from amfast.web.ports import AlertFilter, LabelsAsked, Page
 from tests.models.flush_alerts import PlainAlerts
 from tests.models.matching import fulfils
@@ -23,20 +21,18 @@ from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.flushes import silencer
 from tests.support.random_matchers import any_labels, any_matchers
+from tests.support.searches import joined
 from tests.support.virtual import VirtualClock, run_virtual
 
-AT_ONCE = 4
-"""Silences that are tried before somebody looks whether there is time for more: there never is."""
+STEPS = 60
+"""This budget is enough for four matchers."""
 HOUR_NS = 3600 * 10**9
 
 
 @pytest.fixture
 def begin(monkeypatch: pytest.MonkeyPatch) -> Callable[[], None]:
-    """From when it is called on, this thread is that of the event loop."""
-    monkeypatch.setattr(unfinished, "AT_ONCE", AT_ONCE)
-    monkeypatch.setattr(inhibition, "AT_ONCE", AT_ONCE)
-    monkeypatch.setattr(unfinished, "_STEP_CHARS", 1 << 40)
-    return lambda: monkeypatch.setattr(searches, "event_loop", get_ident())
+    """Gives a function that makes all later budgets small."""
+    return lambda: monkeypatch.setattr(budget, "QUICK_STEPS", STEPS)
 
 
 def some_silences(rng: random.Random, now_ns: int, matchers_max: int) -> list[Silence]:
@@ -73,7 +69,7 @@ async def two_sides(
 
 
 async def listed(what: str, side: AlertSide, wanted: AlertFilter) -> bytes:
-    return b"".join(getattr(side.queries, what)(wanted))
+    return await joined(getattr(side.queries, what)(wanted))
 
 
 async def counted(side: AlertSide, _wanted: AlertFilter) -> bytes:
@@ -114,22 +110,21 @@ def test_a_portion_of_a_list_tries_few_silences(what: str, begin: Callable[[], N
     async def main(clock: VirtualClock) -> None:
         side, _ = await two_sides(clock, random.Random(1), 0)
         begin()
-        tried, portions = side.silences.index.tried, []
-        for portion in getattr(side.queries, what)(AlertFilter()):
-            portions.append(portion)
-            tried, before = side.silences.index.tried, tried
-            assert tried - before <= 2 * AT_ONCE  # the last ones for one alert, and the first for the next
-            await clock.sleep(0)
-        assert len(json.loads(b"".join(portions)))
+        tried, text = side.silences.index.tried, b""
+        for part in getattr(side.queries, what)(AlertFilter()):
+            assert side.silences.index.tried - tried <= 5
+            text += await joined([part])
+            tried = side.silences.index.tried
+        assert len(json.loads(text))
 
     run_virtual(main)
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_a_flush_hears_of_each_alert_once_what_mutes_it(seed: int, begin: Callable[[], None]) -> None:
+def test_a_flush_records_for_each_alert_once_what_mutes_it(seed: int, begin: Callable[[], None]) -> None:
     async def main(clock: VirtualClock) -> None:
-        rng, told, recording = random.Random(seed), [], Recording()
-        recording.record = told.append
+        rng, events, recording = random.Random(seed), [], Recording()
+        recording.record = events.append
         side, _ = await two_sides(clock, rng)
         alerts = [any_labels(rng) for _ in range(10)]
         flushed = PlainAlerts(tuple(alert(**labels) for labels in alerts), clock.now_ns())
@@ -144,7 +139,7 @@ def test_a_flush_hears_of_each_alert_once_what_mutes_it(seed: int, begin: Callab
             if silence.state(clock.now_ns()) == "active" and mutes(silence, labels)
         ]
         assert muted == sorted({place for place, _ in muting_each})
-        assert [(one.labels, one.silence) for one in told if isinstance(one, SilenceMuted)] == [
+        assert [(one.labels, one.silence) for one in events if isinstance(one, SilenceMuted)] == [
             (alerts[place], silence) for place, silence in muting_each
         ]
 
@@ -158,19 +153,21 @@ def mutes(silence: Silence, labels: dict[str, str]) -> bool:
     return any(fulfils(labels, matchers) for matchers in sets)
 
 
-def test_silences_that_come_and_go_between_two_turns_count(begin: Callable[[], None]) -> None:
+def test_silences_that_come_during_a_search_count(begin: Callable[[], None]) -> None:
     async def main(clock: VirtualClock) -> None:
         side, _ = await two_sides(clock, random.Random(2))
         silences, labels = side.silences, {"a": "9", "i": "x"}
         begin()
-        with pytest.raises(LongSearchError):
-            silences.matching(labels, 7)
+        search = asyncio.ensure_future(silences.search(labels, 7))
+        for _ in range(3):
+            await clock.pause()
+        assert not search.done()
         now_ns = clock.now_ns()
         specs = (MatcherSpec(2, "own", "other"),)
         new = [
             silences.set(Silence("", (specs,), now_ns, now_ns + HOUR_NS, 0, "me", "", {})) for _ in range(20)
         ]
-        found = await searches.patiently(lambda: silences.matching(labels, 7), clock)
+        found, _ = await search
         assert found[-20:] == tuple(new)
         assert silences.known(7) == found
 

@@ -1,0 +1,29 @@
+"""Work in the background is done in order, whatever becomes of the work before it."""
+
+from __future__ import annotations
+
+import asyncio
+from functools import partial
+
+from amfast.runtime.work_queue import WorkQueue
+from tests.support.virtual import VirtualClock, run_virtual
+
+
+def test_work_is_done_in_order_and_a_failure_is_reported_without_stopping_the_rest() -> None:
+    async def main(clock: VirtualClock) -> None:
+        queue, done, failures = WorkQueue(clock), list[int](), list[object]()
+        asyncio.get_running_loop().set_exception_handler(lambda _, it: failures.append(type(it["exception"])))
+
+        async def work(seconds: int) -> None:
+            await clock.sleep(seconds)
+            done.append(6 // seconds)
+
+        for seconds in (3, 0, 1):
+            queue.add(partial(work, seconds))
+        await queue.done()
+        await queue.stop()
+        queue.add(partial(work, 2))
+        await clock.sleep(10)
+        assert (done, failures) == ([2, 6], [ZeroDivisionError])
+
+    run_virtual(main)
