@@ -28,8 +28,6 @@ class LoopClock:
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
-        if seconds <= 0:
-            await self.pause()
 
 
 class FlushClock(LoopClock):

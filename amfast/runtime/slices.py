@@ -20,7 +20,6 @@ STEP_ITEMS: Final = 100
 """Long work handles this many alerts, groups or silences between two pauses. Steps are short, so that time decides."""
 STEP_BYTES: Final = 64 << 10
 """Long work reads or writes this many bytes between two pauses."""
-LET_GO_AT_ONCE: Final = STEP_ITEMS
 
 
 class RunInThread(Protocol):
@@ -101,15 +100,15 @@ async def in_steps(work: Generator[None, None, T], pause: Callable[[], Awaitable
         await pause()
 
 
-def batches(items: Sequence[T], size: int = STEP_ITEMS) -> Iterator[Sequence[T]]:
+def batches(items: Sequence[T]) -> Iterator[Sequence[T]]:
     """Yield slices of a sequence, one for each step."""
-    return (items[start : start + size] for start in range(0, len(items), size))
+    return (items[start : start + STEP_ITEMS] for start in range(0, len(items), STEP_ITEMS))
 
 
-def portions(items: Iterable[T], size: int = STEP_ITEMS) -> Iterator[list[T]]:
+def portions(items: Iterable[T]) -> Iterator[list[T]]:
     """Yield the items of any iterable in lists, one for each step."""
     left = iter(items)
-    while some := list(islice(left, size)):
+    while some := list(islice(left, STEP_ITEMS)):
         yield some
 
 

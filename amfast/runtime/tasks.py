@@ -99,9 +99,6 @@ def report_failure(error: BaseException) -> None:
     asyncio.get_running_loop().call_exception_handler(context)
 
 
-tell = report_failure
-
-
 def attempt(action: Callable[[], object]) -> bool:
     """Call a function, log its failure instead of raising it, and return whether it succeeded."""
     try:

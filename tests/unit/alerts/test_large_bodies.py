@@ -178,7 +178,7 @@ def test_a_large_silence_that_is_none_is_refused() -> None:
     assert asyncio.run(main()).status == 400
 
 
-def test_what_follows_from_many_new_alerts_is_done_in_turns_and_then_recorded() -> None:
+def test_what_follows_from_many_new_alerts_is_done_in_steps_and_then_recorded() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, "route: {receiver: d, group_by: [i]}\nreceivers: [{name: d}]")
         store, recorded = side.store, []

@@ -8,7 +8,6 @@ import json
 import logging
 import os
 from collections.abc import Callable, Coroutine
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +16,6 @@ import pytest
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.notify.nflog import LogKey
-from amfast.runtime.slices import portions
 from amfast.storage.alerts import HEADER, AlertsFile
 from amfast.storage.disk import WAIT_MAX_S
 from amfast.storage.frames import frame
@@ -56,7 +54,7 @@ def test_everything_that_is_known_of_an_alert_comes_back(tmp_path: Path) -> None
 
 def test_it_is_written_and_read_in_slices(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("amfast.alerts.store.ALERTS_PER_FRAME", 7)
-    monkeypatch.setattr("amfast.storage.alerts.portions", partial(portions, size=3))
+    monkeypatch.setattr("amfast.runtime.slices.STEP_ITEMS", 3)
 
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
