@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import random
 from dataclasses import dataclass, field
-from functools import partial
 
 import pytest
 
 from amfast.dispatch import group_order
 from amfast.dispatch.group_order import GroupOrder
-from amfast.runtime.slices import batches
 
 
 @dataclass(eq=False)
@@ -32,7 +30,6 @@ def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_m
     rng = random.Random(seed)
     step = rng.choice((1, 3, 200))
     monkeypatch.setattr(group_order, "STEP_ITEMS", step)
-    monkeypatch.setattr(group_order, "batches", partial(batches, size=step))
     monkeypatch.setattr("amfast.runtime.slices.STEP_ITEMS", step)
     monkeypatch.setattr(group_order, "MERGED_SHARE", rng.choice((1, 5)))
     order, groups, lists = GroupOrder(), [], []

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -11,7 +9,7 @@ from hypothesis import strategies as st
 from amfast._ext.codec.pb import EntryFields, encode_entry
 from amfast.notify import nflog
 from amfast.notify.nflog import LogKey, NotificationLog, without_known
-from amfast.runtime.slices import batches, exhaust
+from amfast.runtime.slices import exhaust
 from tests.support.virtual import VirtualClock, run_virtual
 
 HOUR_NS = 3600 * 10**9
@@ -325,7 +323,7 @@ def test_much_is_merged_in_slices_as_it_is_at_once_or_not_at_all(
         data = b"".join([encode_entry(entry, entry.expires_at_ns) for entry in sent])
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(nflog, "STEP_BYTES", size)
-            patch.setattr(nflog, "batches", partial(batches, size=1 + size % 5))
+            patch.setattr("amfast.runtime.slices.STEP_ITEMS", 1 + size % 5)
             with pytest.raises(ValueError, match="no entry"):
                 exhaust(sliced.merging(data + b"\x00"))
             assert sliced.marshal() == before
