@@ -105,7 +105,7 @@ class Pattern:
         program = self._program or _large.get(self.text)
         if budget is None:
             program = program or self._compile()
-            found = program.matches(value, QUICK_STEPS)
+            found = program.matches(value, QUICK_STEPS) if len(value) <= _SHORT_CHARS else None
             return self._search_to_end(program, value) if found is None else found
         if program is not None and budget.left > 0:
             found = program.matches(value, budget.left)

@@ -6,11 +6,11 @@ without a budget.
 
 from __future__ import annotations
 
+from _thread import start_new_thread
 from collections.abc import Callable, Hashable
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 from functools import partial
-from threading import Thread
 from typing import Any, Final, TypeVar
 
 from amfast.matching.budget import Budget, OverBudgetError
@@ -43,7 +43,7 @@ class _Job:
 class SearchThread:
     """Runs one search after the other. Each part of the node has its own, so that none waits for another's searches.
 
-    A search cannot be cancelled and may take half a minute. So its thread is a daemon, for which no exit waits.
+    A search cannot be cancelled and may take half a minute. So no exit waits for its thread.
     """
 
     def __init__(self, clock: Clock) -> None:
@@ -91,7 +91,7 @@ class SearchThread:
     def _start_first(self) -> None:
         job = next(iter(self._jobs.values()))
         try:
-            Thread(target=job.run, name="search", daemon=True).start()
+            start_new_thread(job.run, ())  # Thread.start would hold the event loop until the system runs the thread.
         except RuntimeError as error:  # The system grants no further thread.
             job.outcome.set_exception(error)
         self._clock.call_later(_POLL_S, self._poll)

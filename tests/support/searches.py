@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from types import SimpleNamespace
 
 import pytest
 
@@ -30,9 +29,7 @@ class HeldSearches:
             return search_to_end(pattern, program, value)
 
         monkeypatch.setattr(Pattern, "_search_to_end", checked)
-        monkeypatch.setattr(
-            search_thread, "Thread", lambda target, **_: SimpleNamespace(start=lambda: self._start(target))
-        )
+        monkeypatch.setattr(search_thread, "start_new_thread", lambda target, _args: self._start(target))
 
     def _start(self, target: Callable[[], None]) -> None:
         self.begun += 1
