@@ -91,7 +91,9 @@ class SearchThread:
     def _start_first(self) -> None:
         job = next(iter(self._jobs.values()))
         try:
-            start_new_thread(job.run, ())  # Thread.start would hold the event loop until the system runs the thread.
+            start_new_thread(
+                job.run, ()
+            )  # Thread.start would hold the event loop until the system runs the thread.
         except RuntimeError as error:  # The system grants no further thread.
             job.outcome.set_exception(error)
         self._clock.call_later(_POLL_S, self._poll)

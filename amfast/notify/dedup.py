@@ -29,12 +29,14 @@ def reason_to_notify(
     if not logged_firing.issuperset(firing):
         return "new alerts added" if logged_firing else FIRST
     if entry is None or not firing:
-        # Alertmanager accepts any resolved alert here. A node that has not received the alerts which its peers have
-        # notified would then clear the entry, and their resolution would never be notified.
-        # Without send_resolved this is due as well, so that the entry is cleared.
-        if not logged_firing.isdisjoint(resolved) or (send_resolved and not omitted.isdisjoint(resolved)):
-            return "all alerts resolved"
-        return None
+        if send_resolved:
+            # Alertmanager accepts any resolved alert here. A node that has not received the alerts which its peers have
+            # notified would then clear the entry, and their resolution would never be notified.
+            is_over = not (logged_firing.isdisjoint(resolved) and omitted.isdisjoint(resolved))
+        else:
+            # Nothing is sent, but the entry is cleared, so that its alerts are notified when they fire again.
+            is_over = bool(logged_firing and resolved)
+        return "all alerts resolved" if is_over else None
     if send_resolved and resolved and not frozenset(entry.resolved).issuperset(resolved):
         return "some alerts resolved"
     return REPEAT if age_ns > repeat_interval_ns else None

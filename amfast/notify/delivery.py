@@ -64,7 +64,7 @@ class Delivery:
         return nflog.pending_resolved.of(key)
 
     def has_muted_resolution(self, flush: Flush) -> bool:
-        """Whether the log must be written although all alerts are muted.
+        """Whether a muted alert is resolved that the log has as firing, and the log must forget it.
 
         Without ``send_resolved`` the group forgets a resolved alert even if it is muted. If the log kept it as firing,
         nobody would be notified when it fires again.
@@ -103,7 +103,7 @@ class Delivery:
         if flush.maybe_inhibited:
             alerts = _without_new(alerts, flush.maybe_inhibited, entry)
         firing, resolved = alerts.firing, alerts.resolved
-        if not send_resolved and not firing:
+        if not firing and self.has_muted_resolution(flush):
             resolved += flush.muted_resolved
         reason = reason_to_notify(
             entry,

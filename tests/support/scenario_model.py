@@ -94,7 +94,8 @@ class _Node:
                 # An alert that was notified and ends while it is muted stays until its resolution is notified.
                 entry.pending = (entry.pending & alerts) | (entry.firing & muted)
             # Without send_resolved, a muted resolution clears the entry too, so that the alert can page again.
-            counted = over if self._is_amfast and not webhook.send_resolved else resolved
+            is_cleared = self._is_amfast and not webhook.send_resolved and over & entry.firing
+            counted = over if is_cleared else resolved
             if reason := self._reason(entry, webhook, firing, counted):
                 sent = [state.alerts[one] for one in (firing | resolved if webhook.send_resolved else firing)]
                 if sent and path == state.outage:
@@ -116,7 +117,7 @@ class _Node:
             return (
                 "some alerts resolved" if webhook.send_resolved and not resolved <= entry.resolved else None
             )
-        if self._is_amfast:
+        if self._is_amfast and webhook.send_resolved:
             # A group is notified as resolved only if one of its resolved alerts was notified as firing.
             return "all alerts resolved" if resolved & (entry.firing | entry.pending) else None
         return "all alerts resolved" if resolved and entry.firing else None

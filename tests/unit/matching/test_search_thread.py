@@ -43,7 +43,9 @@ def test_a_huge_expression_is_over_budget_until_a_thread_has_searched_for_it() -
 
 def test_only_what_is_over_budget_goes_to_a_thread() -> None:
     def match(value: str, budget: Budget | None) -> tuple[bool, bool]:
-        return Pattern(".*closed; ").matches(value, budget), threading.get_ident() != threading.main_thread().ident
+        return Pattern(".*closed; ").matches(
+            value, budget
+        ), threading.get_ident() != threading.main_thread().ident
 
     async def main(clock: VirtualClock) -> None:
         thread = SearchThread(clock)

@@ -126,3 +126,18 @@ def test_without_send_resolved_an_alert_that_ended_under_a_silence_is_notified_w
         nodes.post(A)
         nodes.pass_s(200)
         assert [(len(one.firing), len(one.resolved)) for one in nodes.told] == [(1, 0), (1, 0)]
+
+
+def test_without_send_resolved_any_resolution_clears_the_log_while_the_other_alerts_are_muted():
+    with Nodes(NO_RESOLVED) as nodes:
+        nodes.until(WARM_S)
+        nodes.post(A, {"alertname": "Down", "host": "c"})
+        nodes.pass_s(100)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(100)
+        nodes.silence("host=c", for_s=5000)
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(100)
+        nodes.post(A)
+        nodes.pass_s(100)
+        assert [len(one.firing) for one in nodes.told] == [2, 1]
