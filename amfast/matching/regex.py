@@ -10,7 +10,7 @@ import logging
 import re
 from collections import OrderedDict, deque
 from functools import partial
-from threading import Lock
+from threading import RLock
 from typing import Final, Self, cast
 from weakref import ref
 
@@ -76,7 +76,7 @@ class Pattern:
         if made is None:
             made = super().__new__(cls)
             made.text, made.effort, made._program = text, 0, None
-            _known[text] = ref(made, partial(_known.pop, text))
+            _known[text] = ref(made, partial(_forget, text))
             if len(text) <= _SHORT_CHARS:
                 _latest.append(made)
         return cast(Self, made)
@@ -165,14 +165,20 @@ class _LargePrograms:
     def __init__(self) -> None:
         self._known: OrderedDict[str, Regex] = OrderedDict()
         self._steps = 0
-        self._lock = Lock()
+        self._lock = RLock()
+        """The cycle collector may have :meth:`drop` called while its thread holds the lock."""
 
     def get(self, text: str) -> Regex | None:
         with self._lock:
-            found = self._known.get(text)
+            found = self._known.pop(text, None)
             if found is not None:
-                self._known.move_to_end(text)
+                self._known[text] = found
             return found
+
+    def drop(self, text: str) -> None:
+        with self._lock:
+            gone = self._known.pop(text, None)
+            self._steps -= 0 if gone is None else gone.size
 
     def keep(self, text: str, program: Regex) -> None:
         gone = []  # They are freed after the lock is released.
@@ -181,12 +187,18 @@ class _LargePrograms:
                 return
             self._known[text] = program
             self._steps += program.size
-            while self._steps > _LARGE_STEPS_MAX:
+            while self._steps > _LARGE_STEPS_MAX and self._known:
                 gone.append(self._known.popitem(last=False)[1])
                 self._steps -= gone[-1].size
 
 
 _large: Final = _LargePrograms()
+
+
+def _forget(text: str, _pattern: ref[Pattern]) -> None:
+    """Free what was kept for a pattern that is no longer used."""
+    _known.pop(text, None)
+    _large.drop(text)
 
 
 def may_be_large(text: str) -> bool:

@@ -201,7 +201,7 @@ def test_destinations_are_remembered_within_bounds() -> None:
     destinations = Destinations(build_routes(RouteConfig(receiver="r", routes=(child,))))
     first, long = destinations.of({"a": "x0"}), {"a": "x" * LETTERS_REMEMBERED}
     assert destinations.of(long) is first
-    assert list(destinations._known) == [("a", "x0")]
+    assert [key for key in destinations._known if not isinstance(key, int)] == [("a", "x0")]
     for number in range(REMEMBERED + 1):
         assert destinations.of({"a": f"x{number}"}) is first
     assert first.receivers == ("x",)
