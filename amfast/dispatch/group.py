@@ -11,7 +11,7 @@ import logging
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.snapshot import Snapshot
@@ -64,7 +64,8 @@ class GroupContext:
     """The groups with a flush under way, in the order in which these began."""
 
 
-class GroupRoute(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class GroupRoute:
     """What the groups of one route share."""
 
     route: Route

@@ -88,14 +88,11 @@ class Delivery:
 
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
         """The notification that is due, if the notification log does not have it yet."""
-        if flush.muted or self._context.nflog.pending_resolved:
+        nflog, restored = self._context.nflog, self._context.restored
+        if flush.muted or nflog.pending_resolved:
             self.keep_pending(flush, alerts)
         if not alerts and not self.has_muted_resolution(flush):
             return None
-        return self._compare(key, flush, alerts)
-
-    def _compare(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
-        nflog, restored = self._context.nflog, self._context.restored
         send_resolved = self.integration.send_resolved
         entry = nflog.query(key)
         if restored.downtimes:

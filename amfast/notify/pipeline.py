@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
 from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.flush_alerts import Alerts
@@ -12,6 +12,8 @@ from amfast.notify.attempts import Attempts
 from amfast.notify.delivery import Delivery
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.stages import Stage
+
+Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
 
 
 class Pipeline:
@@ -30,6 +32,7 @@ class Pipeline:
     ) -> None:
         self.stages = stages
         self.context = context
+        self._steps = [(stage.reason, self._step(stage)) for stage in stages]
         self.deliveries = tuple(
             delivery(integration, context, its_attempts)
             for integration, its_attempts in zip(
@@ -70,17 +73,18 @@ class Pipeline:
 
     async def _run_stages(self, flush: Flush, alerts: Alerts, *, is_counted: bool) -> tuple[Flush, Alerts]:
         """Give the alerts that pass all stages, and the flush with the hashes of the others."""
-        context, passed = self.context, alerts
-        for stage in self.stages:
-            count = len(passed)
+        context, passed, count = self.context, alerts, len(alerts)
+        for reason, step in self._steps:
             if not count:
                 break
-            passed = await self._run_stage(stage, flush, passed)
-            if is_counted and len(passed) < count:
-                context.counts.suppressed[stage.reason] += count - len(passed)
+            passed = await step(flush, passed)
+            if dropped := count - len(passed):
+                count -= dropped
+                if is_counted:
+                    context.counts.suppressed[reason] += dropped
         if not self.deliveries:
             return flush, passed
-        if len(passed) < len(alerts):
+        if count < len(alerts):
             kept = frozenset(passed.hashes)
             flush = flush._replace(
                 muted=tuple([one for one in alerts.hashes if one not in kept]),
@@ -96,8 +100,8 @@ class Pipeline:
             flush.group.flush_by(cold_start.until_us)
         return flush, passed
 
-    def _run_stage(self, stage: Stage, flush: Flush, alerts: Alerts) -> Awaitable[Alerts]:
-        return stage(flush, alerts)
+    def _step(self, stage: Stage) -> Step:
+        return stage.__call__
 
     async def _deliver_in_task(
         self, delivery: Delivery, flush: Flush, alerts: Alerts, stagger_s: float

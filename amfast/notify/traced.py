@@ -6,6 +6,7 @@ Each wrapper calls the step that it wraps and decides nothing, so the same code 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
@@ -14,7 +15,7 @@ from amfast.notify.attempts import Attempts
 from amfast.notify.delivery import Delivery
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.pending_resolved import Key
-from amfast.notify.pipeline import Pipeline
+from amfast.notify.pipeline import Pipeline, Step
 from amfast.notify.retries import Due
 from amfast.notify.stages import Stage
 from amfast.runtime.tracing import Attribute, Tracing
@@ -48,9 +49,12 @@ class TracedPipeline(Pipeline):
                 span.fail("notification failed")
                 raise
 
+    def _step(self, stage: Stage) -> Step:
+        return partial(self._run_stage, stage)
+
     async def _run_stage(self, stage: Stage, flush: Flush, alerts: Alerts) -> Alerts:
         with self.context.tracing.span(stage.span_name, _attributes(flush, alerts), stays=True) as span:
-            passed = await super()._run_stage(stage, flush, alerts)
+            passed = await stage(flush, alerts)
             if len(passed) < len(alerts):
                 span.set("alerting.alerts.muted.count", len(alerts) - len(passed))
                 span.set("alerting.alerts.filtered.count", len(passed))
@@ -61,11 +65,11 @@ class TracedPipeline(Pipeline):
 class _TracedDelivery(Delivery):
     """A delivery with a span for deduplication, for the attempts, and for writing the notification log."""
 
-    def _compare(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
+    def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
         with self._context.tracing.span(
             "notify.DedupStage.Exec", _attributes(flush, alerts), stays=True
         ) as span:
-            due = super()._compare(key, flush, alerts)
+            due = super()._deduplicate(key, flush, alerts)
             if due is not None:
                 span.event("notify.DedupStage.Exec nflog needs update")
             return due

@@ -36,9 +36,9 @@ def test_each_entry_is_a_sentence(tmp_path: Path) -> None:
             'silence    of {instance="c"} is over, by ops (node drain)',
             "ended      2 alerts, Down",
             "notified   team by webhook[0]: 1 firing (first notification): Down instance=a severity=critical",
-            "muted      for night by time interval always: alertname=Disk",
             "FAILED     team by webhook[0]: unexpected status code 503; tries again after 1 attempt: "
             "Down instance=a severity=critical",
+            "muted      for night by time interval always: alertname=Disk",
             "silenced   until T by ops (node drain): Down instance=c",
             'inhibited  by Down instance=a severity=critical (rule "worse"): Down instance=b severity=warning',
             "fired      4 alerts, Down, Disk",
