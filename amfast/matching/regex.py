@@ -187,7 +187,7 @@ class _LargePrograms:
                 return
             self._known[text] = program
             self._steps += program.size
-            while self._steps > _LARGE_STEPS_MAX and self._known:
+            while self._steps > _LARGE_STEPS_MAX and len(self._known) > 1:
                 gone.append(self._known.popitem(last=False)[1])
                 self._steps -= gone[-1].size
 

@@ -111,7 +111,8 @@ cdef bint _grow(Source* source, void** at, uint32_t* room, size_t wanted, size_t
 
 cdef bint _make_room(Source* source, size_t more) noexcept nogil:
     cdef Program* program = source.program
-    if program.size + more > STEPS_MAX:
+    # The limit is meant for repetitions. A program that is no larger than its text is taken at any size.
+    if program.size + more > max(<size_t>STEPS_MAX, 2 * <size_t>(source.end - source.start)):
         return _fail(source, b"expression too large, more than 8,388,608 steps", source.start, source.end)
     return _grow(source, <void**>&program.steps, &program.room, program.size + more, sizeof(Step))
 

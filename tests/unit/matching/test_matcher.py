@@ -243,6 +243,12 @@ def test_an_expression_beyond_the_limit_is_refused_with_the_limit() -> None:
         Pattern(f"(?:{'abcdefghij' * 1000}){{1000}}")
 
 
+def test_a_list_of_names_is_taken_at_any_length() -> None:
+    pattern = Pattern("|".join(f"pod-{number}" for number in range(900_000)))
+    assert pattern.matches("pod-899999")
+    assert not pattern.matches("pod-900000")
+
+
 def test_a_pattern_too_large_is_an_error_and_prints_nothing(capfd: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(PatternError):
         Pattern("((((a{100}){100}){100}){100})")
