@@ -263,6 +263,19 @@ def test_compiled_modules_know_nothing_of_amfast_outside_themselves():
     assert wrong == []
 
 
+def left_to_subclasses(source: str, declarations: str) -> set[str]:
+    """The names that compiled code takes from ``self`` although neither it nor a ``.pxd`` declares them."""
+    declared = re.findall(r"(?m)^ +(?:async )?(?:cdef|cpdef|def) ([^(#\n]*)", source + declarations)
+    return set(re.findall(r"\bself\.(\w+)\b(?! = )", source)) - set(re.findall(r"\w+", " ".join(declared)))
+
+
+def test_no_compiled_class_needs_a_python_subclass_to_complete_it():
+    assert left_to_subclasses("    def run(self):\n        self.run(self._send)\n", "") == {"_send"}
+    declarations = "".join(path.read_text() for path in (PACKAGE / "_ext").rglob("*.pxd"))
+    found = {path.name: left_to_subclasses(path.read_text(), declarations) for path in PACKAGE.rglob("*.pyx")}
+    assert {name: missing for name, missing in found.items() if missing} == {}
+
+
 def test_no_part_reads_a_clock_or_draws_random_numbers_by_itself():
     wrong = [
         f"{path.relative_to(ROOT)}:{line} uses {name}"
