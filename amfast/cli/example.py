@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import Final
 
 EXAMPLE: Final = """\
-# Who hears of which alerts. `amfast --config.schema` has all keys, for editors.
+# Who is notified of which alerts. `amfast --config.schema` has all keys, for editors.
 route:
-  receiver: team  # hears of everything that no route below sends elsewhere
+  receiver: team  # gets everything that no route below sends elsewhere
   group_by: [alertname]  # alerts that agree in these labels come in one message
   group_wait: 30s  # for others of the same group
-  group_interval: 5m  # before news of a group is told
-  repeat_interval: 4h  # before what still fires is told again
+  group_interval: 5m  # before changes of a group are notified
+  repeat_interval: 4h  # before what still fires is notified again
   # routes:
   # - matchers: ['severity="critical"']
   #   receiver: on-call

@@ -36,7 +36,7 @@ def _all(about: Explanation) -> Iterator[str]:
     yield from _mutes(about)
     for group in about.groups:
         if group.is_restored:
-            yield "This node has not heard of it since it started."
+            yield "This node has not received it since it started."
         if about.state == "absent":
             yield _where_to(group)
         elif not group.integrations:

@@ -35,9 +35,7 @@ class TestOptions:
     annotations: tuple[str, ...] = flag(
         "annotation", "strings", None, "Annotation of the made-up alert, in the same way."
     )
-    resolved: bool = flag(
-        "resolved", "switch", None, "Tell that the alerts have ended, as after a first test."
-    )
+    resolved: bool = flag("resolved", "switch", None, "Send the alerts as resolved, as after a first test.")
     external_url: str = flag("web.external-url", "string", "http://localhost:9093", "Where links lead.")
     timeout_s: float = flag("timeout", "duration", "10s", "How long to wait for answers.")
 

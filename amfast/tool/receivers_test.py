@@ -142,7 +142,7 @@ async def run(trial: Trial, write: Callable[[str], None]) -> None:
         if http is not None:
             await http.close()
     if not attempts:
-        write("These receivers have no integrations: they tell nobody.\n")
+        write("These receivers have no integrations: they notify nobody.\n")
     if failed := sum(bool(attempt.task.result().error) for attempt in attempts):
         raise AmfastError(f"{failed} of {len(attempts)} integrations failed")
 

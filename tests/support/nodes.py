@@ -45,7 +45,7 @@ class Nodes:
     def __init__(self, config: str, nodes: int = 1, receivers: str = "page", **promises: Any) -> None:
         self.config = config
         self.loop = VirtualLoop()
-        self.told: list[Notification] = []
+        self.notified: list[Notification] = []
         digest = Digest()
         network = Network(self.loop, 1, Link())
         self.receivers = {name: self._receiver(name) for name in receivers.split()}
@@ -67,7 +67,7 @@ class Nodes:
 
     def _receiver(self, name: str) -> Receiver:
         receiver = Receiver(name, lambda: self.loop.now_us, Random(1))
-        receiver.on_notification = self.told.append
+        receiver.on_notification = self.notified.append
         return receiver
 
     def __enter__(self) -> Self:

@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Any, TypeVar
 from weakref import WeakSet
 
-from amfast.sim.contract.loop import START_NS, unheard
+from amfast.sim.contract.loop import START_NS, unretrieved
 
 T = TypeVar("T")
 
@@ -57,7 +57,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
 
     def unhandled_errors(self) -> list[BaseException]:
         """Errors of callbacks, and of tasks that nobody asked how they ended."""
-        return self._errors + unheard(self._tasks)
+        return self._errors + unretrieved(self._tasks)
 
 
 class VirtualClock:

@@ -48,8 +48,6 @@ def contract(chosen: argparse.Namespace) -> tuple[str, bool]:
 
 
 def _print_progress(result: Result) -> None:
-    line = (
-        f"{result.faults} {result.seed}: {result.nodes} nodes, {result.virtual_s:.0f} s, {result.told} told"
-    )
+    line = f"{result.faults} {result.seed}: {result.nodes} nodes, {result.virtual_s:.0f} s, {result.notified} notified"
     line += f", {result.copies} copies, {result.violations} violations"
     print(line, file=sys.stderr, flush=True)  # noqa: T201 - asked for

@@ -101,7 +101,7 @@ class DiskChecker:
         for entry in decode_entries(settled[1]):
             is_there = stamps.get((entry.group_key, entry.receiver), 0) >= entry.timestamp_ns
             if not is_there and entry.expires_at_ns > now_ns:
-                self._forgotten(node, f"that it told {entry.receiver} of {entry.group_key.decode()}")
+                self._forgotten(node, f"that it notified {entry.receiver} of {entry.group_key.decode()}")
 
     def _read(self, node: Node) -> tuple[bytes, bytes]:
         loop = self._world.loop

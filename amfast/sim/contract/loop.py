@@ -71,11 +71,11 @@ class VirtualLoop(asyncio.SelectorEventLoop):
     def failures(self) -> list[str]:
         """Return the errors that no code has caught."""
         return self._failures + [
-            f"a task failed: {type(error).__name__}: {error}" for error in unheard(self.tasks)
+            f"a task failed: {type(error).__name__}: {error}" for error in unretrieved(self.tasks)
         ]
 
 
-def unheard(tasks: Iterable[asyncio.Task[Any]]) -> list[BaseException]:
+def unretrieved(tasks: Iterable[asyncio.Task[Any]]) -> list[BaseException]:
     """Return the errors of tasks whose result nobody has asked for.
 
     asyncio reports such an error when the task is destroyed. That may never happen without a garbage collection,

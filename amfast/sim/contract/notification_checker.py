@@ -92,7 +92,7 @@ class MissedNotifications:
         self.longest_us = max(self.longest_us, waited_us)
         if waited_us > self._bound_us:
             state = "fires" if rule.fires else "is over"
-            text = f"{receiver} was not told that {rule.labels['alertname']} ({rule.fingerprint}) {state}"
+            text = f"{receiver} was not notified that {rule.labels['alertname']} ({rule.fingerprint}) {state}"
             since = f"since {rule.changed_s:.3f}s; right was expected {self._bound_us / MILLION:.0f} s after"
             self._violations.add(now_us, f"{text} {since} {(now_us - waited_us) / MILLION:.3f}s")
             self._wrong_since_us[rule.fingerprint] = now_us

@@ -43,7 +43,7 @@ def _row(name: str, runs: Sequence[Result]) -> tuple[str, ...]:
         name,
         str(len(runs)),
         number(sum(run.nodes * run.virtual_s for run in runs) / 3600, 0),
-        str(sum(run.told for run in runs)),
+        str(sum(run.notified for run in runs)),
         str(sum(run.reasons for run in runs)),
         str(sum(run.copies for run in runs)),
         str(max(run.worst for run in runs)),

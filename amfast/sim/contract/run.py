@@ -35,7 +35,7 @@ class Result:
     nodes: int
     digest: str
     virtual_s: float
-    told: int
+    notified: int
     """Notifications that receivers accepted."""
     reasons: int
     """This many notifications had a change, or were a repeat that was due."""
@@ -138,7 +138,7 @@ class _Run:
             nodes=world.promises.nodes,
             digest=world.digest.hex(),
             virtual_s=world.now_s,
-            told=len(world.notifications),
+            notified=len(world.notifications),
             reasons=self._copies.reasons,
             copies=self._copies.copies,
             worst=self._copies.worst,

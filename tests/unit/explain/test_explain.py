@@ -343,7 +343,7 @@ def test_a_restored_alert_is_not_repeated_until_it_is_received_again():
         nodes.pass_s(60)
         nodes.restart(0)
         assert explained(nodes) == [
-            "This node has not heard of it since it started.",
+            "This node has not received it since it started.",
             "webhook[0] was notified at 08:01:00Z.",
         ]
         nodes.post(HOST_A)

@@ -333,9 +333,9 @@ def test_a_page_goes_out_though_the_searches_for_what_mutes_it_never_end() -> No
         nodes.silence('message=~".*rack7"', for_s=3600)
         nodes.post({"a": "source"}, {"a": "it", "message": f"{LONG}rack7"})
         nodes.pass_s(WAIT_S)
-        assert nodes.told == []
+        assert nodes.notified == []
         nodes.pass_s(2 * WAIT_S)
-        assert len(nodes.told) == 1
+        assert len(nodes.notified) == 1
 
 
 def test_explain_awaits_its_searches(held: HeldSearches) -> None:

@@ -394,17 +394,17 @@ def test_an_answer_holds_until_a_change_names_who_asked_or_it_has_another_versio
 
 def test_a_source_concerns_only_the_targets_that_agree_with_it() -> None:
     inhibitor, clock = build(OVER_WARNINGS, rule("s=critical", "s=info", "a"))
-    told: list[int] = []
-    inhibitor.on_changed = told.extend
+    changed: list[int] = []
+    inhibitor.on_changed = changed.extend
     targets = [alert(s=severity, a=a, i=i) for severity in ("warning", "info") for a in "xy" for i in "12"]
     for row, target in enumerate(targets):
         assert inhibitor.verdict(target.labels, row=row) is None
 
     def concerned() -> list[tuple[str, str, str]]:
-        found = [targets[row] for row in sorted(told)]
+        found = [targets[row] for row in sorted(changed)]
         for row, target in enumerate(targets):
             inhibitor.verdict(target.labels, row=row)
-        told.clear()
+        changed.clear()
         return [(one.labels["s"], one.labels["a"], one.labels["i"]) for one in found]
 
     agreeing = [("warning", "x", "1"), ("info", "x", "1"), ("info", "x", "2")]

@@ -1,4 +1,4 @@
-"""Silences whose expressions a thread reads: nobody is told of an alert because its silence was still being read."""
+"""Silences whose expressions a thread reads: nobody is notified of an alert because its silence was still being read."""
 
 from __future__ import annotations
 
@@ -61,9 +61,9 @@ def test_a_flush_waits_for_all_silences_that_are_still_being_read(way: str) -> N
         data = b"".join(record(f"id-{pod}", node.now_ns(), large(pod)) for pod in "ab")
         nodes.loop.at(nodes.loop.now_us, silences.merge if way == "gossip" else silences.load, data)
         nodes.pass_s(2 * READING_S - 1)
-        assert nodes.told == [], "the flush was due while the first was read"
+        assert nodes.notified == [], "the flush was due while the first was read"
         nodes.pass_s(120)
-        assert [told.group for told in nodes.told] == ['{}:{pod="c"}']
+        assert [one.group for one in nodes.notified] == ['{}:{pod="c"}']
 
 
 def test_a_silence_that_comes_while_a_flush_looks_for_others_is_waited_for() -> None:
@@ -77,7 +77,7 @@ def test_a_silence_that_comes_while_a_flush_looks_for_others_is_waited_for() -> 
             nodes.loop.at(nodes.loop.now_us, silences.merge, data)
             nodes.pass_s(READING_S - 1)
         nodes.pass_s(60)
-        assert nodes.told == []
+        assert nodes.notified == []
 
 
 def test_matchers_that_were_replaced_while_the_ones_before_were_read_mute_nothing_more() -> None:

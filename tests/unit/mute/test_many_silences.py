@@ -1,4 +1,4 @@
-"""Many silences that come or go at once: the event loop goes on meanwhile, and nobody is told of what they mute."""
+"""Many silences that come or go at once: the event loop goes on meanwhile, and nobody is notified of what they mute."""
 
 from __future__ import annotations
 
@@ -149,10 +149,10 @@ def test_a_flush_waits_until_all_silences_that_came_are_found() -> None:
         nodes.post({"pod": "pod500x"}, {"pod": "other"})
         nodes.loop.at(nodes.loop.now_us, app.silences.merge, many(2 * STEP_ITEMS + 400, node.now_ns()))
         nodes.pass_s(busy_s)
-        assert nodes.told == []
+        assert nodes.notified == []
         nodes.loop.at(nodes.loop.now_us, go_on)
         nodes.pass_s(60)
-        assert [told.group for told in nodes.told] == ['{}:{pod="other"}']
+        assert [one.group for one in nodes.notified] == ['{}:{pod="other"}']
 
 
 def test_a_node_that_is_stopped_keeps_all_that_has_come() -> None:

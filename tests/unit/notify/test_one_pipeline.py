@@ -37,7 +37,7 @@ def opening_hours(monkeypatch):
 
 
 def notified_s(nodes: Nodes) -> list[int]:
-    return [one.time_us // 1_000_000 for one in nodes.told]
+    return [one.time_us // 1_000_000 for one in nodes.notified]
 
 
 @pytest.mark.usefixtures("opening_hours")
@@ -95,7 +95,7 @@ def test_a_silence_that_ends_during_a_flush_mutes_all_its_alerts_or_none_and_non
         nodes.until(210.5)
         wall.is_stepping = False
         nodes.until(600)
-        assert [len(one.firing) for one in nodes.told] == [5]
+        assert [len(one.firing) for one in nodes.notified] == [5]
 
 
 NO_RESOLVED = CONFIG.replace('"http://page/"', '"http://page/", send_resolved: false')
@@ -125,7 +125,7 @@ def test_without_send_resolved_an_alert_that_ended_under_a_silence_is_notified_w
         nodes.pass_s(100)
         nodes.post(A)
         nodes.pass_s(200)
-        assert [(len(one.firing), len(one.resolved)) for one in nodes.told] == [(1, 0), (1, 0)]
+        assert [(len(one.firing), len(one.resolved)) for one in nodes.notified] == [(1, 0), (1, 0)]
 
 
 def test_without_send_resolved_any_resolution_clears_the_log_while_the_other_alerts_are_muted():
@@ -140,4 +140,4 @@ def test_without_send_resolved_any_resolution_clears_the_log_while_the_other_ale
         nodes.pass_s(100)
         nodes.post(A)
         nodes.pass_s(100)
-        assert [len(one.firing) for one in nodes.told] == [2, 1]
+        assert [len(one.firing) for one in nodes.notified] == [2, 1]

@@ -163,7 +163,7 @@ ONCE_FAILED = {
 def check(faults, seed, nodes=None, promises=None):
     result = run(faults, seed, nodes, promises)
     assert result.violation_texts == (), f"python -m amfast.sim contract {faults} --first {seed}"
-    assert result.told > 0
+    assert result.notified > 0
     return result
 
 
@@ -215,7 +215,7 @@ def test_an_alert_on_which_colliding_nodes_contradicted_each_other_may_be_notifi
 
 def test_a_calm_cluster_notifies_nothing_twice():
     result = check("calm", seed=102, nodes=4)
-    assert (result.copies, result.told) == (0, result.reasons)
+    assert (result.copies, result.notified) == (0, result.reasons)
 
 
 # The checkers notice.
@@ -264,7 +264,7 @@ def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
         return None if reason == "new alerts added" else reason
 
     monkeypatch.setattr(delivery, "reason_to_notify", wrong)
-    assert "was not told that" in found("calm", 101)
+    assert "was not notified that" in found("calm", 101)
 
 
 def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
@@ -277,7 +277,7 @@ def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed(mon
     monkeypatch.setattr(NotificationLog, "keep_pending", lambda *_: None)
     quick = Promises(2, 5, 30, 3600, 3, answer_s=2, evaluation_s=15)
     texts = [text for seed in (3, 5, 7) for text in run("calm", seed, promises=quick).violation_texts]
-    assert re.search("was not told that .* is over", " ".join(texts))
+    assert re.search("was not notified that .* is over", " ".join(texts))
 
 
 async def pass_everything(_stage, _flush, alerts):

@@ -177,5 +177,5 @@ def test_what_cannot_be_tried_is_said(
 def test_a_receiver_that_notifies_nobody_says_so(capsysbinary: Capture, config: str) -> None:
     assert run(capsysbinary, config, "nobody")[:2] == (
         0,
-        "These receivers have no integrations: they tell nobody.\n",
+        "These receivers have no integrations: they notify nobody.\n",
     )
