@@ -1,4 +1,4 @@
-"""Silences whose expressions a thread reads: nobody is notified of an alert because its silence was still being read."""
+"""Silences whose expressions a thread reads: no alert is notified because its silence was still being read."""
 
 from __future__ import annotations
 
