@@ -430,7 +430,11 @@ cdef inline int _follow(
         if char < 0x80:
             at += 1
             following = state.next[char]
-            if following == NOTHING:
+            if following == number:
+                # Most of a long text stays in one state, as under `.*`. Here no load has to wait for the one before.
+                while at < limit and at[0] < 0x80 and state.next[at[0]] == number:
+                    at += 1
+            elif following == NOTHING:
                 round = automaton.round
                 following = _behind(automaton, state, char)
                 if automaton.round == round and automaton.work <= automaton.most:  # else this one was forgotten
