@@ -148,7 +148,6 @@ MEASURED = {
     },
     "docs/sizing.md": {
         "a million alerts, all in all | {} MiB": "memory with 1,000,000 alerts",
-        "hold up other requests for at most {} ms": "longest stall: filtered list",
         "take {} % of the rate": "amfast: lost to 25 pollers of 10,000 alerts, 10 requests a second",
     },
 }
