@@ -227,10 +227,10 @@ class Dispatcher:
                 yield group.key, group.members
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
-        """The name of each group, and the wall time in ns of its next flush."""
+        """The name of each group, and the wall time in ns from which the next process flushes it."""
         shift_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
         for group in self._groups:
-            if (due_us := group.next_due_us()) is not None:
+            if (due_us := group.saved_due_us()) is not None:
                 yield group.identity, shift_ns + due_us * 1000
 
     def resume(self, timers: Mapping[GroupName, int]) -> None:

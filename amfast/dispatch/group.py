@@ -232,7 +232,11 @@ class Group:
         self.flushed_us = old.flushed_us
         self._pending, self._waits_as_new = old._pending, old._waits_as_new
         self._watch_joins()
-        self._phase_us = due_us
+        self._phase_us = old._phase_us
+        is_same_age = old._shared.pipeline.min_age_ns == self._shared.pipeline.min_age_ns
+        if is_same_age and not at_once and len(old.members) == len(self.members):
+            # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
+            self._flush_by_us = old._flush_by_us
         if at_once and self._has_waited:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         self.due_us = max(due_us, self._shared.context.not_before_us)
@@ -261,6 +265,14 @@ class Group:
         if self.due_us is None or not (self._must_repeat or self._is_cut_off or self._tick_missed):
             return self.due_us
         return self.due_us - self._interval_us
+
+    def saved_due_us(self) -> int | None:
+        """What the next process resumes: the last regular time that is not later than :meth:`next_due_us`.
+
+        That one time gives it the phase, and a flush out of turn is made earlier rather than lost.
+        """
+        due_us = self.next_due_us()
+        return None if due_us is None else self.due_after(due_us) - self._interval_us
 
     def halt(self, *, is_reload: bool = False) -> None:
         """Begin no more flushes.

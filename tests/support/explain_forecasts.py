@@ -109,7 +109,7 @@ class Forecasts:
         for node in self._world.nodes:
             if not node.serving:
                 continue
-            for name, due_ns in node.app.timers():
+            for name, due_ns in _next_flushes(node):
                 wait_s = (due_ns - node.now_ns()) / 1e9 - EARLY_S
                 plan = node.index, node.lives, name, due_ns
                 if 0 <= wait_s < 2 and plan not in self._planned:
@@ -227,6 +227,13 @@ class Forecasts:
 def _groups(node: Node) -> list[Group]:
     dispatcher = node.app._queries.dispatcher
     return [] if dispatcher is None else list(dispatcher.groups())
+
+
+def _next_flushes(node: Node) -> list[tuple[GroupName, int]]:
+    """The name of each group, and the wall time of its next flush, which may be one out of turn."""
+    shift_ns = node.now_ns() - node.app._clock.monotonic_us() * 1000
+    times = [(group.identity, group.next_due_us()) for group in _groups(node)]
+    return [(name, shift_ns + due_us * 1000) for name, due_us in times if due_us is not None]
 
 
 def _group(node: Node, name: GroupName) -> Group | None:

@@ -15,7 +15,7 @@ from amfast.runtime.slices import STEP_ITEMS
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.dispatch.test_dispatch import SECOND_NS, Recorder, route
+from tests.unit.dispatch.test_dispatch import SECOND_NS, Recorder, build, route
 
 
 async def rounds(work: Coroutine[Any, Any, None]) -> int:
@@ -333,6 +333,81 @@ def test_an_alert_that_a_reload_sends_elsewhere_need_not_wait_for_the_interval_o
             (5, ["2"], [False]),
             (12, ["1", "2"], [False, False]),
             (25, ["1", "2"], [False, False]),
+        ]
+        await node.dispatcher.stop()
+
+    run_virtual(main)
+
+
+def test_a_flush_out_of_turn_is_made_after_a_reload_and_does_not_move_the_later_ones() -> None:
+    async def main(clock: VirtualClock) -> None:
+        node = Reloaded(clock)
+        await node.load()
+        post(node.store, alert(team="t", i="1"))
+        await clock.sleep(6)
+        node.recorder.whole[0].group.flush_by(clock.us_at(12))
+        await node.load()
+        await clock.sleep(40)
+        assert node.recorder.times == [5, 12, 25, 45]
+        await node.dispatcher.stop()
+
+    run_virtual(main)
+
+
+def test_a_flush_out_of_turn_is_made_at_once_after_a_restart_and_does_not_move_the_later_ones() -> None:
+    async def main(clock: VirtualClock) -> None:
+        node = Reloaded(clock)
+        await node.load()
+        post(node.store, alert(team="t", i="1"))
+        await clock.sleep(6)
+        node.recorder.whole[0].group.flush_by(clock.us_at(12))
+        timers = dict(node.dispatcher.timers())
+        await node.dispatcher.stop()
+        dispatcher, recorder, put = await build(clock)
+        put(alert(team="t", i="1"))
+        dispatcher.resume(timers)
+        await dispatcher.run()
+        await clock.sleep(40)
+        assert recorder.times == [6, 25, 45]
+        await dispatcher.stop()
+
+    run_virtual(main)
+
+
+def test_a_reload_and_a_restart_during_the_delay_of_the_start_keep_the_phase() -> None:
+    async def main(clock: VirtualClock) -> None:
+        node = Reloaded(clock)
+        node.dispatcher, _, put = await build(clock, not_before_us=clock.us_at(12))
+        put(alert(team="t", i="1"))
+        assert [due_ns for _, due_ns in node.dispatcher.timers()] == [clock.now_ns() + 5 * SECOND_NS]
+        post(node.store, alert(team="t", i="1"))
+        await node.load()
+        await clock.sleep(46)
+        assert node.recorder.times == [12, 25, 45]
+        await node.dispatcher.stop()
+
+    run_virtual(main)
+
+
+def test_only_alerts_that_are_new_to_a_group_ask_for_a_flush_at_their_min_age_after_a_reload() -> None:
+    async def main(clock: VirtualClock) -> None:
+        node = Reloaded(clock)
+        node.recorder.min_age_ns = 3 * SECOND_NS
+        await node.load()
+        post(node.store, alert(team="t", i="1"))
+        await clock.sleep(6)
+        await node.load()
+        await clock.sleep(4)
+        reloading = asyncio.ensure_future(node.load(slices_s=1))
+        await clock.sleep(0.5)
+        post(node.store, alert(team="t", i="2", starts=10))
+        await reloading
+        await clock.sleep(20)
+        assert [(round(at), names) for at, names, _ in node.recorder.flushes] == [
+            (3, ["1"]),
+            (5, ["1"]),
+            (11, ["1", "2"]),
+            (25, ["1", "2"]),
         ]
         await node.dispatcher.stop()
 

@@ -21,7 +21,6 @@ from amfast.config.load import loads
 from amfast.config.types import Config
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
-from amfast.notify.dedup import REPEAT
 from amfast.replay.compare import compare
 from amfast.replay.node import Node, longest_wait_ns
 from amfast.replay.past import Past
@@ -29,7 +28,7 @@ from amfast.replay.sources import of_node
 from amfast.sim.contract.loop import START_NS
 from tests.support.nodes import Nodes
 
-SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6").split()]
+SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6 107").split()]
 RECEIVERS = ("page", "chat", "lead")
 MATCHERS = ("team=db", "team=web", "severity=critical", "severity=warning", "alertname=Disk")
 RELOAD_S = 13 * 60 + 56
@@ -46,7 +45,6 @@ class Notified(NamedTuple):
     firing: list[str]
     resolved: list[str]
     at_s: float
-    reason: str
 
 
 # Configurations
@@ -172,9 +170,7 @@ def lived(
         nodes.until(end_s)
     past = of_node(entries["entries"], alerts, silences, START_NS, START_NS + RELOAD_S * NS)
     return past, [
-        Notified(
-            one.receiver, one.group, sorted(one.firing), sorted(one.resolved), one.time_us / 1e6, one.reason
-        )
+        Notified(one.receiver, one.group, sorted(one.firing), sorted(one.resolved), one.time_us / 1e6)
         for one in nodes.notified
     ]
 
@@ -196,7 +192,6 @@ def replayed(old: Config, new: Config, past: Past, end_s: float) -> list[Notifie
             fingerprints([node.record.labels[it] for it in one.firing]),
             fingerprints([node.record.labels[it] for it in one.resolved]),
             (one.at_ns - START_NS) / NS,
-            one.reason,
         )
         for one in node.record.notifications
     ]
@@ -233,9 +228,5 @@ def test_a_replay_says_what_a_cluster_sends_when_it_reloads(seed: int, tmp_path:
             assert said in [[it.firing, it.resolved] for it in near]
     if not any(one.is_one for one in differences):
         _, usual = lived(seed, old, None, RELOAD_S + 59, tmp_path / "left alone")
-        # A reload may move the flushes of a group, and with them a later repeat. That is not reported.
-        soon, usual = (
-            [one for one in some if one.at_s < RELOAD_S + (APART_S if one.reason == REPEAT else 59)]
-            for some in (real, usual)
-        )
+        soon = [one for one in real if one.at_s < RELOAD_S + 59]
         assert (only_in(soon, usual), only_in(usual, soon)) == ([], [])
