@@ -48,7 +48,7 @@ FEATURES = {
         "Memory limit from the machine enabled", works=False, about="Limits the memory of Go programs."
     ),
     "event-recorder": Feature(
-        "Event recorder enabled", works=True, about="Puts [`event_recorder`](events.md) in force."
+        "Event recorder enabled", works=True, about="Switches [`event_recorder`](events.md) on."
     ),
 }
 """The features by name."""
@@ -70,7 +70,7 @@ class Options:
         "config.auto-reload",
         "switch",
         None,
-        "Reload the configuration by itself when one of its files has changed. Alertmanager does not have this flag.",
+        "Reload when the file of --config.file or --config.extra has changed. Alertmanager does not have this flag.",
     )
     config_expand_env: bool = flag(
         "config.expand-env",
@@ -98,7 +98,10 @@ class Options:
         "Print a configuration file to begin with, and exit. Alertmanager does not have this flag.",
     )
     storage_path: str = flag(
-        "storage.path", "string", "data/", "Folder that keeps silences and the notification log."
+        "storage.path",
+        "string",
+        "data/",
+        "Folder for silences, the notification log, alerts and the history.",
     )
     storage_alerts: bool = flag(
         "storage.alerts",
@@ -167,7 +170,7 @@ class Options:
         "dispatch.maintenance-interval",
         "duration",
         "30s",
-        "How often empty groups are removed. They always are at once.",
+        "How often Alertmanager removes empty groups. amfast removes them at once.",
         effect="none",
     )
     dispatch_start_delay_s: float = flag(
@@ -175,7 +178,7 @@ class Options:
         "duration",
         "0s",
         "How long after its start the process sends nothing, while alerts come in and are grouped. "
-        "Best equal to Prometheus' --rules.alert.resend-delay.",
+        "In 2m30s, a Prometheus with its defaults has repeated every alert.",
     )
     web_systemd_socket: bool = flag(
         "web.systemd-socket",
@@ -214,7 +217,8 @@ class Options:
         "web.page-title",
         "string",
         None,
-        "Name of this installation on top of the page, such as Production. Without it, the address of the page.",
+        "Name of this installation on top of the page, such as Production. Without it, the address of the page. "
+        "Alertmanager does not have this flag.",
     )
     web_cors_origin: tuple[str, ...] = flag(
         "web.cors.origin",
@@ -282,7 +286,7 @@ class Options:
         "cluster.gossip-interval",
         "duration",
         "200ms",
-        "How often news is passed on to other nodes. Shorter spreads it faster and costs bandwidth.",
+        "How often updates are passed on to other nodes. Shorter spreads them faster and costs bandwidth.",
     )
     cluster_pushpull_interval_s: float = flag(
         "cluster.pushpull-interval",

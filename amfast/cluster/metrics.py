@@ -61,7 +61,7 @@ def _gauges(node: Node) -> Iterator[Family]:
     yield single(
         _PREFIX + "health_score",
         "gauge",
-        "How badly this node hears the others; 0 is healthy.",
+        "From 0 (healthy) to 7; it rises when this node's probes fail.",
         node.core.health_score(),
     )
     yield single(

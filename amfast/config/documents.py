@@ -30,21 +30,21 @@ amfast --config.schema > alertmanager.schema.json
 amfast-tool check-config alertmanager.yml
 ```
 
-All errors of a file are reported at once, each with file, line, column and path. What only amfast knows stands in
+All errors of a file are reported at once, each with file, line, column and path. What only amfast knows goes in
 [a second file](#the-second-file-amfastyml).
 
-## Words of the tables
+## Kinds of values
 
 | word | meaning |
 |---|---|
 | text | As written, whatever it looks like: `01`, `yes` and `09:00` need no quotes. |
 | template, HTML template | Text that is run as a template when a notification is sent. |
-| secret, secret template, secret URL | Never shown: `<secret>` stands in its place. |
+| secret, secret template, secret URL | Never shown: the node prints `<secret>` in its place. |
 | true or false | Also `yes`, `no`, `on`, `off`, `y`, `n`; not in quotes. |
 | duration | Numbers with units from large to small, each at most once: `1y2w3d4h5m6s7ms`; or `0`. |
 | Go duration | Numbers with units `h`, `m`, `s`, `ms`, `us`, `ns`, also with fractions: `1m30s`, `1.5h`. |
 | URL, secret URL | Begins with `http://` or `https://`. |
-| file name | Read when it is needed. Most are relative to the folder of the configuration file: see below. |
+| file name | Read when it is needed. See below for relative names. |
 | regular expression | RE2, over the whole text. |
 | anything | Whatever YAML can say. |
 
@@ -85,7 +85,7 @@ mails fail. Before an Alertmanager reads the file, also as one member of a clust
 
 _SECOND_HEAD: Final = """# The second file: amfast.yml
 
-`alertmanager.yml` stays valid for Alertmanager and prometheus-operator. What only amfast knows stands in one optional
+`alertmanager.yml` stays valid for Alertmanager and prometheus-operator. What only amfast knows goes in one optional
 file, which `--config.extra` names. It adds to the receivers of the first file, by their names:
 
 ```yaml
@@ -99,6 +99,15 @@ receivers:
 amfast --config.extra-schema > amfast.schema.json
 amfast-tool check-config alertmanager.yml --config.extra=amfast.yml
 ```
+
+| key | for |
+|---|---|
+| `fallback`, `fallback_after` | [another receiver when this one fails](guarantees.md#fallback) |
+| `min_age` | [escalation](on-call.md#escalate) |
+| `dingtalk_configs`, `feishu_configs`, `wecom_configs` | [three more kinds of receivers](receivers/README.md) |
+| `smtp_oauth2` | [mail through Microsoft 365](receivers/email.md#through-microsoft-365) |
+| `expect` | [noticing a dead Prometheus](on-call.md#heartbeats) |
+| `silences` | [reminders](on-call.md#reminders) and [rules for silences](on-call.md#rules-for-silences) |
 
 - Both files are read and reloaded together, also by `--config.auto-reload`. After an error in either, nothing changes.
 - A name that the first file lacks blocks no reload: what is set for it has no effect. The log has a warning, and
@@ -211,7 +220,9 @@ def _page(name: str) -> str:
 def _about(row: Row) -> str:
     beside = ", ".join(f"`{name}`" for name in row.excludes)
     return " ".join(
-        filter(None, ("Required." * row.required, _purpose(row), f"Not beside {beside}." * bool(beside)))
+        filter(
+            None, ("Required." * row.required, _purpose(row), f"Not together with {beside}." * bool(beside))
+        )
     ).replace("|", "\\|")
 
 

@@ -27,22 +27,22 @@ class BasicAuth(Block):
 
     username: str = key(TEXT, "", "The name.", excludes=("username_file", "username_ref"))
     username_file: str = key(FILE, "", "File with the name.", excludes=("username_ref",))
-    username_ref: str = key(TEXT, "", "Name of the name in a secret manager, of which there is none.")
+    username_ref: str = key(TEXT, "", "Refused, as it needs a secret manager.")
     password: Secret | None = key(SECRET, None, "The password.", excludes=("password_file", "password_ref"))
     password_file: str = key(FILE, "", "File with the password.", excludes=("password_ref",))
-    password_ref: str = key(TEXT, "", "Name of the password in a secret manager, of which there is none.")
+    password_ref: str = key(TEXT, "", "Refused, as it needs a secret manager.")
 
 
 @dataclass(frozen=True, slots=True)
 class Authorization(Block):
-    """The ``Authorization`` header, for everything but a name and a password."""
+    """The `Authorization` header, for everything but a name and a password."""
 
     type: str = key(TEXT, "Bearer", "First word of the header.")
     credentials: Secret | None = key(
         SECRET, None, "The rest of the header.", excludes=("credentials_file", "credentials_ref")
     )
     credentials_file: str = key(FILE, "", "File with the rest of the header.", excludes=("credentials_ref",))
-    credentials_ref: str = key(TEXT, "", "Name of the rest in a secret manager, of which there is none.")
+    credentials_ref: str = key(TEXT, "", "Refused, as it needs a secret manager.")
 
     def checked(self, place: Place) -> Authorization:
         kind = self.type.strip()
@@ -58,13 +58,11 @@ class OAuth2(Block):
     client_id: str = key(TEXT, "", "Public name of this client.", required=True)
     client_secret: Secret | None = key(SECRET, None, "Secret of this client; one source at most.")
     client_secret_file: str = key(FILE, "", "File with the secret.")
-    client_secret_ref: str = key(TEXT, "", "Name of the secret in a secret manager, of which there is none.")
+    client_secret_ref: str = key(TEXT, "", "Refused, as it needs a secret manager.")
     client_certificate_key_id: str = key(TEXT, "", "Name of the key that signs, for the JWT grant.")
     client_certificate_key: Secret | None = key(SECRET, None, "Key that signs; one source at most.")
     client_certificate_key_file: str = key(PATH, "", "File with the key.")
-    client_certificate_key_ref: str = key(
-        TEXT, "", "Name of the key in a secret manager, of which there is none."
-    )
+    client_certificate_key_ref: str = key(TEXT, "", "Refused, as it needs a secret manager.")
     grant_type: str = key(
         TEXT, "", f"`{JWT_GRANT}`, which needs `amfast[jwt]`, or anything else for client credentials."
     )
@@ -109,7 +107,7 @@ _NO_TLS: Final = TlsConfig()
 
 @dataclass(frozen=True, slots=True)
 class HttpConfig(Block):
-    """How HTTP requests are made. At most one of the ways to prove who one is can be set."""
+    """How HTTP requests are made. At most one kind of authentication can be set."""
 
     basic_auth: BasicAuth | None = key(
         BlockOf(lambda: BasicAuth),

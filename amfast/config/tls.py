@@ -10,7 +10,7 @@ from amfast.config.schema import Block, Place
 from amfast.config.schema import key as _key
 
 _VERSION: Final = Word(("TLS10", "TLS11", "TLS12", "TLS13"))
-_NO_MANAGER: Final = "in a secret manager, of which there is none."
+_NO_MANAGER: Final = "Refused, as it needs a secret manager."
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,9 +23,9 @@ class TlsConfig(Block):
     ca_file: str = _key(FILE, "", "File with the authorities to trust.", excludes=("ca_ref",))
     cert_file: str = _key(FILE, "", "File with our certificate.", excludes=("cert_ref",))
     key_file: str = _key(FILE, "", "File with its key.", excludes=("key_ref",))
-    ca_ref: str = _key(TEXT, "", f"Name of the authorities {_NO_MANAGER}")
-    cert_ref: str = _key(TEXT, "", f"Name of our certificate {_NO_MANAGER}")
-    key_ref: str = _key(TEXT, "", f"Name of its key {_NO_MANAGER}")
+    ca_ref: str = _key(TEXT, "", _NO_MANAGER)
+    cert_ref: str = _key(TEXT, "", _NO_MANAGER)
+    key_ref: str = _key(TEXT, "", _NO_MANAGER)
     server_name: str = _key(TEXT, "", "Name that the server's certificate must have, if not that of its URL.")
     insecure_skip_verify: bool = _key(BOOL, False, "Take any certificate, from anybody.", shown=True)
     min_version: str = _key(_VERSION, "", "Oldest version to speak.")

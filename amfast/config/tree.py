@@ -31,7 +31,7 @@ class ReceiverKind(Kind[Receiver]):
 
     null_is_absent = True
     title = "[Receiver](#receiver)"
-    ABOUT: Final = "A name, and the ways out behind it. A receiver without any sends nothing."
+    ABOUT: Final = "A name and its integrations. A receiver without any sends nothing."
 
     ROWS: Final = Rows(
         (

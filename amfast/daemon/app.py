@@ -178,7 +178,7 @@ class App:
         options = self._options
         log.info("Starting Alertmanager", extra={"attrs": {"version": f"(version={API_VERSION})"}})
         for flag in options.without_effect:
-            log.warning("This flag has no effect yet", extra={"attrs": {"flag": flag}})
+            log.warning("This flag has no effect", extra={"attrs": {"flag": flag}})
         if self._peer is not None:
             await self._peer.start()
         config = self._config_file.load()
@@ -485,7 +485,7 @@ class App:
             yield single(
                 f"alertmanager_{name}_gossip_messages_propagated_total",
                 "counter",
-                "Records from peers that were news and were passed on.",
+                "Records from peers that were new here and were passed on.",
                 float(passed_on),
             )
 

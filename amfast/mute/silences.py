@@ -630,7 +630,7 @@ class Silences:
         yield single(
             f"{prefix}query_duration_seconds",
             "histogram",
-            f"How long it took to say which silences match an alert, of one question in {TIMED_EVERY}.",
+            f"Time to find the silences that match an alert, for one look-up in {TIMED_EVERY}.",
             queries,
         )
         for name, kind, text, value in self._numbers():
@@ -655,8 +655,8 @@ class Silences:
         )
         skipped = "Silences skipped in look-ups, as it was known already whether they match."
         yield "query_silences_skipped_total", "counter", skipped, self._verdicts.spared
-        yield "query_errors_total", "counter", "Always 0: what is asked is in memory.", 0
-        yield "gc_errors_total", "counter", "Always 0: forgetting a silence needs nothing that can fail.", 0
+        yield "query_errors_total", "counter", "Always 0: a look-up cannot fail.", 0
+        yield "gc_errors_total", "counter", "Always 0: removing a silence cannot fail.", 0
 
 
 def _portions(records: Iterable[SilenceRecord]) -> Iterator[list[SilenceRecord]]:

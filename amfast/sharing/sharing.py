@@ -334,7 +334,7 @@ class Sharing:
             ("sent_bytes", "Bytes of requests and answers about alerts that were sent.", counts.sent_bytes),
             (
                 "received_bytes",
-                "Bytes of such requests and answers that were received.",
+                "Bytes of requests and answers about alerts that were received.",
                 counts.received_bytes,
             ),
         ):

@@ -34,7 +34,9 @@ class QueryOptions:
     inhibited: bool = flag("inhibited", "switch", None, "List alerts that others inhibit.", short="i")
     silenced: bool = flag("silenced", "switch", None, "List silenced alerts.", short="s")
     active: bool = flag("active", "switch", None, "List active alerts.", short="a")
-    unprocessed: bool = flag("unprocessed", "switch", None, "List alerts without a group yet.", short="u")
+    unprocessed: bool = flag(
+        "unprocessed", "switch", None, "List alerts whose state is not known yet.", short="u"
+    )
     receiver: str = flag(
         "receiver", "string", None, "List alerts of receivers that match this regular expression.", short="r"
     )

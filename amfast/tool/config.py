@@ -42,7 +42,7 @@ class RoutesOptions:
     """The flags that all commands of ``config routes`` share."""
 
     config_file: str = flag(
-        "config.file", "file", None, "A configuration file; goes before that of --alertmanager.url."
+        "config.file", "file", None, "A configuration file; overrides that of --alertmanager.url."
     )
     config_expand_env: bool = flag("config.expand-env", "switch", None, EXPAND_ENV)
 
@@ -73,7 +73,7 @@ class TestOptions:
         "verify.receivers",
         "string",
         None,
-        "Receivers that are expected, apart by commas; others are a failure.",
+        "Receivers that are expected, separated by commas; others are a failure.",
     )
     shows_tree: bool = flag("tree", "switch", None, "Print the routes that match, too.")
     labels: tuple[str, ...] = words("label", "The labels, as name=value.")

@@ -27,7 +27,7 @@ _PREFIX: Final = re.compile(r"[0-9a-fA-F-]{4,35}")
 _IDS_SHOWN: Final = 3
 _DURATION: Final = "1h"
 _START: Final = "When it begins, as 22:00, 'sunday 03:00' or 2026-12-18T22:00:00Z."
-_END: Final = "When it ends, in the same way; goes before the duration."
+_END: Final = "When it ends, in the same way; overrides the duration."
 
 _QUERY: Final = """\
 List silences that have not ended.

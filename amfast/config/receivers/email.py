@@ -46,11 +46,11 @@ class EmailConfig(Integration):
     smarthost: HostPort | None = key(HOST_PORT, None, "Mail server; if unset, `global.smtp_smarthost`.")
     auth_username: str = key(TEXT, "", "User; if unset, `global.smtp_auth_username`.")
     auth_password: Secret | None = key(SECRET, None, "Password; without it and its file, the global ones.")
-    auth_password_file: str = key(PATH, "", "File with the password; goes before the password.")
+    auth_password_file: str = key(PATH, "", "File with the password; overrides `auth_password`.")
     auth_secret: Secret | None = key(
         SECRET, None, "CRAM-MD5 secret; without it and its file, the global ones."
     )
-    auth_secret_file: str = key(PATH, "", "File with the secret; goes before the secret.")
+    auth_secret_file: str = key(PATH, "", "File with the secret; overrides `auth_secret`.")
     auth_identity: str = key(TEXT, "", "Identity; if unset, `global.smtp_auth_identity`.")
     headers: Pairs = key(MapOf(TEMPLATE), (), "More headers, or other ones. `Cc` and `Bcc` get the mail.")
     html: str = key(HTML_TEMPLATE, default("email.default.html"), "HTML part of the mail.")

@@ -30,15 +30,15 @@ class RocketchatField(Block):
 class RocketchatAction(Block):
     """A button. Only `text`, `url` and `msg` are sent."""
 
-    type: str = key(TEXT, "", "Counts for nothing: it is a button.", shown=True)
+    type: str = key(TEXT, "", "Has no effect: it is a button.", shown=True)
     text: str = key(TEMPLATE, "", "What the button says.", shown=True)
     url: str = key(TEMPLATE, "", "Where it leads.", shown=True)
-    imageurl: str = key(TEXT, "", "Counts for nothing.", shown=True)
-    iswebview: bool = key(BOOL, False, "Counts for nothing.", shown=True)
-    webviewheightratio: str = key(TEXT, "", "Counts for nothing.", shown=True)
+    imageurl: str = key(TEXT, "", "Has no effect.", shown=True)
+    iswebview: bool = key(BOOL, False, "Has no effect.", shown=True)
+    webviewheightratio: str = key(TEXT, "", "Has no effect.", shown=True)
     msg: str = key(TEMPLATE, "", "What it writes into the chat.", shown=True)
-    msginchatwindow: bool = key(BOOL, False, "Counts for nothing.", shown=True)
-    msgprocessingtype: str = key(TEXT, "", "Counts for nothing.", shown=True)
+    msginchatwindow: bool = key(BOOL, False, "Has no effect.", shown=True)
+    msgprocessingtype: str = key(TEXT, "", "Has no effect.", shown=True)
 
 
 @dataclass(frozen=True, slots=True)

@@ -23,8 +23,8 @@ class Sigv4(Block):
     profile: str = key(TEXT, "", "Profile in AWS' own files.")
     role_arn: str = key(TEXT, "", "Role to take on.")
     external_id: str = key(TEXT, "", "External id for the role; needs `role_arn`.")
-    use_fips_sts_endpoint: bool = key(BOOL, False, "Counts for nothing with SNS.")
-    service_name: str = key(TEXT, "", "Counts for nothing with SNS.")
+    use_fips_sts_endpoint: bool = key(BOOL, False, "Has no effect with SNS.")
+    service_name: str = key(TEXT, "", "Has no effect with SNS.")
 
     def checked(self, place: Place) -> Sigv4:
         if self.access_key and not self.secret_key:
