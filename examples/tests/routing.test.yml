@@ -2,7 +2,7 @@
 # These tests hold for Alertmanager as well.
 config: alertmanager.yml
 tests:
-- name: the lead hears of what nobody acknowledges
+- name: the lead is notified of what nobody acknowledges
   start: 2027-01-09T03:00:00Z
   alerts: [{labels: {alertname: HostDown, severity: page}, from: 0m, to: 1h}]
   notified: [{receiver: pager, by: 1m}, {receiver: lead, after: 14m, by: 17m}]

@@ -123,7 +123,7 @@ def test_the_page_about_receivers_leads_to_all_of_them() -> None:
     page = ROOT / "docs" / "receivers" / "README.md"
     text = page.read_text()
     assert set(re.findall(r"\((\w+\.md)\)", text)) == {one.name for one in page.parent.glob("[a-z]*.md")}
-    assert set(re.findall(r"`(\w+)_configs`", text)) == {*BUILT, *ROBOTS} - {"msteams"}
+    assert set(re.findall(r"`(\w+)_configs`", text)) == {*BUILT, *ROBOTS}
 
 
 def test_a_unit_for_systemd_has_flags_that_there_are() -> None:
