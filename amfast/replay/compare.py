@@ -56,11 +56,16 @@ class Difference:
     caused: Sequence[Caused] = ()
     unresolved: Sequence[Case] = ()
     """The alerts whose resolution is due, and which the reload would keep from being notified."""
+    moved: Sequence[Case] = ()
+    """The alerts that are repeated soon, with the reload or without it, but not at the same time in both cases."""
 
     @property
     def is_one(self) -> bool:
         """Whether anything changes."""
-        return bool(self.cases or self.caused or self.unresolved) or len(set(self.notifications)) > 1
+        return (
+            bool(self.cases or self.caused or self.unresolved or self.moved)
+            or len(set(self.notifications)) > 1
+        )
 
 
 def compare(
@@ -151,18 +156,42 @@ def _difference(
     usual, coming = before.between(end_ns, near_ns), reloaded.between(end_ns, near_ns)
     lost = _resolved(usual) - _resolved(coming)
     unresolved = [before.firing(its_hash, end_ns) for its_hash in lost]
+    unusual = list(_unusual(coming, usual, end_ns))
+    named = {its_hash for one in unusual for its_hash in one.firing}
+    moved = {
+        side.firing(its_hash, end_ns): side
+        for side, own, other in ((reloaded, coming, usual), (before, usual, coming))
+        for one in _without(own, other)
+        for its_hash in one.firing
+        if one.reason == REPEAT and its_hash not in named
+    }
     return Difference(
         whom,
         (before.count(end_ns), after.count(end_ns)),
         (len(before.first), len(after.first)),
         {kind: sorted(found, key=_order) for kind, found in cases.items() if found},
-        [_caused(one, reloaded, end_ns) for one in _unusual(coming, usual, end_ns)],
+        [_caused(one, reloaded, end_ns) for one in unusual],
         sorted((before.case(one, before.first_ns(one), None) for one in unresolved), key=_order),
+        sorted((side.case(one, side.first_ns(one), None) for one, side in moved.items()), key=_order),
     )
 
 
 def _resolved(notifications: Iterable[RecordedNotification]) -> set[int]:
     return {its_hash for one in notifications for its_hash in one.resolved}
+
+
+def _without(
+    some: Iterable[RecordedNotification], others: Iterable[RecordedNotification]
+) -> Iterator[RecordedNotification]:
+    """The notifications that the others do not have at the same time."""
+    times_ns = defaultdict(list)
+    for one in others:
+        times_ns[one.group, one.firing, one.resolved].append(one.at_ns)
+    for one in some:
+        if all(
+            abs(at_ns - one.at_ns) > TOLERANCE_NS for at_ns in times_ns[one.group, one.firing, one.resolved]
+        ):
+            yield one
 
 
 def _unusual(
@@ -172,16 +201,11 @@ def _unusual(
 
     A repeat counts only if it comes at once. A later one is the ordinary work of the new configuration.
     """
-    usual_ns = defaultdict(list)
-    for one in usual:
-        usual_ns[one.group, one.firing, one.resolved].append(one.at_ns)
-    seen: set[str] = set()
+    firsts: dict[str, RecordedNotification] = {}
     for one in coming:
-        is_first = one.group not in seen
-        seen.add(one.group)
-        times_ns = usual_ns[one.group, one.firing, one.resolved]
-        is_usual = any(abs(at_ns - one.at_ns) <= TOLERANCE_NS for at_ns in times_ns)
-        if is_first and not is_usual and (one.reason != REPEAT or one.at_ns - end_ns <= TOLERANCE_NS):
+        firsts.setdefault(one.group, one)
+    for one in _without(firsts.values(), usual):
+        if one.reason != REPEAT or one.at_ns - end_ns <= TOLERANCE_NS:
             yield one
 
 

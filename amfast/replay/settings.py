@@ -8,7 +8,8 @@ from typing import Any, Final, NamedTuple
 
 from amfast.config.kinds import SECRET_TEXT
 from amfast.config.schema import Block, rows_of
-from amfast.config.types import Config
+from amfast.config.types import Config, Receiver
+from amfast.model.duration import format_duration
 from amfast.replay.node import named
 
 _MASKS: Final = SECRET_TEXT, ":xxxxx@"
@@ -40,11 +41,11 @@ def compare_settings(old: Config, new: Config, *, is_masked: bool) -> Mapping[st
 
     With ``is_masked``, the old one is what a node has printed: without secrets, and with its own folder in file names.
     """
-    before = {whom: config for receiver in old.receivers for whom, _, config in named(receiver)}
+    before = dict(_keys(old))
     found = {}
-    for whom, _, config in (one for receiver in new.receivers for one in named(receiver)):
+    for whom, after in _keys(new):
         if whom in before:
-            values = dict(_values(before[whom].used())), dict(_values(config.used()))
+            values = before[whom], after
             found[whom] = settings = Settings([], [])
             for key in {**values[0], **values[1]}:
                 one, other = (side.get(key, _Value(None, "")) for side in values)
@@ -53,6 +54,19 @@ def compare_settings(old: Config, new: Config, *, is_masked: bool) -> Mapping[st
                 elif one.value != other.value and any(mask in one.shown for mask in _MASKS):
                     settings.hidden.append(key)
     return found
+
+
+def _keys(config: Config) -> Iterator[tuple[str, dict[str, _Value]]]:
+    for receiver in config.receivers:
+        for whom, _, integration in named(receiver):
+            yield whom, dict(_values(integration.used())) | _fallback(receiver)
+
+
+def _fallback(receiver: Receiver) -> dict[str, _Value]:
+    """No receiver fails in a replay, so another fallback shows only in the keys."""
+    extra = receiver.extra
+    text = f"{extra.fallback} after {format_duration(extra.fallback_after_ns)}"
+    return {"fallback": _Value(text, text)} if extra.fallback else {}
 
 
 def _is_same(key: str, old: _Value, new: _Value, *, is_masked: bool) -> bool:

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from amfast.replay.past import Past
 
 CHANGES: Final = 2
-"""The exit status if the other configuration would have notified differently."""
+"""The exit status if the other configuration notifies differently, or may do so."""
 _BAR: Final = 30
 _NAMES_SHOWN: Final = 10
 _NODES_EXTRA: Final = "the amfast.yml of the node"
@@ -31,6 +31,7 @@ Say what another configuration would have notified, and what its reload would se
 
 The alerts that a node remembers go through the configuration that it has now and through another one, on virtual time.
 Nothing is sent, and the node is only asked. The status is 0 if nothing changes, 2 if something does, 1 after an error.
+The node hides its secrets, so without --present the status is also 2 if one of them may have changed.
 
   amfast-tool replay --config.file=new.yml --since=7d
   amfast-tool replay --config.file=new.yml --present=old.yml --events=day.json --receivers='team-.*'"""
@@ -66,7 +67,7 @@ def run(options: Options, call: Call) -> int:
     if not options.config_file:
         raise AmfastError("required flag --config.file not provided")
     from amfast.replay.compare import compare  # noqa: PLC0415 - slow to load
-    from amfast.replay.settings import Settings, compare_settings  # noqa: PLC0415
+    from amfast.replay.settings import compare_settings  # noqa: PLC0415
     from amfast.tool.replay_report import Report  # noqa: PLC0415
 
     old, new = _configurations(options, call)
@@ -75,12 +76,10 @@ def run(options: Options, call: Call) -> int:
     settings = {
         whom: one for whom, one in compare_settings(old, new, is_masked=is_masked).items() if wanted(whom)
     }
-    if is_masked and _is_file_of_node(new, options, call):
-        settings = {whom: Settings([], []) for whom in settings}
     past = _past(options, call)
     with _progress() as shown:
         differences = [one for one in compare(old, new, past, shown) if wanted(one.whom)]
-    report = Report(past, differences, settings, is_masked and _look_alike(old, new))
+    report = Report(past, differences, settings)
     is_json = options.json or call.common.output == "json"
     call.write(formats.json_line(report.as_json()) if is_json else report.in_words())
     return CHANGES if report.has_changes else 0
@@ -100,6 +99,10 @@ def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
         shown = call.api.status["config"]
         text, its_extra = str(shown["original"]), shown.get("extra")
     new = _load(options.config_file, options.config_extra, its_extra, options, call)
+    if options.config_extra and _has_read("amfast_config_hash", new.hash_of_both, call):
+        return new, new
+    if _has_read("alertmanager_config_hash", new.hash, call):
+        return _load(options.config_file, "", its_extra, options, call), new
     old = loads(
         text, "the configuration of the node", call.words.mode, extra=its_extra, extra_name=_NODES_EXTRA
     )
@@ -121,22 +124,11 @@ def _load(path: str, extra_path: str, nodes_extra: str | None, options: Options,
     return loads(data, "", mode, extra=extra, expand_env=expand)
 
 
-def _is_file_of_node(new: Config, options: Options, call: Call) -> bool:
-    """Whether the node has read just these bytes, so that not even a secret differs."""
+def _has_read(metric: str, its_hash: int, call: Call) -> bool:
+    """Whether the node has read just the bytes with this hash, so that not even a secret differs."""
     with suppress(AmfastError):  # A proxy may keep the metrics to itself.
-        if options.config_extra:
-            return call.api.gauge("amfast_config_hash") == new.hash_of_both
-        return call.api.gauge("alertmanager_config_hash") == new.hash
+        return call.api.gauge(metric) == its_hash
     return False
-
-
-def _look_alike(old: Config, new: Config) -> bool:
-    """Whether nothing outside the receivers explains why the files differ."""
-    shown = [
-        (one.route, one.inhibit_rules, one.intervals, [receiver.name for receiver in one.receivers])
-        for one in (old, new)
-    ]
-    return shown[0] == shown[1]
 
 
 def _past(options: Options, call: Call) -> Past:

@@ -32,13 +32,11 @@ class Report:
     past: Past
     differences: Sequence[Difference]
     settings: Mapping[str, Settings]
-    is_unexplained: bool = False
-    """Whether the file differs from that of the node, although routes and rules are the same."""
 
     @property
     def has_changes(self) -> bool:
-        """Whether something changes, or may well do so."""
-        return any(map(self._has_changes, self._all())) or (self.is_unexplained and bool(self._hidden()))
+        """Whether something changes, or a secret may do so."""
+        return any(map(self._has_changes, self._all())) or bool(self._hidden())
 
     def _all(self) -> list[Difference]:
         """The integrations that are notified, and the others whose keys change."""
@@ -77,14 +75,8 @@ class Report:
                 "None of these alerts would be notified to these receivers, with either configuration.",
             ]
         if hidden:
-            lines += ["", *self._not_compared(hidden)]
+            lines += ["", *_not_compared(hidden)]
         return "".join(f"{printable(line)}\n" for line in lines)
-
-    def _not_compared(self, hidden: Mapping[str, Sequence[str]]) -> Iterator[str]:
-        if self.is_unexplained and not any(map(self._has_changes, self._all())):
-            yield "The file is not that of the node, but has the same routes and rules: a secret may have changed."
-        keys = ", ".join(sorted({key for keys in hidden.values() for key in keys}))
-        yield f"The node hides its secrets, so a change of {keys} would not show here. --present=FILE compares them."
 
     def as_json(self) -> object:
         return {
@@ -93,6 +85,12 @@ class Report:
             "receivers": [_as_json(one, self._settings(one)) for one in self._all()],
             "notCompared": self._hidden(),
         }
+
+
+def _not_compared(hidden: Mapping[str, Sequence[str]]) -> Iterator[str]:
+    keys = ", ".join(sorted({key for keys in hidden.values() for key in keys}))
+    yield f"Not known: whether {keys} changes for {', '.join(hidden)}."
+    yield "The node hides its secrets, and has read another file. --present=FILE compares them."
 
 
 def _lines(one: Difference, end_ns: int) -> Iterator[str]:
@@ -113,6 +111,9 @@ def _lines(one: Difference, end_ns: int) -> Iterator[str]:
     if one.unresolved:
         yield f"  the reload would drop the resolution of {_many(len(one.unresolved), 'alert')}"
         yield from _by_name(one.unresolved)
+    if one.moved:
+        yield f"  the reload would move the next repeat of {_many(len(one.moved), 'alert')}"
+        yield from _by_name(one.moved)
     for kind, found in (one.cases or {}).items():
         ahead = sum(max(case.before_ns or 0, case.after_ns or 0) > end_ns for case in found)
         assumed = f" (taking {ahead} to go on firing)" if ahead else ""
@@ -177,6 +178,7 @@ def _as_json(one: Difference, settings: Settings) -> object:
                 for it in one.caused
             ],
             "dropsResolutions": _cases(one.unresolved),
+            "movesRepeats": _cases(one.moved),
         },
     }
 

@@ -118,6 +118,18 @@ def test_a_resolution_that_the_reload_drops_is_named(tool: Replay) -> None:
     assert (status, "the reload would drop the resolution of 1 alert\n    1 Disk" in out) == (2, True)
 
 
+@pytest.mark.parametrize(("new", "more_s"), [("repeat_interval: 5h", 60), ("group_interval: 7m", -60)])
+def test_a_repeat_that_is_due_and_that_the_reload_moves_is_named(tool: Replay, new: str, more_s: int) -> None:
+    status, out = tool(CONFIG.replace("routes: []", new), change(0, "Disk"), until(4 * 3600 + more_s))
+    assert (status, "the reload would move the next repeat of 1 alert\n    1 Disk" in out) == (2, True), out
+
+
+def test_another_fallback_is_a_change_although_no_receiver_fails_in_a_replay(tool: Replay) -> None:
+    Path("amfast.yml").write_text("receivers: {team: {fallback: mail, fallback_after: 1m}}")
+    status, out = tool(CONFIG, change(0, "Disk"), until(9), flags=("--config.extra=amfast.yml",))
+    assert (status, "  fallback changes from nothing to mail after 1m\n" in out) == (2, True), out
+
+
 def test_a_route_that_takes_no_alert_changes_nothing(tool: Replay) -> None:
     new = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Other]}]")
     status, out = tool(new, change(0, "Disk"), change(10, "Down"), change(200, "Down", "ended"), until(410))
