@@ -126,9 +126,6 @@ class App:
         self._recorder = parts.event_recorder(options, clock, self._recording, self._recorder_http)
         self._peer = parts.peer(options, clock, rng, environment, self._slices)
         history_store = self.history_store = parts.history_store(options)
-        self._folder = parts.data_folder(
-            options, clock, environment, self._nflog, self._silences, self._store, self.timers, history_store
-        )
         self._history = parts.history(
             options, clock, environment, self._recording, self._store, history_store
         )
@@ -145,6 +142,10 @@ class App:
             None
             if self._peer is None or options.cluster_share_alerts is False
             else SharedAlerts(options, self._store, self._peer, self._web_settings, clock, rng, environment)
+        )
+        saved = parts.saved_alerts(self._store, self._nflog, self.timers, self.sharing)
+        self._folder = parts.data_folder(
+            options, clock, environment, self._nflog, self._silences, saved, history_store
         )
         self._site: Site | None = None
         self._config_file = ConfigFile(options, environment.read_config, clock)

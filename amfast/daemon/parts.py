@@ -8,6 +8,7 @@ import socket
 import ssl
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -40,6 +41,7 @@ from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import Slices
+from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import AlertsFile, Contents
 from amfast.storage.disk import Machine
 from amfast.storage.folder import DataFolder
@@ -137,17 +139,29 @@ def peer(
     )
 
 
+def saved_alerts(
+    store: AlertStore,
+    nflog: NotificationLog,
+    timers: Callable[[], Iterator[tuple[GroupName, int]]],
+    sharing: Sharing | None,
+) -> Contents:
+    """What the file of alerts holds. ``timers`` gives the next flushes of all groups."""
+    contents = Contents(store.dump, store.restore, timers, nflog.pending_resolved.rows, nflog.restore_pending)
+    if sharing is None:
+        return contents
+    return replace(contents, resolutions=sharing.dump, take_resolutions=sharing.restore)
+
+
 def data_folder(
     options: Options,
     clock: Clock,
     environment: Environment,
     nflog: NotificationLog,
     its_silences: Silences,
-    store: AlertStore,
-    timers: Callable[[], Iterator[tuple[GroupName, int]]],
+    contents: Contents,
     history_store: HistoryStore,
 ) -> DataFolder:
-    """The data folder. ``timers`` gives the next flushes of all groups, which are saved there."""
+    """The data folder. ``contents`` is for its file of alerts."""
     path = Path(options.storage_path)
     disk = environment.disk or Machine(history_store.reclaim)
     file = partial(SnapshotFile, path, clock=clock, run=environment.run, disk=disk)
@@ -157,7 +171,7 @@ def data_folder(
     )
     alerts = AlertsFile(
         path,
-        Contents(store.dump, store.restore, timers, nflog.pending_resolved.rows, nflog.restore_pending),
+        contents,
         clock=clock,
         log=logger("provider"),
         run=environment.run,

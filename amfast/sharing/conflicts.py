@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from amfast._ext.sharing.copies import INSIST, KEEP, LONG_AGO, TAKE
+from amfast._ext.sharing.copies import AGREE, INSIST, KEEP, LONG_AGO, TAKE
 
 SLOW_US: Final = 1_000_000
 """An answer that took longer never wins a case that its ages leave open."""
+SAME_REPORT_US: Final = 2_000_000
+"""Copies of one report that came by different ways differ by less than this in age."""
 
-Fields = tuple[int, int, int, int, int, bool]
+Fields = tuple[int, int, int, int, int, bool, bool]
 
 
 class Claim(NamedTuple):
@@ -18,24 +20,30 @@ class Claim(NamedTuple):
     reported_us: int
     """When the report with this end was received. It is ``LONG_AGO`` if the alert was read from disk."""
     shortened_us: int
-    """When the alert was last resolved or its end moved back. It is ``LONG_AGO`` if that never happened."""
+    """When the alert was last resolved or its end moved back. It is ``LONG_AGO`` if that never happened.
+
+    For an alert from disk it is an estimate by the wall clock.
+    """
     shortenings: int
     starts_ns: int
     ends_ns: int
     is_timeout: bool
     """Whether the end comes from ``resolve_timeout``. Any later report replaces such an end."""
+    is_pending: bool
+    """Whether the alert has ended by the peer's clock, and a group there still holds it."""
 
 
 def judge(my_fields: Fields, their_fields: Fields, doubt_us: int, now_ns: int) -> int:
-    """Return ``TAKE`` if the peer is right, and else ``KEEP`` or ``INSIST``.
+    """Return ``TAKE`` if the peer is right, ``AGREE`` if both are, and else ``KEEP`` or ``INSIST``.
 
     The later end holds, unless the other side has shortened the alert after that end was reported. The peer's times may
     be up to ``doubt_us`` later than they seem, because it is not known when it wrote its answer.
     """
     mine, theirs = Claim(*my_fields), Claim(*their_fields)
     if mine.reported_us == LONG_AGO:
-        has_only_expired = theirs.ends_ns <= now_ns and theirs.shortened_us == LONG_AGO
-        return KEEP if has_only_expired and not mine.is_timeout else TAKE
+        return _judge_saved(mine, theirs, doubt_us, now_ns)
+    if mine.ends_ns <= now_ns < theirs.ends_ns and _is_known_resolution(theirs, mine):
+        return AGREE  # Only a clock that is behind the peer's makes the copy seem to fire.
     is_mine_shorter = mine.ends_ns < theirs.ends_ns
     short, long = (mine, theirs) if is_mine_shorter else (theirs, mine)
     shortened_us = short.reported_us if long.is_timeout and not short.is_timeout else short.shortened_us
@@ -47,6 +55,37 @@ def judge(my_fields: Fields, their_fields: Fields, doubt_us: int, now_ns: int) -
     if doubt_us > SLOW_US:
         return KEEP
     return INSIST if _fired_again(short, long) != is_mine_shorter else TAKE
+
+
+def _is_known_resolution(theirs: Claim, mine: Claim) -> bool:
+    """Return whether the peer's last report has shortened an alert that is over there, or is one that this node has."""
+    if mine.shortened_us == LONG_AGO or theirs.shortened_us + 1 < theirs.reported_us:
+        return False
+    return theirs.is_pending or (
+        theirs.shortenings <= mine.shortenings and theirs.shortened_us <= mine.shortened_us + SAME_REPORT_US
+    )
+
+
+def _judge_saved(saved: Claim, theirs: Claim, doubt_us: int, now_ns: int) -> int:
+    """Decide for an alert that this node has only read from disk. That loses against nearly any report."""
+    if _is_older_than_saved(theirs, saved, doubt_us):
+        return INSIST
+    has_only_expired = theirs.ends_ns <= now_ns and theirs.shortened_us == LONG_AGO
+    return KEEP if has_only_expired and not saved.is_timeout else TAKE
+
+
+def _is_older_than_saved(theirs: Claim, saved: Claim, doubt_us: int) -> bool:
+    """Return whether a later end was reported before a resolution that this node has read from disk.
+
+    The clock may have been set while the node was down. So its estimate counts only if the sender's times, or else the
+    numbers of resolutions, say the same. In doubt the alert fires.
+    """
+    if theirs.ends_ns <= saved.ends_ns or theirs.reported_us + doubt_us >= saved.shortened_us:
+        return False
+    # An alert that is posted with an end and no start gets its end as its start, which says nothing.
+    if saved.starts_ns < theirs.starts_ns < theirs.ends_ns:
+        return theirs.starts_ns < saved.ends_ns
+    return theirs.shortenings < saved.shortenings
 
 
 def _fired_again(short: Claim, long: Claim) -> bool:

@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from typing import Final
 
+from amfast._ext.sharing import saved
 from amfast._ext.sharing.copies import RECORDS_MAX, Copies
 from amfast._ext.sharing.records import MessageError, pack, unpack
 from amfast._ext.sharing.reports import Reports
@@ -34,6 +35,7 @@ HAND_OVER_S: Final = 2.0
 """A node that stops waits at most this long for the members to get what only it has."""
 
 _US: Final = 1_000_000
+_FRAME_ENTRIES: Final = 8192
 _LOOK_S: Final = 0.05
 _SLEEP_MAX_S: Final = 3600.0
 
@@ -145,6 +147,18 @@ class Sharing:
         return bool(links) and (
             any(link.will_pull for link in links) or now_us - self._answered_us < 2 * _LOOK_S * _US
         )
+
+    # The file of alerts
+
+    def dump(self, start: int) -> tuple[int, bytes]:
+        """Serialize the resolutions of one frame. Returns the next ``start``, which is 0 at the end, and the bytes."""
+        return saved.dump(
+            self._reports, start, _FRAME_ENTRIES, self._clock.monotonic_us(), self._clock.now_ns()
+        )
+
+    def restore(self, data: bytes) -> None:
+        """Load the resolutions of one frame, after all alerts. Raises ValueError."""
+        saved.restore(self._reports, data, self._clock.monotonic_us(), self._clock.now_ns())
 
     # Learning at the start
 

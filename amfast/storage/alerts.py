@@ -2,7 +2,7 @@
 
 The file has a header line, then frames. The first byte of a frame gives its kind: ``M`` has the time of writing, ``P``
 earlier downtimes, ``R`` some rows of the alert table, ``G`` the next flushes of some groups, ``O`` muted alerts whose
-resolved notifications are pending, and the empty ``E`` marks the end.
+resolved notifications are pending, ``S`` the times of some resolutions, and the empty ``E`` marks the end.
 """
 
 from __future__ import annotations
@@ -54,6 +54,10 @@ class Contents:
     """This yields the muted alerts whose resolved notifications are pending."""
     take_pending_resolved: Callable[[Sequence[object]], None]
     """This restores the pending resolutions. If some are invalid, it restores the others and raises ValueError."""
+    resolutions: Callable[[int], tuple[int, bytes]] = lambda _start: (0, b"")
+    """This is like ``rows``, for the resolutions that a node has to know if it shares alerts."""
+    take_resolutions: Callable[[bytes], None] = lambda _frame: None
+    """This restores such a frame. It raises ValueError."""
 
 
 @dataclass(slots=True)
@@ -161,6 +165,8 @@ class AlertsFile:
             restored.alerts += count
             if lost:
                 raise ValueError("there are alerts that make no sense")
+        elif kind == b"S":
+            self._contents.take_resolutions(body)
         elif kind == b"G":
             _take_timers(_read_list(body), restored.timers)
         elif kind == b"O":
@@ -260,10 +266,8 @@ class AlertsFile:
         yield b"M" + json.dumps(self._clock.now_ns()).encode()
         if self._pauses:
             yield b"P" + json.dumps(self._pauses).encode()
-        start = -1
-        while start:
-            start, rows = self._contents.rows(max(start, 0))
-            yield b"R" + rows
+        yield from (b"R" + rows for rows in _slices(self._contents.rows))
+        yield from (b"S" + some for some in _slices(self._contents.resolutions) if some)
         # With an interval of centuries, a flush may be due after the last time that the format has.
         timers = (
             [key, values, min(due_ns, TIMES_END_NS - 1)] for (key, values), due_ns in self._contents.timers()
@@ -328,6 +332,13 @@ def _pause_of(item: object) -> tuple[int, int]:
         case [began_ns, ended_ns]:
             return _time_of(began_ns), _time_of(ended_ns)
     raise ValueError(f"{item!r:.40} is no pause")
+
+
+def _slices(dump: Callable[[int], tuple[int, bytes]]) -> Iterator[bytes]:
+    start = -1
+    while start:
+        start, data = dump(max(start, 0))
+        yield data
 
 
 def _list_frames(kind: bytes, rows: Iterator[object]) -> Iterator[bytes]:

@@ -11,6 +11,7 @@ from amfast._ext.alerts.alert_parser import AlertParser
 from amfast._ext.alerts.alert_rows import dump
 from amfast._ext.alerts.table import Table
 from amfast._ext.codec import pb
+from amfast._ext.sharing import saved
 from amfast._ext.sharing.records import pack
 from tests.fuzz.targets import KNOWN, NOW_NS, sharing_table
 from tests.support.posts import Poster, spoilt
@@ -87,7 +88,8 @@ def _shared() -> Iterator[bytes]:
     AlertParser(table, classic_names=False, is_uri=bool).post(more, NOW_NS, 0, 10**9)
     records = reports.scan(0, 100, 0, NOW_NS)[1]
     keys = sharing_table()[2].merge(records, 0, 0, NOW_NS)
-    for body in (records, keys, copies.texts(keys, 10_000, 10_000, 0, NOW_NS)[1]):
+    resolutions = saved.dump(reports, 0, 100, 0, NOW_NS)[1]
+    for body in (records, keys, copies.texts(keys, 10_000, 10_000, 0, NOW_NS)[1], resolutions):
         whole = pack([1, 2], body)
         yield whole
         for place in range(len(whole)):

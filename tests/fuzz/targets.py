@@ -18,6 +18,7 @@ from amfast._ext.gossip.lzw import compress, decompress
 from amfast._ext.gossip.swim import LEFT, Core, RemoteError, StreamMessage, StreamReader
 from amfast._ext.listing.listing import Listing
 from amfast._ext.matching.regex_search import Regex
+from amfast._ext.sharing import saved as resolutions
 from amfast._ext.sharing.copies import RECORDS_MAX, Copies
 from amfast._ext.sharing.records import MessageError, unpack
 from amfast._ext.sharing.reports import Reports
@@ -396,6 +397,8 @@ def _share(data: bytes, table: Table, reports: Reports, copies: Copies, other: C
     except MessageError:
         return
     with contextlib.suppress(MessageError):
+        resolutions.restore(reports, body, 0, NOW_NS)
+    with contextlib.suppress(MessageError):
         copies.texts(body, 1000, 1000, 0, NOW_NS)
     with contextlib.suppress(MessageError):
         copies.later_than(body, 0, NOW_NS)
@@ -409,6 +412,7 @@ def _share(data: bytes, table: Table, reports: Reports, copies: Copies, other: C
         other.merge(copies.texts(keys, 1 << 20, 1 << 20, *times)[1], times[0], *times)
         table.collect(times[1], 0, 1 << 20)
         table.sweep(0, 1 << 20)
+        resolutions.restore(reports, resolutions.dump(reports, 0, RECORDS_MAX, *times)[1], *times)
     assert other.invalid == 0
 
 

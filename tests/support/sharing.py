@@ -6,6 +6,7 @@ import json
 
 from amfast._ext.sharing.copies import RECORDS_MAX, Copies
 from amfast._ext.sharing.reports import Reports
+from amfast._ext.sharing.saved import dump, restore
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sharing.conflicts import judge
 from tests.support.alert_side import make_store
@@ -80,8 +81,12 @@ class Member:
         self.store.table.collect(self.now_ns(), 0, 1 << 20)
         self.store.table.sweep(0, 1 << 20)
 
-    def save(self) -> tuple[bytes, int]:
-        return self.store.dump(0)[1], self.now_ns()
+    def save(self) -> tuple[bytes, bytes, int]:
+        return self.store.dump(0)[1], dump(self.reports, 0, RECORDS_MAX, *self.times())[1], self.now_ns()
+
+    def restore(self, rows: bytes, resolutions: bytes, saved_at_ns: int) -> None:
+        self.store.restore(rows, saved_at_ns)
+        restore(self.reports, resolutions, *self.times())
 
     def firing(self) -> dict[str, float]:
         """Return the true time of the end of each firing alert, by its name."""

@@ -1,5 +1,5 @@
 from collections.abc import Callable
-from typing import Self, final
+from typing import Self, TypeAlias, final
 
 from amfast._ext.sharing.reports import Reports
 
@@ -13,6 +13,10 @@ TAKE: int
 """The judge says that the peer's report holds."""
 INSIST: int
 """The judge says that this node's report holds, and counts as younger than the peer's from now on."""
+AGREE: int
+"""The judge says that both have the same report, so that only their times are joined."""
+
+_Claim: TypeAlias = tuple[int, int, int, int, int, bool, bool]
 
 @final
 class Copies:
@@ -30,9 +34,7 @@ class Copies:
     def __new__(
         cls,
         reports: Reports,
-        judge: Callable[
-            [tuple[int, int, int, int, int, bool], tuple[int, int, int, int, int, bool], int, int], int
-        ],
+        judge: Callable[[_Claim, _Claim, int, int], int],
         post: Callable[[bytes | bytearray], int],
     ) -> Self:
         """``judge`` decides conflicts, as :func:`amfast.sharing.conflicts.judge` does.

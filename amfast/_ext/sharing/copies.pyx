@@ -26,16 +26,16 @@ from amfast._ext.sharing.records import MessageError
 cdef enum:
     RECORDS_LIMIT = 2048
     SAME_END_US = 100000  # Nodes that are sent the same alert without an end give it ends that are this close.
-    SAME_REPORT_US = 2000000  # Copies of one report that came by different ways differ by less than this in age.
 
 cdef enum Verdict:
     KEEPS
     TAKES
     INSISTS
+    AGREES
 
 RECORDS_MAX = RECORDS_LIMIT
 LONG_AGO = NEVER
-KEEP, TAKE, INSIST = KEEPS, TAKES, INSISTS
+KEEP, TAKE, INSIST, AGREE = KEEPS, TAKES, INSISTS, AGREES
 
 
 cdef inline void localize(Record* record, Copy* copy, int64_t then_us, Instant* then) noexcept nogil:
@@ -46,21 +46,13 @@ cdef inline void localize(Record* record, Copy* copy, int64_t then_us, Instant* 
     copy.shortened_us = NEVER if record.shortened_us < 0 else then_us - record.shortened_us
     copy.text, copy.text_size = record.text, record.text_size
     report.starts, report.ends = record.starts, record.ends
-    report.is_timeout = record.flags & (RELATIVE | COLLECTED) == RELATIVE
-    if record.flags & (RELATIVE | COLLECTED):
+    # An end that this node's clock gives has to move when that clock is set, as a timeout does.
+    report.is_timeout = record.flags & (RELATIVE | COLLECTED) != 0
+    if report.is_timeout:
         report.ends = us_later(then, record.ends.s * 1000000 + record.ends.ns // 1000)
         report.ends.offset_s = record.ends.offset_s
         if record.flags & COLLECTED or is_before(&report.ends, &report.starts):
             report.starts = report.ends
-
-
-cdef inline bint is_resolution(Entry* entry, Record* record, Copy* copy) noexcept nogil:
-    """Whether a copy's last report has shortened an alert that is over for the peer, or is known to this node."""
-    if copy.shortened_us == NEVER or entry.shortened_us == NEVER or copy.shortened_us + 1 < copy.reported_us:
-        return False
-    return record.flags & PENDING or (
-        copy.shortenings <= entry.shortenings and copy.shortened_us <= entry.shortened_us + SAME_REPORT_US
-    )
 
 
 cdef inline size_t size_of(Pair** pairs, const uint32_t* ids, uint32_t size) noexcept nogil:
@@ -158,8 +150,8 @@ cdef class Copies:
         cdef bint is_timeout = entry.row != NOTHING and self.table.states[entry.row] & TIMEOUT
         cdef bint is_alike = entry.reported_us != NEVER and is_timeout == copy.report.is_timeout
         cdef int64_t later_us = us_between(&ends, &copy.report.ends)
-        if fires and not mine_fires and is_resolution(entry, record, copy):
-            return self._agree(entry, copy)  # Only a clock that is behind the peer's makes the copy seem to fire.
+        if fires and not mine_fires and copy.shortened_us + 1 >= copy.reported_us:
+            return self._resolve_conflict(number, record, copy, &ends, is_timeout)
         if not fires and not mine_fires:
             if record.flags & PENDING and is_younger and (entry.row == NOTHING or later_us > SAME_END_US):
                 return self._take(entry, record, copy)
@@ -181,19 +173,23 @@ cdef class Copies:
     cdef int _resolve_conflict(self, uint32_t number, Record* record, Copy* copy, Instant* ends, bint is_timeout) except -1:
         cdef Entry* entry = &self.reports.entries[number]
         cdef Instant* starts = ends if entry.row == NOTHING else &self.table.rows[entry.row].starts
+        cdef int64_t shortened_us = self.reports.shortened_of(entry) if entry.reported_us == NEVER else entry.shortened_us
         cdef int verdict = self.judge(
-            (entry.reported_us, entry.shortened_us, entry.shortenings, total_ns(starts), total_ns(ends), is_timeout),
+            (entry.reported_us, shortened_us, entry.shortenings, total_ns(starts), total_ns(ends), is_timeout, False),
             (
                 copy.reported_us, copy.shortened_us, copy.shortenings, total_ns(&copy.report.starts),
-                total_ns(&copy.report.ends), copy.report.is_timeout,
+                total_ns(&copy.report.ends), copy.report.is_timeout, record.flags & PENDING != 0,
             ),
             self.doubt_us,
             total_ns(&self.reports.now),
         )
         if verdict == TAKES:
             return self._take(entry, record, copy)
+        if verdict == AGREES:
+            return self._agree(entry, copy)
         if verdict == INSISTS:
-            entry.reported_us = max(entry.reported_us, copy.reported_us + self.doubt_us + 1)
+            self.reports.set_due(number, self.reports.now_us)  # An alert from disk is not part of the digest yet.
+            entry.reported_us = max(entry.reported_us, shortened_us, copy.reported_us + self.doubt_us + 1)
             if is_before(ends, &copy.report.ends):
                 entry.shortened_us = entry.reported_us
         return 0 if entry.reported_us == NEVER else self.reports.announce(number)

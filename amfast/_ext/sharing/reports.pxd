@@ -25,6 +25,7 @@ cdef struct Entry:
     int64_t key
     int64_t reported_us  # of the report that gave the alert its end; NEVER if that was read from disk
     int64_t shortened_us  # of the last report that resolved the alert or moved its end back, or NEVER
+    int64_t saved_us  # the wall time of such a report that was read from disk, or 0; peers are not sent this
     int64_t due_us  # when ``sweep`` has to look at the entry
     uint32_t row  # NOTHING after the alert was removed
     uint32_t content  # a hash of the annotations and the URL; 0 until it is needed
@@ -77,17 +78,18 @@ cdef class Reports(Watcher):
     cdef int64_t key_of(self, uint32_t row) noexcept
     cdef uint32_t tag_of(self, int64_t key) noexcept
     cdef uint32_t find(self, int64_t key) noexcept
-    cdef uint32_t _add(self, int64_t key) except? 0xFFFFFFFF
+    cdef uint32_t add(self, int64_t key) except? 0xFFFFFFFF
     cdef int _resize(self, uint32_t room) except -1
     cdef void _remove(self, uint32_t number) noexcept
     cdef int remember(self, Copy* copy) except -1
+    cdef int64_t shortened_of(self, Entry* entry) noexcept
     cdef int keep_or_remove(self, uint32_t number) except -1
     cdef bint _note_posted(self, Entry* entry, Report* reported, Instant* ended, Instant* now) noexcept
     cdef bint _note_copy(self, Entry* entry, Instant* ended, Instant* now) noexcept
     cdef void add_to_log(self, uint32_t number) noexcept
     cdef int announce(self, uint32_t number) except -1
     cdef int _schedule(self, uint32_t number, Instant* now) except -1
-    cdef int _set_due(self, uint32_t number, int64_t due_us) except -1
+    cdef int set_due(self, uint32_t number, int64_t due_us) except -1
     cdef uint32_t content_of(self, Entry* entry) noexcept
     cdef Instant end_of(self, Entry* entry) noexcept
     cdef void describe(self, Entry* entry, Record* record) noexcept

@@ -85,7 +85,7 @@ cdef class Reports(Watcher):
             place = slots_next(slots, place)
         return NOTHING
 
-    cdef uint32_t _add(self, int64_t key) except? 0xFFFFFFFF:
+    cdef uint32_t add(self, int64_t key) except? 0xFFFFFFFF:
         """Add an entry without a row."""
         cdef uint32_t number = numbers_take(&self.numbers), tag = self.tag_of(key)
         cdef Entry* entry
@@ -121,21 +121,27 @@ cdef class Reports(Watcher):
 
     cdef int remember(self, Copy* copy) except -1:
         """Add an entry for the resolution of an alert that this node does not have."""
-        cdef uint32_t number = self._add(copy.key)
+        cdef uint32_t number = self.add(copy.key)
         cdef Entry* entry = &self.entries[number]
         entry.reported_us, entry.shortened_us = copy.reported_us, copy.shortened_us
         entry.shortenings, entry.keep_h = copy.shortenings, copy.keep_h
         return self.keep_or_remove(number)
 
+    cdef int64_t shortened_of(self, Entry* entry) noexcept:
+        """Return when an alert was last shortened. If that was before the start, only the wall clock can tell."""
+        if entry.shortened_us != NEVER or not entry.saved_us:
+            return entry.shortened_us
+        return self.now_us - max(self.now.s * 1000000 + self.now.ns // 1000 - entry.saved_us, 1)
+
     cdef int keep_or_remove(self, uint32_t number) except -1:
         """Keep an entry without a row for as long as some node may have a copy from before the alert was shortened."""
         cdef Entry* entry = &self.entries[number]
         cdef int64_t least_us = 24 * HOUR_US if self.remembered <= REMEMBERED_FEW else HOUR_US // 4
-        cdef int64_t until_us = entry.shortened_us + max(entry.keep_h * HOUR_US + HOUR_US // 4, least_us)
+        cdef int64_t until_us = self.shortened_of(entry) + max(entry.keep_h * HOUR_US + HOUR_US // 4, least_us)
         if until_us <= self.now_us or self.remembered > REMEMBERED_MAX:
             self._remove(number)
             return 0
-        return self._set_due(number, until_us)
+        return self.set_due(number, until_us)
 
     # What the table calls
 
@@ -159,7 +165,7 @@ cdef class Reports(Watcher):
         cdef int64_t key = self.key_of(row)
         cdef uint32_t number = self.find(key)
         if number == NOTHING:
-            number = self._add(key)
+            number = self.add(key)
         elif self.entries[number].row != NOTHING:
             self.table.rows[row].entry = NOTHING  # Another label set has this key, so this alert is not shared.
             return 0
@@ -201,6 +207,9 @@ cdef class Reports(Watcher):
         # A report without an end leaves a later end as it is, but allows the next report to shorten it.
         is_news = is_news or (reported.is_timeout and is_before(&reported.ends, ends))
         if reported.is_timeout or not is_before(&reported.ends, ends):
+            if entry.reported_us == NEVER:
+                self.now = now[0]
+                entry.shortened_us = self.shortened_of(entry)
             entry.reported_us = max(self.now_us, entry.shortened_us + 1)
             entry.flags &= ~ASKED
         elif entry.reported_us == NEVER:  # The alert fires, but its end is still the one from disk.
@@ -230,7 +239,7 @@ cdef class Reports(Watcher):
 
     cdef int moved(self, uint32_t row) except -1:
         if self.table.rows[row].entry != NOTHING:
-            self._set_due(self.table.rows[row].entry, self.now_us)
+            self.set_due(self.table.rows[row].entry, self.now_us)
         return 0
 
     cdef int forgotten(self, uint32_t row) except -1:
@@ -302,7 +311,7 @@ cdef class Reports(Watcher):
     cdef Instant end_of(self, Entry* entry) noexcept:
         """Return the end of an alert. For one that was removed, the time of its last report stands in."""
         if entry.row == NOTHING:
-            return us_later(&self.now, min(entry.reported_us - self.now_us, 0))
+            return us_later(&self.now, min(max(entry.reported_us, self.shortened_of(entry)) - self.now_us, 0))
         return self.table.rows[entry.row].ends
 
     cdef void describe(self, Entry* entry, Record* record) noexcept:
@@ -335,6 +344,8 @@ cdef class Reports(Watcher):
         cdef Record record
         if number >= self.size or not self.entries[number].flags:
             return 0
+        if self.entries[number].row == NOTHING and self.entries[number].reported_us == NEVER:
+            return 0
         self.describe(&self.entries[number], &record)
         return append(out, packed, put_record(packed, &record) - &packed[0])
 
@@ -352,12 +363,12 @@ cdef class Reports(Watcher):
             entry.due_us = INT64_MAX
             return 0
         if entry.flags & ASKED:
-            return self._set_due(number, self.now_us + left_us)
+            return self.set_due(number, self.now_us + left_us)
         # The time is rounded down by up to an eighth of the quarter, so that one request asks for many alerts.
         quarter_us = max(left_us + self.now_us - entry.reported_us, 0) // 4
-        return self._set_due(number, (self.now_us + left_us - quarter_us) & -highest_bit(quarter_us // 8 | 1))
+        return self.set_due(number, (self.now_us + left_us - quarter_us) & -highest_bit(quarter_us // 8 | 1))
 
-    cdef int _set_due(self, uint32_t number, int64_t due_us) except -1:
+    cdef int set_due(self, uint32_t number, int64_t due_us) except -1:
         self.entries[number].due_us = due_us
         if due_us < self.blocks[number // BLOCK]:
             self.blocks[number // BLOCK] = due_us

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
+from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.node import Node
 from amfast.sim.contract.prometheus import RESOLVED_KEPT_S, Prometheus, Rule
 from amfast.sim.contract.receiver import Notification
@@ -36,6 +37,9 @@ class MissedNotifications:
         """This is the last time at which a Prometheus did not reach some node."""
         self._nobody_us = 0
         """This is the last time at which no process was running. Earlier notifications may be forgotten."""
+        self._forgotten: set[int] = set()
+        """The numbers of notifications that may have been only in the log of a data folder that is lost."""
+        world.loss_watchers.append(self._on_loss)
         world.notification_watchers.append(self.on_notification)
         world.serving_watchers.append(self.on_serving)
 
@@ -55,6 +59,19 @@ class MissedNotifications:
         for fires, fingerprints in ((True, notification.firing), (False, notification.resolved)):
             for fingerprint in fingerprints:
                 self._last[notification.receiver, fingerprint] = (fires, notification)
+
+    def _on_loss(self, node: Node, loss: Loss) -> None:
+        """Note the notifications of a node that loses its folder before any peer is sure to have had them."""
+        world = self._world
+        pairs = [sorted((node.index, other.index)) for other in world.nodes if other is not node]
+        reached = [world.troubles.well_since_us("gossip", *pair) for pair in pairs]
+        since_us = min((us for us in reached if us is not None), default=world.now_us)
+        if loss == "everything" and world.now_us - since_us < world.promises.equal_s * MILLION:
+            self._forgotten.update(
+                one.number
+                for _, one in self._last.values()
+                if one.node == node.index and one.time_us <= since_us
+            )
 
     def poll(self) -> None:
         """Compare the last notifications with the truth."""
@@ -123,6 +140,8 @@ class MissedNotifications:
         last = self._last.get((receiver, rule.fingerprint))
         if last is not None and last[1].number not in self._world.receivers[receiver].logged:
             return False  # The node died before the answer, so the log still has the previous notification.
+        if last is not None and last[1].number in self._forgotten:
+            return False
         if rule.fires:
             return last is None or not last[0]
         if last is None or not last[0]:

@@ -75,7 +75,8 @@ def violations(results: Iterable[Result]) -> list[str]:
 
 def again(result: Result) -> str:
     """Return the command that repeats a run."""
-    return f"python -m amfast.sim contract {result.faults} --first {result.seed} --seeds 1"
+    history = " --history" if result.has_history else ""
+    return f"python -m amfast.sim contract {result.faults} --first {result.seed} --seeds 1{history}"
 
 
 def as_json(results: Iterable[Result]) -> list[dict[str, object]]:

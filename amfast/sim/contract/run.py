@@ -52,6 +52,7 @@ class Result:
     equal_s: float | None
     violations: int
     violation_texts: tuple[str, ...]
+    has_history: bool = False
 
 
 def run(
@@ -187,6 +188,7 @@ class _Run:
             equal_s=self._agreement.equal_s,
             violations=violations.count,
             violation_texts=tuple(violations.texts),
+            has_history=self._history is not None,
         )
 
 

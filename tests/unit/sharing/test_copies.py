@@ -9,6 +9,8 @@ import xxhash
 
 from amfast._ext.sharing.copies import RECORDS_MAX
 from amfast._ext.sharing.records import MessageError, pack, unpack
+from amfast._ext.sharing.saved import restore
+from amfast.model.timestamp import NS
 from tests.support.sharing import TIMEOUT_S, WEEK_S, Member, Timeline, exchange
 
 
@@ -145,6 +147,20 @@ def test_a_node_with_a_slow_clock_keeps_a_resolution_that_comes_back_with_a_late
     assert slow.firing() == {}
 
 
+def test_an_alert_that_a_peer_has_removed_stays_resolved_when_the_clock_is_set_back(time):
+    resolver, fast = Member(time), Member(time, wrong_s=100)
+    resolver.post(time.alert(starts=-200, ends=WEEK_S))
+    fast.pull(resolver)
+    time.now_s = 10
+    resolver.post(time.alert(starts=-200, ends=-110))
+    resolver.collect()
+    fast.pull(resolver)
+    fast.wrong_s = 0
+    fast.store.table.clock_set(-100 * NS, 0, 100)
+    exchange(resolver, fast)
+    assert resolver.firing() == fast.firing() == {}
+
+
 def test_an_old_copy_does_not_extend_an_alert_that_fires_again(time, pair):
     old, new = pair
     old.post(time.alert(starts=0, ends=WEEK_S))
@@ -222,10 +238,88 @@ def test_members_agree_with_one_node_that_gets_the_reports_of_senders_that_disag
 # Alerts from disk
 
 
-def restarted(time, saved):
-    member = Member(time)
-    member.store.restore(*saved)
+def restarted(time, saved, wrong_s=0):
+    member = Member(time, wrong_s=wrong_s)
+    member.restore(*saved)
     return member
+
+
+def resolved_alone(time, one, other, *, is_collected):
+    """Let both members have an alert for a week, and only the second its resolution at 1000 s."""
+    one.post(time.alert(starts=0, ends=WEEK_S))
+    other.pull(one)
+    time.now_s = 1000
+    other.post(time.alert(starts=0, ends=1000))
+    if is_collected:
+        other.collect()
+
+
+@pytest.mark.parametrize("wrong_s", [0, -60, 900])
+@pytest.mark.parametrize("is_collected", [False, True])
+def test_a_saved_resolution_ends_an_old_copy(time, pair, is_collected, wrong_s):
+    one, other = pair
+    resolved_alone(time, one, other, is_collected=is_collected)
+    saved = other.save()
+    time.now_s = 3 * 86_400
+    other = restarted(time, saved, wrong_s)
+    exchange(other, one)
+    assert one.firing() == other.firing() == {}
+
+
+@pytest.mark.parametrize("is_repeated", [False, True])
+def test_an_old_copy_does_not_extend_an_alert_that_fired_again_before_a_restart(time, pair, is_repeated):
+    one, other = pair
+    resolved_alone(time, one, other, is_collected=False)
+    time.now_s = 1010
+    other.post(time.alert(starts=1010, ends=2000))
+    other = restarted(time, other.save())
+    if is_repeated:
+        other.post(time.alert(starts=1010, ends=2000))
+    exchange(other, one)
+    assert one.firing() == other.firing() == {"a": 2000}
+
+
+def test_a_saved_resolution_leaves_what_was_posted_after_it(time, pair):
+    one, other = pair
+    resolved_alone(time, one, other, is_collected=True)
+    saved = other.save()
+    time.now_s = 1010
+    one.post(time.alert(starts=1010, ends=WEEK_S + 1))
+    time.now_s = 5000
+    other = restarted(time, saved)
+    exchange(other, one)
+    assert one.firing() == other.firing() == {"a": WEEK_S + 1}
+
+
+@pytest.mark.parametrize(("starts", "is_forgotten"), [(0, False), (1010, False), (1010, True)])
+def test_a_machine_that_goes_back_to_a_snapshot_with_its_clock_resolves_nothing_that_fires_again(
+    time, pair, starts, is_forgotten
+):
+    one, other = pair
+    resolved_alone(time, one, other, is_collected=True)
+    one.pull(other)
+    saved = other.save()
+    time.now_s = 1010
+    one = Member(time) if is_forgotten else one
+    one.post(time.alert(starts=starts, ends=WEEK_S))
+    time.now_s = 86_400
+    other = restarted(time, saved, wrong_s=1005 - time.now_s)
+    exchange(other, one)
+    assert one.firing() == other.firing() == {"a": WEEK_S}
+
+
+def test_a_saved_resolution_is_forgotten_when_it_would_have_been_without_the_restart(time, pair):
+    resolved_alone(time, *pair, is_collected=True)
+    saved, counts = pair[1].save(), []
+    for time.now_s in (WEEK_S, WEEK_S + 7200):
+        counts.append(restarted(time, saved).reports.remembered)
+    assert counts == [1, 0]
+
+
+@pytest.mark.parametrize("data", [b"\x01", b"\xc1", b"\x01\x01\xff\x01", b"\x01\x00\x01\x01"])
+def test_saved_resolutions_that_make_no_sense_are_refused(pair, data):
+    with pytest.raises(MessageError):
+        restore(pair[0].reports, data, *pair[0].times())
 
 
 def test_an_old_folder_does_not_revive_an_alert_that_was_posted_for_a_week(time, pair):

@@ -169,6 +169,23 @@ def test_nodes_that_are_stopped_together_do_not_wait_for_each_other(world):
     assert not any(node.running for node in world.nodes)
 
 
+@pytest.mark.parametrize("restarts", [1, 2])
+@pytest.mark.parametrize("resolved_for_s", [1, 2000])
+def test_a_resolution_that_no_peer_has_outlives_a_restart(world, resolved_for_s, restarts):
+    start(world)
+    spreads(world, 0, "a")
+    mends = [world.cut([0, 1], [2]), world.cut([2], [0, 1])]
+    post(world.nodes[2], "a", ends_in_s=0)
+    wait(world, resolved_for_s)
+    for _ in range(restarts):
+        world.restart(2, 5)
+        wait(world, 60)
+    for mend in mends:
+        mend()
+    wait(world, PROMISES.reshared_s)
+    assert [firing(node) for node in world.nodes] == [set()] * 3
+
+
 def test_a_change_reaches_a_node_through_a_third_if_the_direct_way_is_cut(world):
     start(world)
     world.cut([0], [2])

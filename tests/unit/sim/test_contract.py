@@ -34,6 +34,17 @@ pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
 ONCE_FAILED = {
+    "a node restarted while only it knew a resolution, and took the alert back": ("balancer", 28049, None),
+    "an end that a fast clock had given to a removed alert lay ahead when that was set back": (
+        "balancer",
+        18053,
+        None,
+    ),
+    "a node notified while it was cut off and lost its folder, which nobody can correct": (
+        "balancer",
+        6003,
+        None,
+    ),
     "an alert fired again after its resolution was repeated, and was escalated only at the next interval": (
         *("oncall", 2),
         Promises(3, 30, 300, 3600, 3, 10, maintenance_s=300, answer_s=2, evaluation_s=15, min_age_s=45),
