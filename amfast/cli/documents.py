@@ -23,6 +23,7 @@ _SECTIONS: Final = (
     ("Alerts and silences", ("alerts.", "silences.", "dispatch.")),
     ("The web server", ("web.",)),
     ("The cluster", ("cluster.",)),
+    ("The Connect API, which only Alertmanager has", ("api.connect.",)),
     ("The rest", ("",)),
 )
 """The beginnings of flag names for each section. A flag belongs to the first section that fits."""

@@ -236,6 +236,62 @@ class Options:
     web_timeout_s: float = flag(
         "web.timeout", "duration", "0", "Time limit of one HTTP request. No limit if 0 or less."
     )
+    api_connect_unary_concurrency: int = flag(
+        "api.connect.unary-concurrency",
+        "int",
+        "0",
+        "How many calls of the Connect API are worked on at a time.",
+        effect="none",
+    )
+    api_connect_stream_concurrency: int = flag(
+        "api.connect.stream-concurrency",
+        "int",
+        "0",
+        "How many streams of the Connect API may be open at a time.",
+        effect="none",
+    )
+    api_connect_unary_timeout_s: float = flag(
+        "api.connect.unary-timeout",
+        "duration",
+        "0",
+        "Time limit of one call of the Connect API.",
+        effect="none",
+    )
+    api_connect_stream_idle_timeout_s: float = flag(
+        "api.connect.stream-idle-timeout",
+        "duration",
+        "0",
+        "How long a stream of the Connect API may be without a message.",
+        effect="none",
+    )
+    api_connect_stream_lifetime_s: float = flag(
+        "api.connect.stream-lifetime",
+        "duration",
+        "0",
+        "How long a stream of the Connect API may last.",
+        effect="none",
+    )
+    api_connect_read_max_bytes: int = flag(
+        "api.connect.read-max-bytes",
+        "int",
+        "0",
+        "How large a message to the Connect API may be.",
+        effect="none",
+    )
+    api_connect_send_max_bytes: int = flag(
+        "api.connect.send-max-bytes",
+        "int",
+        "0",
+        "How large a message from the Connect API may be.",
+        effect="none",
+    )
+    api_connect_max_request_body_bytes: int = flag(
+        "api.connect.max-request-body-bytes",
+        "int",
+        "0",
+        "How large the body of a call of the Connect API may be.",
+        effect="none",
+    )
     auto_gomemlimit: bool = flag(
         "auto-gomemlimit",
         "switch",

@@ -178,8 +178,8 @@ class App:
         """Bring every part up. Raises AmfastError; :meth:`stop` then undoes what was done."""
         options = self._options
         log.info("Starting Alertmanager", extra={"attrs": {"version": f"(version={API_VERSION})"}})
-        for flag in options.without_effect:
-            log.warning("This flag has no effect", extra={"attrs": {"flag": flag}})
+        if flags := options.without_effect:
+            log.warning("These flags have no effect", extra={"attrs": {"flags": " ".join(flags)}})
         if self._peer is not None:
             await self._peer.start()
         config = self._config_file.load()

@@ -18,7 +18,16 @@ history_retention_s=2592000.0 log_silences=False alerts_gc_interval_s=1800.0
 alerts_per_alertname_limit=0 dispatch_maintenance_interval_s=30.0 dispatch_start_delay_s=0.0
 web_systemd_socket=False web_listen_address=(':9093',) web_config_file= web_external_url= web_route_prefix=
 web_page_title= web_cors_origin=()
-web_get_concurrency=0 web_timeout_s=0.0 auto_gomemlimit=False auto_gomemlimit_ratio=0.9
+web_get_concurrency=0 web_timeout_s=0.0
+api_connect_unary_concurrency=0
+api_connect_stream_concurrency=0
+api_connect_unary_timeout_s=0.0
+api_connect_stream_idle_timeout_s=0.0
+api_connect_stream_lifetime_s=0.0
+api_connect_read_max_bytes=0
+api_connect_send_max_bytes=0
+api_connect_max_request_body_bytes=0
+auto_gomemlimit=False auto_gomemlimit_ratio=0.9
 auto_gomemlimit_refresh_interval_s=0.0 cluster_listen_address=0.0.0.0:9094
 cluster_advertise_address= cluster_peer_name= cluster_peer=() cluster_peer_timeout_s=15.0
 cluster_peers_resolve_timeout_s=15.0 cluster_gossip_interval_s=0.2 cluster_pushpull_interval_s=60.0
@@ -104,6 +113,22 @@ def test_the_memory_limit_of_alertmanager_0_35_is_taken_and_said_to_have_no_effe
     options = parse(["--auto-gomemlimit", "--auto-gomemlimit.refresh-interval=30s"])
     check_options(options)
     assert options.without_effect == ("--auto-gomemlimit", "--auto-gomemlimit.refresh-interval")
+
+
+def test_the_flags_of_the_connect_api_are_taken_and_said_to_have_no_effect():
+    given = {
+        "--api.connect.unary-concurrency": "4",
+        "--api.connect.stream-concurrency": "-1",
+        "--api.connect.unary-timeout": "-1s",
+        "--api.connect.stream-idle-timeout": "30s",
+        "--api.connect.stream-lifetime": "1h",
+        "--api.connect.read-max-bytes": "4194304",
+        "--api.connect.send-max-bytes": "4194304",
+        "--api.connect.max-request-body-bytes": "8589934592",
+    }
+    options = parse([f"{name}={value}" for name, value in given.items()])
+    check_options(options)
+    assert options.without_effect == tuple(given)
 
 
 def test_gossip_over_tls_is_taken():
