@@ -172,6 +172,7 @@ class Site:
             router.add_root(self._to_prefix)
         router.add("GET", "/", page.index)
         router.add("GET", "/page/*path", page.file)
+        router.add("GET", "/ui/*path", self._to_page)
         router.add("GET", "/favicon.ico", _not_found)
         router.add("GET", "/assets/*path", _not_found)
         router.add("GET", "/metrics", self.metrics_page.get)
@@ -189,6 +190,11 @@ class Site:
         ):
             router.add(methods, "/api/v1" + path, gone, path)
         return router
+
+    def _to_page(self, request: Request) -> Response:
+        """Lead from Alertmanager's second page to ours. The link is relative, as a proxy may change the prefix."""
+        depth = request.target.raw_path.count("/") - self._prefix.count("/") - 1
+        return redirect(302, "../" * depth, request.method)
 
     def _to_prefix(self, request: Request) -> Response:
         return redirect(302, self._prefix, request.method)

@@ -10,6 +10,7 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from itertools import takewhile
+from urllib.parse import urljoin
 
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
@@ -95,6 +96,17 @@ def test_browsers_keep_the_page_until_it_is_another(node: Node) -> None:
 )
 def test_nothing_but_the_page_is_served_with_it(node: Node, path: str) -> None:
     assert node.ask("GET", f"/page/{path}").status in (301, 307, 404)
+
+
+@pytest.mark.parametrize("prefix", ["", "/am/x"])
+def test_links_to_the_second_page_of_alertmanager_lead_to_ours(prefix: str) -> None:
+    node = prefixed(route_prefix=prefix or "/")
+    with node.server:
+        for path in ("/ui", "/ui/", "/ui/alerts", "/ui/silences/new"):
+            at = prefix + path
+            for _ in range(2):
+                at = urljoin(at, node.ask("GET", at).header("Location") or "")
+            assert at == f"{prefix}/"
 
 
 def test_everything_stands_below_the_prefix() -> None:

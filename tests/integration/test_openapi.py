@@ -34,7 +34,7 @@ OPERATIONS = {
     for method in item.keys() - {"parameters", "description"}
 }
 ENDLESS = ("GET", "/api/v2/events")
-NOT_API = ("/page/", "/favicon.ico", "/assets/", "/debug/", "/api/v1/")
+NOT_API = ("/page/", "/ui/", "/favicon.ico", "/assets/", "/debug/", "/api/v1/")
 """These paths belong to the page, or say only that something does not exist."""
 CHECKS = [not_a_server_error, status_code_conformance, content_type_conformance, response_schema_conformance]
 CONFIG = """
