@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import os
 
 
@@ -12,3 +13,10 @@ def describe(error: Exception) -> str:
     if isinstance(error, OSError) and error.errno is not None and error.errno > 0:
         return os.strerror(error.errno)
     return getattr(error, "strerror", None) or str(error)
+
+
+def warn_of_size(log: logging.Logger, error: Exception, **more: str) -> None:
+    """Warn that a peer has sent more than the limits of docs/limits.md allow."""
+    hint = "this node may lack silences and notify twice: expire silences, or lower --data.retention on all nodes"
+    attrs = {**more, "err": str(error), "hint": hint}
+    log.warning("state of a peer is too large and was refused", extra={"attrs": attrs})

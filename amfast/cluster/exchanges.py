@@ -7,8 +7,9 @@ import logging
 from collections.abc import Callable
 
 from amfast._ext.gossip.swim import Dial, Member, RemoteError
+from amfast._ext.gossip.wire import SizeError
 from amfast.cluster.channels import Channel
-from amfast.cluster.errors import describe
+from amfast.cluster.errors import describe, warn_of_size
 from amfast.cluster.network import Network
 from amfast.cluster.node import Node
 from amfast.runtime.clock import Clock
@@ -66,6 +67,8 @@ class Exchanges:
                 await self._push_pull(dial.ip, dial.port, join=False)
             else:
                 await self._ping(dial)
+        except SizeError as error:
+            warn_of_size(self._log, error, peer=dial.name)
         except (OSError, RemoteError) as error:
             attrs = {"kind": dial.kind, "peer": dial.name, "err": describe(error)}
             self._log.debug("exchange with a member failed", extra={"attrs": attrs})

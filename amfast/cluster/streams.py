@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import re
 from collections.abc import Callable, Coroutine
 
 from amfast._ext.codec.pb import decode_part
 from amfast._ext.gossip.swim import RemoteError, StreamMessage, StreamReader
-from amfast._ext.gossip.wire import LabelError
+from amfast._ext.gossip.wire import LabelError, SizeError
+from amfast.cluster.errors import warn_of_size
 from amfast.cluster.node import Node
 from amfast.cluster.requests import Requests, is_request
 from amfast.runtime.clock import Clock
@@ -17,7 +19,9 @@ from amfast.runtime.slices import RunInThread
 STREAMS_MAX = 256
 PUSH_PULLS_MAX = 127
 BUFFERED_BYTES_MAX = 256 << 20
-"""All open streams together may buffer this many bytes. A single one may receive tens of megabytes."""
+"""All open streams together may buffer this many bytes. A single one may receive half of that."""
+STATES_BYTES_MAX = 256 << 20
+"""Decompressed states of this total size may wait to be merged."""
 _HTTP = re.compile(rb"[A-Z]{3,7} [/*h]")
 _TLS = b"\x16\x03"
 _NOT_HTTP = (
@@ -60,16 +64,25 @@ class Streams:
         self.open = 0
         self.push_pulls = 0
         self.buffered_bytes = 0
+        self.states_bytes = 0
+        self.decompressing = asyncio.Lock()
+        """Long messages are read one at a time, because a few kilobytes can expand to the longest state."""
         self._clock = clock
         self._warned_us: dict[str, int] = {}
 
     def warn_of(self, protocol: str) -> None:
         """Log that a stream has another protocol, at most once in five minutes for each."""
-        now_us = self._clock.monotonic_us()
-        if protocol not in self._warned_us or now_us - self._warned_us[protocol] >= _WARN_AGAIN_US:
-            self._warned_us[protocol] = now_us
+        if self.may_warn(protocol):
             err = f"the peer sent {protocol} to the gossip port: {_ADVICE[protocol]}"
             self.log.warning("Connection with the wrong protocol", extra={"attrs": {"err": err}})
+
+    def may_warn(self, subject: str) -> bool:
+        """Return whether five minutes have passed since the last warning about a subject."""
+        now_us = self._clock.monotonic_us()
+        if subject in self._warned_us and now_us - self._warned_us[subject] < _WARN_AGAIN_US:
+            return False
+        self._warned_us[subject] = now_us
+        return True
 
     def accept(self) -> Acceptor | None:
         """Return a new stream; None if too many are open."""
@@ -103,7 +116,7 @@ class Acceptor:
         self._bytes += len(data)
         self._streams.buffered_bytes += len(data)
         if self._streams.buffered_bytes > BUFFERED_BYTES_MAX:
-            return b""
+            return self._refused(SizeError(f"peers send more than {BUFFERED_BYTES_MAX} bytes at a time"))
         try:
             message = self._reader.feed(data)
         except RemoteError as error:
@@ -116,7 +129,8 @@ class Acceptor:
 
     async def _read_long(self) -> None:
         try:
-            message = await self._streams.run(self._reader.read_long)
+            async with self._streams.decompressing:
+                message = await self._streams.run(self._reader.read_long)
         except RemoteError as error:
             self.on_answer(self._refused(error))
             return
@@ -133,7 +147,9 @@ class Acceptor:
         return _NOT_HTTP if protocol == "HTTP" else b""
 
     def _refused(self, error: RemoteError) -> bytes:
-        """Log an unusable stream and return the answer. Only another label gets a warning: it suggests a wrong flag."""
+        """Log an unusable stream and return the answer. Only what an operator can mend gets a warning."""
+        if isinstance(error, SizeError) and self._streams.may_warn("size"):
+            warn_of_size(self._streams.log, error)
         level = logging.WARNING if isinstance(error, LabelError) else logging.DEBUG
         self._streams.log.log(level, "unusable stream", extra={"attrs": {"err": str(error)}})
         return self._streams.node.core.error_reply(str(error)) if error.answer else b""
@@ -145,6 +161,9 @@ class Acceptor:
             return self._streams.node.answer(message)
         if self._is_closed or self._streams.push_pulls >= PUSH_PULLS_MAX:
             return b""
+        if self._streams.states_bytes + len(message.user_state) > STATES_BYTES_MAX:
+            return self._refused(SizeError(f"more than {STATES_BYTES_MAX} bytes of states wait to be merged"))
+        self._streams.states_bytes += len(message.user_state)
         self._push_pull = True
         self._streams.push_pulls += 1
         self._streams.begin(self._answer_push_pull(message))
@@ -169,9 +188,14 @@ class Acceptor:
         self.on_answer(self._streams.node.core.user_message(reply))
 
     async def _answer_push_pull(self, message: StreamMessage) -> None:
-        answer = await self._streams.node.answer_push_pull(message)
-        self._streams.pump()  # This is needed even if the peer is gone by now.
-        self.on_answer(answer)
+        try:
+            answer = await self._streams.node.answer_push_pull(message)
+            self._streams.pump()  # This is needed even if the peer is gone by now.
+            self.on_answer(answer)
+            if (wait := self._streams.node.channels.settled()) is not None:
+                await wait()
+        finally:
+            self._streams.states_bytes -= len(message.user_state)
 
     def close(self) -> None:
         """Release what the stream counted against the limits, after it has ended."""

@@ -6,7 +6,7 @@ from libc.stdint cimport uint8_t, uint16_t, uint32_t, uint64_t
 from libc.stdlib cimport free, realloc
 from libc.string cimport memcpy, memset
 
-from amfast._ext.gossip.wire import RemoteError
+from amfast._ext.gossip.wire import RemoteError, SizeError
 
 cdef enum:
     CLEAR = 256
@@ -189,7 +189,7 @@ cdef bytes unpacked(const uint8_t* source, Py_ssize_t size, Py_ssize_t size_max)
             with nogil:
                 got = lzw_decode(source, size, out, room)
             if got == LZW_NO_ROOM and room == size_max:
-                raise RemoteError(f"the compressed part holds more than {size_max} bytes")
+                raise SizeError(f"the compressed part holds more than {size_max} bytes")
             room = min(size_max, room * 4)
         if got < 0:
             raise RemoteError("the compressed part is not a whole LZW stream")

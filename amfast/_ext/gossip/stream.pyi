@@ -58,5 +58,5 @@ class StreamReader:
 def wrap_stream(message: bytes, label: bytes) -> bytes:
     """Return the bytes of a stream that carries ``message`` compressed. An empty ``label`` adds no header.
 
-    Raises ValueError for a message over 40 MiB, which no receiver takes.
+    Raises ValueError for a message over 40 MiB, which some receivers refuse.
     """

@@ -53,14 +53,17 @@ from amfast._ext.gossip.wire cimport (
     is_utf8,
 )
 
-from amfast._ext.gossip.wire import LabelError, RemoteError
+from amfast._ext.gossip.wire import LabelError, RemoteError, SizeError
 
 cdef enum:
     LONG_BYTES = 262144  # a message of this size takes milliseconds to read
     PACKED_BYTES = 8192  # a compressed message of this size may contain LONG_BYTES
-    MESSAGE_BYTES_MAX = 41943040
-    COMPRESSED_BYTES_MAX = 62915584  # the longest message at the widest codes, and its head
-    STATE_BYTES_MAX = 20971520
+    STATE_BYTES_MAX = 134217728  # memberlist 0.5.4 sends a state of any size, and 0.6.0 accepts 20 MiB
+    UPDATE_BYTES_MAX = 20971520  # a user message is merged in one step
+    SENT_BYTES_MAX = 41943040  # newer versions of memberlist decompress no more
+    NODES_BYTES_MAX = 41943040  # everything that precedes the state
+    MESSAGE_BYTES_MAX = 138412032  # the longest state, and 4 MiB of members
+    COMPRESSED_BYTES_MAX = 207685632  # the longest message at the widest codes, and its head
     NODES_MAX = 1048576
     UNIT_BYTES_MAX = 131072  # one map
     HEAD_BYTES_MAX = 4096  # a map without its texts; this much is parsed again for each piece that arrives
@@ -222,7 +225,7 @@ cdef class StreamReader:
         cdef Verdict verdict = self._decode(M_COMPRESS, &fields)
         cdef bytes inner
         if fields.text[T_BUF].size > COMPRESSED_BYTES_MAX or len(self.held) > COMPRESSED_BYTES_MAX:
-            raise RemoteError("the compressed part is too long", answer=True)
+            raise SizeError(f"the compressed part is longer than {COMPRESSED_BYTES_MAX} bytes", answer=True)
         if verdict == SHORT:
             return False
         if verdict == BROKEN or fields.number[N_ALGO] != 0 or fields.text[T_BUF].size == 0:
@@ -233,7 +236,7 @@ cdef class StreamReader:
         try:
             inner = unpacked(fields.text[T_BUF].data, fields.text[T_BUF].size, MESSAGE_BYTES_MAX)
         except RemoteError as error:
-            raise RemoteError(str(error), answer=True) from None
+            raise type(error)(str(error), answer=True) from None
         if not inner:
             raise RemoteError("the compressed part has nothing inside", answer=True)
         self.unpacked = inner
@@ -246,8 +249,8 @@ cdef class StreamReader:
         """Decode one small map; false if more bytes are needed."""
         cdef Verdict verdict = self._decode(shape, fields)
         cdef Py_ssize_t size = self._size()
-        if self.passed + self.at > MESSAGE_BYTES_MAX:
-            raise RemoteError(f"the message is longer than {MESSAGE_BYTES_MAX} bytes")
+        if self.passed + self.at > NODES_BYTES_MAX:
+            raise RemoteError(f"the list of members is longer than {NODES_BYTES_MAX} bytes")
         if verdict == BROKEN or (verdict == SHORT and size - self.at > UNIT_BYTES_MAX):
             raise RemoteError("a part of the message is malformed")
         return verdict == WHOLE
@@ -262,16 +265,18 @@ cdef class StreamReader:
                 raise RemoteError(f"the peer announces {fields.number[N_NODES]} nodes")
             self.nodes_left = fields.number[N_NODES]
             self.phase = AT_NODES
-            return self._expect_state(fields.number[N_USER_STATE_LEN])
+            return self._expect_state(fields.number[N_USER_STATE_LEN], STATE_BYTES_MAX)
         if self.kind == M_USER:
             self.phase = AT_STATE
-            return self._expect_state(fields.number[N_USER_MSG_LEN])
+            return self._expect_state(fields.number[N_USER_MSG_LEN], UPDATE_BYTES_MAX)
         self._end_small(&fields)
         return True
 
-    cdef bint _expect_state(self, size) except -1:
-        if not 0 <= size <= STATE_BYTES_MAX:
+    cdef bint _expect_state(self, size, size_max) except -1:
+        if size < 0:
             raise RemoteError(f"the peer announces {size} bytes of user data")
+        if size > size_max:
+            raise SizeError(f"the peer announces {size} bytes of user data, and the limit is {size_max}")
         self.state_size = size
         return True
 
@@ -343,8 +348,8 @@ def wrap_stream(bytes message not None, bytes label not None):
     cdef Py_ssize_t start = PyBytes_GET_SIZE(head)
     cdef const uint8_t* source = <const uint8_t*>PyBytes_AS_STRING(message)
     cdef uint8_t* out
-    if size > MESSAGE_BYTES_MAX:
-        raise ValueError(f"a stream message of {size} bytes is longer than any receiver takes")
+    if size > SENT_BYTES_MAX:
+        raise ValueError(f"a stream message of {size} bytes is longer than some receivers take")
     out = <uint8_t*>malloc(start + room + SPARE_BYTES)
     if out == NULL:
         raise MemoryError

@@ -12,3 +12,6 @@ class RemoteError(Exception):
 
 class LabelError(RemoteError):
     """The peer's cluster label is missing, or another one than this node's."""
+
+class SizeError(RemoteError):
+    """The peer's message is longer than this node accepts."""

@@ -109,6 +109,10 @@ class LabelError(RemoteError):
     pass
 
 
+class SizeError(RemoteError):
+    pass
+
+
 cdef Slice slice_of(const void* data, Py_ssize_t size) noexcept nogil:
     cdef Slice out
     out.data = <const uint8_t*>data

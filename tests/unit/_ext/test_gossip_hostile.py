@@ -384,7 +384,7 @@ def entry(name=b"x", addr=IP, state=0, incarnation=1, port=9095, vsn=VSN, meta=b
         (b"\x06\x81\xa5Nodes\xff", False),
         (b"\x06\x81\xa5Nodes\xcf" + b"\xff" * 8, False),
         (push_pull(nodes=1048577), False),
-        (push_pull(state=20971521), False),
+        (push_pull(state=128 * MIB + 1), False),
         (b"\x06\x81\xacUserStateLen\xff", False),
         (b"\x08" + encode_body(8, {"UserMsgLen": 20971521}), False),
         (b"\x08\x81\xaaUserMsgLen\xff", False),
@@ -401,9 +401,9 @@ def test_broken_streams_are_refused_at_once(data, answer):
     assert len(str(caught.value)) < 120
 
 
-def test_a_stream_bomb_is_refused_at_forty_mebibytes():
-    with pytest.raises(RemoteError, match="more than 41943040"):
-        StreamReader(b"").feed(bomb(45 * MIB))
+def test_a_stream_bomb_is_refused_beyond_the_longest_state():
+    with pytest.raises(RemoteError, match="more than 138412032"):
+        StreamReader(b"").feed(bomb(133 * MIB))
 
 
 @given(st.binary(max_size=300), st.integers(1, 50))

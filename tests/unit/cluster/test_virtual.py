@@ -8,6 +8,7 @@ from functools import partial
 import pytest
 
 from amfast._ext.codec.pb import decode_full_state, encode_full_state, encode_part
+from amfast._ext.gossip import lzw
 from amfast._ext.gossip.swim import Member, RemoteError, StreamMessage, StreamReader
 from amfast.cluster.address import format_address, parse_ip
 from amfast.cluster.options import Options
@@ -15,6 +16,7 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.resolve import system_lookup
 from amfast.cluster.streams import PUSH_PULLS_MAX, STREAMS_MAX
 from amfast.model.errors import AmfastError
+from tests.support.message_bodies import encode_body
 from tests.support.virtual import run_virtual
 
 LATENCY_S = 0.001
@@ -503,6 +505,82 @@ def test_all_streams_together_may_only_send_so_much(monkeypatch):
         assert node.peer._streams.buffered_bytes == 0
 
     virtual_cluster(body)
+
+
+def push_pull_of(state, size=None):
+    """A compressed push/pull without members. memberlist 0.5.4 sends one whatever the size of the state."""
+    head = encode_body(6, {"Nodes": 0, "UserStateLen": size or len(state), "Join": 0})
+    return b"\x09" + encode_body(9, {"Buf": lzw.compress(b"\x06" + head + state)})
+
+
+def warnings_of_size(caplog):
+    return [one.attrs["err"] for one in caplog.records if "too large and was refused" in one.msg]
+
+
+def test_a_state_of_more_than_twenty_mebibytes_is_merged():
+    records = bytes(41 << 20)
+
+    async def body(wire, start):
+        node, merged = await start(1), []
+        node.sil.merge = merged.append
+
+        async def without_a_thread(work):
+            return work()
+
+        node.peer._streams.run = without_a_thread
+        stream = node.peer.accept()
+        answer = await answer_of(stream, push_pull_of(encode_full_state([("sil", records)])))
+        stream.close()
+        await wire.clock.sleep(1)
+        assert StreamReader(None).feed(answer).kind == "push_pull"
+        assert [len(data) for data in merged] == [len(records)]
+        assert node.peer._streams.states_bytes == 0
+
+    virtual_cluster(body)
+
+
+def test_a_state_beyond_the_limit_is_refused_with_one_warning(caplog):
+    async def body(_wire, start):
+        node = await start(1)
+        for _ in range(3):
+            assert await answer_of(node.peer.accept(), push_pull_of(b"", (128 << 20) + 1)) == b""
+
+    virtual_cluster(body)
+    assert warnings_of_size(caplog) == [
+        "the peer announces 134217729 bytes of user data, and the limit is 134217728"
+    ]
+
+
+def test_an_answer_beyond_the_limit_is_warned_of(caplog):
+    async def body(wire, start):
+        other = await start(1)
+        await start(2, peers=[1])
+
+        async def too_large(_message):
+            return push_pull_of(b"", 200 << 20)
+
+        other.peer._node.answer_push_pull = too_large
+        await wire.clock.sleep(130)
+
+    virtual_cluster(body)
+    assert "the peer announces 209715200 bytes" in warnings_of_size(caplog)[0]
+
+
+def test_only_so_many_states_wait_to_be_merged_even_if_their_peers_leave(monkeypatch, caplog):
+    monkeypatch.setattr("amfast.cluster.streams.STATES_BYTES_MAX", 1000)
+
+    async def body(wire, start):
+        node = await start(1)
+        request = push_pull_of(encode_full_state([("sil", record("a", 600))]))
+        first = node.peer.accept()
+        assert first.feed(request) is None
+        first.close()
+        assert node.peer.accept().feed(request) == b""
+        await wire.clock.sleep(1)
+        assert await answer_of(node.peer.accept(), request)
+
+    virtual_cluster(body)
+    assert warnings_of_size(caplog) == ["more than 1000 bytes of states wait to be merged"]
 
 
 def test_each_stream_message_gets_the_answer_of_the_reference():
