@@ -4,8 +4,11 @@ from typing import Final
 
 from amfast import __version__
 
-REFERENCE_VERSION: Final = "0.34.0"
-"""Shown where clients look for a version they know."""
+REFERENCE_VERSION: Final = "0.35.0"
+"""Shown where clients look for a version they know. It is the newest whose files and flags the node takes."""
+
+KNOWN_VERSIONS: Final = ("0.34.", "0.35.")
+"""Alertmanagers whose version begins with one of these have the API that ``amfast-tool`` expects."""
 
 USER_AGENT: Final = f"Alertmanager/{REFERENCE_VERSION}"
 """How a node names itself to receivers."""

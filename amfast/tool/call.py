@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from amfast.cli.declare import flag
 from amfast.model.errors import AmfastError
-from amfast.model.version import REFERENCE_VERSION
+from amfast.model.version import KNOWN_VERSIONS, REFERENCE_VERSION
 from amfast.tool.api import Api, Direct, Transport, WithoutCredentials
 from amfast.tool.formats import printable
 
@@ -118,7 +118,7 @@ class Call:
         """Warn if the node has another version than this tool knows."""
         info = status.get("versionInfo") if isinstance(status, dict) else None
         version = info.get("version") if isinstance(info, dict) else None
-        if version and str(version).split(".")[:2] != REFERENCE_VERSION.split(".")[:2]:
+        if version and not str(version).startswith(KNOWN_VERSIONS):
             self.warning(
                 f"{self.program} version ({REFERENCE_VERSION}) and alertmanager version ({version}) are different."
             )
