@@ -139,6 +139,8 @@ def test_gossip_over_tls_is_taken():
 
 
 OF_ALERTMANAGER = """
+api.connect.max-request-body-bytes api.connect.read-max-bytes api.connect.send-max-bytes api.connect.stream-concurrency
+api.connect.stream-idle-timeout api.connect.stream-lifetime api.connect.unary-concurrency api.connect.unary-timeout
 config.file storage.path data.retention data.maintenance-interval silences.max-silences
 silences.max-silence-size-bytes log.silences alerts.gc-interval alerts.per-alertname-limit
 dispatch.maintenance-interval dispatch.start-delay web.systemd-socket web.listen-address web.config.file
