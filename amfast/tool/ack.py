@@ -45,7 +45,7 @@ def run(options: Options, call: Call) -> None:
         "comment": options.comment,
         "atMost": _at_most(options.at_most),
     }
-    with explained(call):
+    with explained(options.matchers, call):
         made = call.api.post(path, wish)
     if call.common.output == "json":
         call.write(formats.json_line(made))
@@ -71,16 +71,22 @@ def path_for(matchers: Sequence[str], call: Call) -> str:
 
 
 @contextmanager
-def explained(call: Call) -> Iterator[None]:
-    """Say what to do if the node does not know acknowledgements."""
+def explained(matchers: Sequence[str], call: Call) -> Iterator[None]:
+    """Say what to do if the node does not know acknowledgements, or has no such alert."""
     try:
         yield
     except ApiError as error:
-        if error.status == _NOT_FOUND and "was not found" in str(error):
+        if error.status != _NOT_FOUND:
+            raise
+        if "was not found" in str(error):
             raise AmfastError(
                 f"this node has no acknowledgements: ask a newer amfast node, or use {call.program} silence add"
             ) from None
-        raise
+        from amfast.tool.uncovered import why_no_alert  # noqa: PLC0415 - slow to load
+
+        raise AmfastError(
+            "\n".join([str(error), *why_no_alert(call.words.matchers(matchers), call)])
+        ) from None
 
 
 def _lines(made: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON

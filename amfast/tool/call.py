@@ -53,13 +53,20 @@ class Call:
     """One call of the tool."""
 
     def __init__(
-        self, program: str, common: Common, write: Callable[[str], None], warn: Callable[[str], None]
+        self,
+        program: str,
+        common: Common,
+        write: Callable[[str], None],
+        write_exactly: Callable[[str], None],
+        warn: Callable[[str], None],
     ) -> None:
         self.program = program
         """The name under which the tool was called."""
         self.common = common
         self.write = write
         """Prints a text on standard output."""
+        self.write_exactly = write_exactly
+        """Prints a document, which a file or a pipe must get byte for byte."""
         self.warn = warn
         """Prints a text on standard error."""
 

@@ -32,9 +32,9 @@ def show(_options: ShowOptions, call: Call) -> None:
     with formats.expected():
         text = status["config"]["original"] + "\n"
         if call.common.output == "extended":
-            text += "".join(f"{name} {status['versionInfo'][name]}\n" for name in _BUILD)
-            text += f"uptime {status['uptime']}\n"
-        call.write(text)
+            text += "".join(f"{name} {call.shown(status['versionInfo'][name])}\n" for name in _BUILD)
+            text += f"uptime {call.shown(status['uptime'])}\n"
+        call.write_exactly(text)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

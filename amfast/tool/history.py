@@ -81,6 +81,10 @@ def run(options: Options, call: Call) -> None:
         call.write("The nodes that could be asked remember nothing of that kind.\n")
     elif count == options.limit:
         call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
+    if not count and options.matchers:
+        from amfast.tool.uncovered import why_no_alert  # noqa: PLC0415 - slow to load
+
+        call.warn(formats.lines(why_no_alert(call.words.matchers(options.matchers), call, needs_near=True)))
 
 
 def _export(found: Iterator[Any], call: Call) -> None:

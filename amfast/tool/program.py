@@ -7,12 +7,13 @@ import re
 import sys
 from collections.abc import Sequence
 from dataclasses import fields
+from functools import partial
 from typing import Final
 
 from amfast.cli import grammar
 from amfast.model.errors import AmfastError
 from amfast.tool import defaults
-from amfast.tool.call import Call, Common
+from amfast.tool.call import AMTOOL, Call, Common
 from amfast.tool.commands import program
 
 _INTERRUPTED: Final = 130
@@ -28,7 +29,8 @@ def run(name: str, argv: Sequence[str]) -> int:
         command, values = grammar.read(program(name), argv, defaults=defaults.read, warn=_warn)
         names = {one.name for one in fields(Common)}
         common = Common(**{name: value for name, value in values.items() if name in names})
-        call = Call(name, common, _print, _warn)
+        write_exactly = partial(_print, is_exact=True)
+        call = Call(name, common, write_exactly if name == AMTOOL else _print, write_exactly, _warn)
         if common.enable_feature:
             call.words  # noqa: B018 - unknown names are an error, whatever is asked
         return command.run(values, call) or 0 if command.run else 0
@@ -42,9 +44,14 @@ def run(name: str, argv: Sequence[str]) -> int:
         return _INTERRUPTED
 
 
-def _print(text: str) -> None:
-    # The texts of alerts must not control the terminal. Programs get every byte.
-    text = (_CONTROLS if sys.stdout.isatty() else _UNPAIRED).sub("�", text)
+def _escaped(text: str, characters: re.Pattern[str]) -> str:
+    """JSON and YAML read these escapes as the characters themselves, so a program loses nothing."""
+    return characters.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+
+
+def _print(text: str, *, is_exact: bool = False) -> None:
+    """Print a text. A pipe may end at a terminal too, so it gets control characters only with ``is_exact``."""
+    text = _escaped(text, _UNPAIRED if is_exact and not sys.stdout.isatty() else _CONTROLS)
     try:
         sys.stdout.buffer.write(text.encode("utf-8", "surrogateescape"))
         sys.stdout.flush()
@@ -55,4 +62,4 @@ def _print(text: str) -> None:
 
 
 def _warn(text: str) -> None:
-    print(_CONTROLS.sub("�", text), end="", file=sys.stderr)  # noqa: T201 - a command line's answer
+    print(_escaped(text, _CONTROLS), end="", file=sys.stderr)  # noqa: T201 - a command line's answer

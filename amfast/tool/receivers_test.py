@@ -225,15 +225,15 @@ def _result(attempt: _Attempt, outcome: _Outcome) -> str:
 
 def _plan(attempt: _Attempt, outcome: _Outcome) -> str:
     """The requests that are sent if each is accepted."""
-    lines, secrets = [f"# {attempt.name}"], attempt.secrets | outcome.secrets
+    lines, secrets = [formats.printable(f"# {attempt.name}")], attempt.secrets | outcome.secrets
     for method, url, body in outcome.requests:
-        lines.append(f"{method} {_address(url, secrets)}")
+        lines.append(formats.printable(f"{method} {_address(url, secrets)}"))
         if body:
-            lines.append(hidden(_readable(body), secrets))
+            lines.append(hidden(_readable(body), secrets).replace("\r\n", "\n"))
     if outcome.error:
-        lines.append(f"Nothing can be sent: {outcome.error}")
+        lines.append(formats.printable(f"Nothing can be sent: {outcome.error}"))
     if outcome.trouble:
-        lines.append(f"Not all of it works: {outcome.trouble}")
+        lines.append(formats.printable(f"Not all of it works: {outcome.trouble}"))
     return "\n".join([*lines, "", ""])
 
 

@@ -41,7 +41,7 @@ def render(options: RenderOptions, call: Call) -> None:
     """Print the rendered text. Raises AmfastError."""
     from amfast.tool import render  # noqa: PLC0415 - slow to load
 
-    call.write(
+    call.write_exactly(
         render.render(options.globs, options.text, options.data_file, is_html=options.markup == "html")
     )
 

@@ -14,6 +14,7 @@ from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig, OAuth2
 from amfast.daemon.loop_clock import LoopClock
 from amfast.model.errors import AmfastError
+from amfast.tool.formats import printable
 
 
 def fetch(config: OAuth2, timeout_s: float) -> str:
@@ -21,7 +22,7 @@ def fetch(config: OAuth2, timeout_s: float) -> str:
     try:
         return asyncio.run(_fetch(config, timeout_s))
     except HttpError as error:
-        raise AmfastError(str(error)) from None
+        raise AmfastError(printable(str(error))) from None
 
 
 async def _fetch(oauth2: OAuth2, timeout_s: float) -> str:

@@ -32,7 +32,7 @@ class Options:
 def run(options: Options, call: Call) -> None:
     """End the acknowledgements, and say whose they were. Raises AmfastError."""
     path = path_for(options.matchers, call) + "&" + urlencode({"by": options.author or author(call)})
-    with explained(call):
+    with explained(options.matchers, call):
         ended = call.api.delete(path)
     if call.common.output == "json":
         call.write(formats.json_line(ended))

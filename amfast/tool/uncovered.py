@@ -1,4 +1,4 @@
-"""Says why a new silence covers no alert, because a typing error in a matcher would otherwise go unnoticed."""
+"""Says why matchers find no alert, because a typing error in one of them would otherwise go unnoticed."""
 
 from __future__ import annotations
 
@@ -16,26 +16,34 @@ _NAMES_SHOWN: Final = 3
 
 
 def warn_if_uncovered(matchers: Sequence[Matcher], call: Call, *, begins_later: bool) -> None:
-    """Warn if no alert of the node fulfils the matchers.
+    """Warn if no alert of the node fulfils the matchers of a new silence.
 
     A silence that begins later is meant for alerts to come, so it gets a warning only if there are near names.
     """
-    # The silence is made already, so the command succeeds even if the alerts may not be read.
+    if reasons := why_no_alert(matchers, call, needs_near=begins_later):
+        warning = "Warning: the silence is made, but it covers none of the alerts that the node has now."
+        call.warn(formats.lines([warning, *reasons]))
+
+
+def why_no_alert(matchers: Sequence[Matcher], call: Call, *, needs_near: bool = False) -> list[str]:
+    """Indented lines that say why no alert of the node fulfils the matchers; none if one does.
+
+    With ``needs_near`` there are lines only if there are near names.
+    """
+    # The command has its result already, and keeps it even if the alerts may not be read.
     with suppress(AmfastError), formats.expected():
         alerts = [alert["labels"] for alert in call.api.get("/alerts", _filters(matchers))]
         if any(all(matcher.matches_labels(labels) for matcher in matchers) for labels in alerts):
-            return
+            return []
         alerts = [alert["labels"] for alert in call.api.get("/alerts")]
         unmet = [one for one in matchers if not any(map(one.matches_labels, alerts))]
         meant = {one: " or ".join(_near(one, alerts)) for one in unmet}
-        if begins_later and not any(meant.values()):
-            return
-        lines = ["Warning: the silence is made, but it covers none of the alerts that the node has now."]
-        for matcher, near in meant.items():
-            lines.append(f"  No alert has {matcher}." + (f" Did you mean {near}?" if near else ""))
-        if not unmet:
-            lines.append("  Each matcher fits some alert, but no alert fits all of them.")
-        call.warn(formats.lines(lines))
+        if any(meant.values()) or not needs_near:
+            return [
+                formats.printable(f"  No alert has {matcher}." + (f" Did you mean {near}?" if near else ""))
+                for matcher, near in meant.items()
+            ] or ["  Each matcher fits some alert, but no alert fits all of them."]
+    return []
 
 
 def _filters(matchers: Sequence[Matcher]) -> list[tuple[str, str]]:

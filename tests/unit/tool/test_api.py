@@ -110,7 +110,7 @@ def test_requests_are_printed_on_demand_without_the_password(run: Run) -> None:
     )
 
 
-@pytest.mark.parametrize(("is_terminal", "shown"), [(True, "a\ufffd[31mb\tc"), (False, "a\x1b[31mb\tc")])
+@pytest.mark.parametrize(("is_terminal", "shown"), [(True, "a\\u001b[31mb\tc"), (False, "a\x1b[31mb\tc")])
 def test_what_alerts_say_does_not_steer_a_terminal(
     run: Run, monkeypatch: pytest.MonkeyPatch, is_terminal: bool, shown: str
 ) -> None:

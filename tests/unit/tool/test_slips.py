@@ -213,3 +213,54 @@ def test_nobody_s_text_forges_a_line_or_drives_the_terminal(
     lines = "".join(run(*words)[1:]).split("\n")
     assert any("forged" in line for line in lines)
     assert [line for line in lines if line.startswith("forged") or not line.isprintable()] == []
+
+
+@pytest.mark.parametrize("is_terminal", [False, True])
+@pytest.mark.parametrize("words", [["alert"], ["silence"], ["cluster", "show"], ["config"]], ids=" ".join)
+def test_json_has_control_characters_as_escapes(
+    run: Run, says: dict[str, Any], words: list[str], is_terminal: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: is_terminal, raising=False)
+    says["alerts"][0]["annotations"]["summary"] = FORGED
+    says["silences"][0]["comment"] = says["status"]["cluster"]["name"] = FORGED
+    output = run(*words, "-o", "json")[1]
+    assert output.removesuffix("\n").isprintable()
+    assert json.dumps(FORGED) in json.dumps(json.loads(output))
+
+
+def test_a_script_that_calls_amtool_gets_the_json_of_amtool(
+    run: Run, says: dict[str, Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sys, "argv", ["amtool"])
+    says["silences"][0]["comment"] = "a\x9b\u202e"
+    assert '"a\x9b\u202e"' in run("silence", "-o", "json")[1]
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["check-config", "wrong.yml"],
+        ["check-config", "a forged\x1b.yml"],
+        ["test", "a forged\x1b.yml"],
+        ["receivers", "test", "--dry-run", "--annotation=summary=forged\x1b[2J\x9b\u202e"],
+        ["config", "-o", "extended"],
+    ],
+    ids=lambda words: words[0],
+)
+def test_no_control_character_of_a_file_or_a_server_gets_into_a_pipe(
+    run: Run, says: dict[str, Any], words: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    build = ("buildUser", "goVersion", "revision", "branch", "buildDate")
+    says["status"]["versionInfo"] |= dict.fromkeys(build, FORGED)
+    monkeypatch.chdir(tmp_path)
+    name = json.dumps(FORGED[:-1])
+    mail = "email_configs: [{to: a@x.example, from: b@x.example, smarthost: 'x.example:25'}]"
+    Path("alertmanager.yml").write_text(
+        f"route: {{receiver: {name}}}\nreceivers: [{{name: {name}, webhook_configs: [{{url: 'http://a/'}}]}},"
+        f"{{name: mail, {mail}}}]"
+    )
+    Path("wrong.yml").write_text(f"route: {{receiver: {name}, {name}: 1}}\nreceivers: [{{name: a}}]")
+    lines = "".join(run(*words)[1:]).split("\n")
+    assert any("forged" in line for line in lines)
+    assert [line for line in lines if line.startswith("forged") or not line.isprintable()] == []
+    assert [line for line in lines if line.endswith("\\u000d")] == [], "a mail's lines end in CR LF"
