@@ -200,6 +200,13 @@ class _Explainer:
             if alert is not None and past and past.ends_at_ns and past.ends_at_ns < alert.starts_at_ns:
                 past = None  # The history has missed a firing that was very short.
             firing_ns = ex.firing_of(alert and alert.starts_at_ns, ends_at_ns, past)
+            if (
+                alert is not None
+                and alert.starts_at_ns == ends_at_ns
+                and not past
+                and self._history.was_asked
+            ):
+                firing_ns = alert.starts_at_ns, alert.starts_at_ns  # It has arrived resolved.
             about = about._replace(is_over=True, past=past, firing_ns=firing_ns)
         groups = [await self._group(about, dispatcher, route) for route in routes if dispatcher]
         return ex.Explanation(

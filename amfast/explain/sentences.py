@@ -155,6 +155,8 @@ def _past(about: Explanation) -> Iterator[str]:
 def _why_not(about: Explanation, past: Past, group: Group, one: Integration) -> str:
     if error := past.errors.get((group.receiver, one.name)):
         return f"{one.name} failed ({error})"
+    if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
+        return "it was resolved already when it arrived"
     if past.mutes:
         return f"it was {_names(past.mutes[:_LABELS_SHOWN])}"
     if group.muted_then:

@@ -115,6 +115,13 @@ def test_that_needs_no_history(later_s: int) -> None:
         assert said(nodes) == ["Ended at 08:00:40Z.", f"Nobody was notified that it fired: {WAIT}."]
 
 
+@pytest.mark.parametrize("later_s", [0, 100])
+def test_an_alert_that_arrives_resolved_says_so(nodes: Nodes, later_s: int) -> None:
+    nodes.post(PAGE, ends_in_s=-20)
+    nodes.pass_s(later_s)
+    assert said(nodes)[-1] == "Nobody was notified that it fired: it was resolved already when it arrived."
+
+
 def test_the_notification_of_an_earlier_firing_does_not_count(nodes: Nodes) -> None:
     fire(nodes, PAGE, 60)
     nodes.pass_s(300)
