@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import posixpath
+import re
 from dataclasses import dataclass, replace
 from typing import Final, Self
 
@@ -30,13 +31,20 @@ DURATION_MAX_NS: Final = 35 * 24 * 3600 * NS
 LAST_DAY: Final = "2200-12-31"
 _STARTS_NS: Final = range(parse_rfc3339("2000-01-01T00:00:00Z").ns, parse_rfc3339("2200-01-01T00:00:00Z").ns)
 _TO_CHECK: Final = "receivers and integrations that the configuration must have"
+_LOOSE_TIME: Final = re.compile(r"^([\d-]{10})[T ]([\d:.]+) ?(?:Z|([+-]\d\d):?(\d\d))$")
+"""Libraries for YAML write a blank in place of the T, and ``date`` writes an offset without its colon."""
+
+
+def _as_rfc3339(found: re.Match[str]) -> str:
+    day, time, hours, minutes = found.groups()
+    return f"{day}T{time}" + (f"{hours}:{minutes}" if hours else "Z")
 
 
 class _Start(Text):
     is_text = False
 
     def read(self, place: Place) -> str:
-        text = super().read(place)
+        text = _LOOSE_TIME.sub(_as_rfc3339, super().read(place))
         try:
             if parse_rfc3339(text).ns not in _STARTS_NS:
                 place.refuse("must be between the years 2000 and 2200")

@@ -26,6 +26,7 @@ from amfast.configtest.verdict import Sent, problems
 from amfast.model.duration import parse_duration
 from amfast.model.timestamp import Time, format_ms
 from amfast.replay.node import longest_wait_ns
+from amfast.tool.__main__ import main
 from tests.e2e.api import matcher
 from tests.support.manual import ROOT
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
@@ -80,8 +81,13 @@ class Play:
             node.post_silence({"matchers": matchers, "createdBy": "test", "comment": "test", **times})
         steps = [(one.from_ns, False, one) for one in self.test.alerts]
         steps += [(one.to_ns, True, one) for one in self.test.alerts if one.to_ns]
+        steps += [(one.at_ns, False, one) for one in self.test.acknowledgements]
         for at_ns, ends, one in sorted(steps, key=lambda step: step[0]):
             self.reach(at_ns)
+            if isinstance(one, file.Acknowledgement):
+                words = [f"test={self.number}", *map(str, one.matchers)]
+                assert main([f"--alertmanager.url={node.url}", "ack", *words]) == 0
+                continue
             alert = {
                 "labels": {**dict(one.labels), "test": self.number},
                 "annotations": dict(one.annotations),
@@ -99,14 +105,18 @@ class Play:
         firing, resolved = (
             [one["labels"] for one in alerts if one["status"] == status] for status in ("firing", "resolved")
         )
-        message = f"{shown.get('title')}\n{shown.get('text')}"
+        message = f"{shown['title']}\n{shown['text']}" if shown else json.dumps(body)
         self.sent.append(Sent(self.now_ns, f"{receiver}/any[0]", firing, resolved, message))
         return 200
 
 
 @pytest.fixture
-def plays() -> list[Play]:
-    config, tests = file.read_tests(str(FOLDER / "routing.test.yml"))
+def plays(request: pytest.FixtureRequest) -> list[Play]:
+    """The tests of a file. Heartbeats, reminders and series are left out, as a node checks them only every 15 s."""
+    config, tests = file.read_tests(str(FOLDER / request.param))
+    if config.extra.expect:
+        tests = tuple(one for one in tests if not one.silences and "Watchdog" not in str(one.alerts))
+        config = replace(config, extra=replace(config.extra, expect=()))
     return [
         Play(number, one, one.duration_ns or one.last_ns + longest_wait_ns(config))
         for number, one in enumerate(tests)
@@ -135,12 +145,16 @@ def port(plays: list[Play]) -> Iterator[int]:
         thread.join()
 
 
+def shorter(duration: str) -> str:
+    return f"{round(parse_duration(duration) * SCALE / 1e6)}ms"
+
+
 def faster(port: int) -> str:
     """The example's configuration with shorter waits and this machine's addresses. Today is in its weekend."""
     config = yaml.safe_load((FOLDER / "alertmanager.yml").read_text())
     for route in (config["route"], *config["route"]["routes"]):
         for key in route.keys() & {"group_wait", "group_interval", "repeat_interval"}:
-            route[key] = f"{round(parse_duration(route[key]) * SCALE / 1e6)}ms"
+            route[key] = shorter(route[key])
     config["route"]["group_by"].append("test")
     config["inhibit_rules"][0]["equal"].append("test")
     config["time_intervals"][0]["time_intervals"] = [{"weekdays": WEEK}]
@@ -158,6 +172,7 @@ def faster(port: int) -> str:
     return yaml.safe_dump(config)
 
 
+@pytest.mark.parametrize("plays", ["routing.test.yml"], indirect=True)
 @pytest.mark.parametrize("kind", [OurAlertmanager, GoNode], ids=["amfast", "alertmanager"])
 def test_a_real_node_meets_the_expectations_of_the_examples(
     kind: type[ReferenceAlertmanager], plays: list[Play], port: int, tmp_path: Path
@@ -166,3 +181,18 @@ def test_a_real_node_meets_the_expectations_of_the_examples(
         found = list(threads.map(lambda play: play.run(node), plays))
     assert found == [[]] * len(plays)
     assert sum(len(play.sent) for play in plays) >= 10
+
+
+@pytest.mark.parametrize("plays", ["on-call.test.yml"], indirect=True)
+def test_a_real_node_meets_the_expectations_of_acknowledgements_fallbacks_and_min_age(
+    plays: list[Play], port: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # An acknowledgement has ten minutes to arrive before the lead is notified, which must do on a busy machine.
+    monkeypatch.setitem(globals(), "SCALE", max(SCALE, 0.5 / 60))
+    receivers = yaml.safe_load((FOLDER / "amfast.yml").read_text())["receivers"]
+    for one in receivers.values():
+        one.update({key: shorter(one[key]) for key in one.keys() & {"fallback_after", "min_age"}})
+    (tmp_path / "amfast.yml").write_text(yaml.safe_dump({"receivers": receivers}))
+    node = OurAlertmanager(tmp_path, faster(port), more=[f"--config.extra={tmp_path / 'amfast.yml'}"])
+    with closing(node), ThreadPoolExecutor(len(plays)) as threads:
+        assert list(threads.map(lambda play: play.run(node), plays)) == [[]] * 4

@@ -42,6 +42,14 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.Ca
     return run
 
 
+@pytest.mark.parametrize(
+    "start", ["2027-01-09 00:30:00+00:00", "2027-01-08T23:30:00-0100", "2027-01-09 00:30:00 Z"]
+)
+def test_a_start_may_be_written_as_yaml_libraries_and_date_write_it(run: Run, start: str) -> None:
+    info = "alerts: [{labels: {alertname: A, severity: info}}]"
+    assert run(f"start: {start}", info, "notified: []") == (0, "t.yml: 1 passed, 0 failed\n")
+
+
 def test_the_examples_pass_and_fit_the_schema(capsysbinary: pytest.CaptureFixture[bytes]) -> None:
     paths = sorted(EXAMPLES.glob("*.test.yml"))
     assert main(["test", *map(str, paths)]) == 0
