@@ -139,8 +139,6 @@ def test_gossip_over_tls_is_taken():
 
 
 OF_ALERTMANAGER = """
-api.connect.max-request-body-bytes api.connect.read-max-bytes api.connect.send-max-bytes api.connect.stream-concurrency
-api.connect.stream-idle-timeout api.connect.stream-lifetime api.connect.unary-concurrency api.connect.unary-timeout
 config.file storage.path data.retention data.maintenance-interval silences.max-silences
 silences.max-silence-size-bytes log.silences alerts.gc-interval alerts.per-alertname-limit
 dispatch.maintenance-interval dispatch.start-delay web.systemd-socket web.listen-address web.config.file
@@ -151,8 +149,10 @@ cluster.probe-interval cluster.settle-timeout cluster.reconnect-interval cluster
 cluster.tls-config cluster.allow-insecure-public-advertise-address-discovery cluster.label enable-feature
 log.level log.format
 web.cors.origin auto-gomemlimit auto-gomemlimit.refresh-interval
+api.connect.max-request-body-bytes api.connect.read-max-bytes api.connect.send-max-bytes api.connect.stream-concurrency
+api.connect.stream-idle-timeout api.connect.stream-lifetime api.connect.unary-concurrency api.connect.unary-timeout
 """
-"""The flags in the help of Alertmanager 0.34.0, and in the last line those that later versions add."""
+"""The flags in the help of Alertmanager 0.34.0, and in the last three lines those that later versions add."""
 
 
 def test_the_help_marks_each_flag_with_which_alertmanager_would_not_start():
