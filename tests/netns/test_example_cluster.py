@@ -13,6 +13,7 @@ import pytest
 
 from tests.e2e.api import Api
 from tests.e2e.polling import eventually
+from tests.e2e.programs import real_program
 
 if TYPE_CHECKING:
     from tests.e2e.programs import Programs
@@ -25,6 +26,7 @@ EXAMPLE = Path(__file__).parents[2] / "examples" / "cluster"
 def test_an_alert_that_is_posted_to_one_node_is_on_all_three_and_the_user_reads_so(
     programs: Programs,
 ) -> None:
+    real_program("curl", "curl")  # The printed commands call it.
     copy = shutil.copytree(EXAMPLE, programs.folder / "examples" / "cluster")  # It keeps its data beside it.
     example = programs.start("example", [sys.executable, str(copy / "run.py")])
     try:
