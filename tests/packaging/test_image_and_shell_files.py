@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import runpy
 import signal
 import subprocess
 import sys
@@ -9,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from amfast.cli import flags as declared
 from tests.e2e.conftest import programs
 from tests.e2e.polling import eventually
 from tests.e2e.ports import free_port
@@ -44,6 +46,16 @@ def test_the_health_check_finds_a_node_below_a_path(programs: Programs, tmp_path
     if web == "open":
         node.signal(signal.SIGSTOP)
         assert not is_healthy()
+
+
+def test_the_debian_package_changes_the_defaults_of_both_paths_and_no_other(tmp_path: Path) -> None:
+    change = ["sed", "-f", PACKAGING / "debian" / "paths.sed", declared.__file__]
+    (tmp_path / "flags.py").write_bytes(subprocess.check_output(change))
+    theirs = runpy.run_path(str(tmp_path / "flags.py"))["FLAGS"]
+    assert {one.name: one.default for name, one in theirs.items() if one != declared.FLAGS[name]} == {
+        "config.file": "/etc/prometheus/alertmanager.yml",
+        "storage.path": "/var/lib/prometheus/alertmanager/",
+    }
 
 
 @pytest.fixture(scope="module")
