@@ -47,9 +47,11 @@ extensions = [
 
 JOBS = os.cpu_count() or 1
 
-setup(
-    ext_modules=cythonize(
-        extensions, compiler_directives=DIRECTIVES, nthreads=JOBS, cache="CYTHON_CACHE_DIR" in os.environ
-    ),
-    options={"build_ext": {"parallel": JOBS}},
-)
+# From Python 3.14 on, the processes that Cython starts import this file.
+if __name__ == "__main__":
+    setup(
+        ext_modules=cythonize(
+            extensions, compiler_directives=DIRECTIVES, nthreads=JOBS, cache="CYTHON_CACHE_DIR" in os.environ
+        ),
+        options={"build_ext": {"parallel": JOBS}},
+    )

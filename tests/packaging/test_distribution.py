@@ -161,3 +161,10 @@ def lend_dependencies(home: Path) -> None:
     """Let the environment at ``home`` find what is installed here, behind what it has itself."""
     (site_packages,) = home.glob("lib/python*/site-packages")
     (site_packages / "lent.pth").write_text(sysconfig.get_path("purelib") + "\n")
+
+
+def test_a_process_that_imports_the_build_script_builds_nothing(monkeypatch):
+    """From Python 3.14 on, each process that Cython starts imports it, and must not start processes itself."""
+    monkeypatch.setenv("AMFAST_BUILD", "none")
+    imported = "import runpy; runpy.run_path('setup.py', run_name='__mp_main__')"
+    subprocess.run([sys.executable, "-c", imported], cwd=ROOT, check=True, capture_output=True)
