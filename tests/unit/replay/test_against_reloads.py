@@ -28,12 +28,17 @@ from amfast.replay.sources import of_node
 from amfast.sim.contract.loop import START_NS
 from tests.support.nodes import Nodes
 
-SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6 107").split()]
+SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6 107 563").split()]
 RECEIVERS = ("page", "chat", "lead")
 MATCHERS = ("team=db", "team=web", "severity=critical", "severity=warning", "alertname=Disk")
 RELOAD_S = 13 * 60 + 56
-APART_S = 1.0
-"""A real notification comes within this time of the replayed one."""
+PEER_TIMEOUT_S = 0.8
+"""The flush of the third node ends before the next step of a story, which is 2 s away.
+
+An alert that arrives during a peer wait keeps its group alive on that node alone, which no replay of one node knows.
+"""
+APART_S = 0.5
+"""A real notification comes within this time of the replayed one, so one that a second node sends is a fault."""
 
 Files = dict[str, Any]
 """The content of both configuration files, as ``first`` and ``extra``."""
@@ -153,7 +158,7 @@ def lived(
     draw = Random(f"story {seed}")
     folder.mkdir()
     first, extra = json.dumps(old["first"]), json.dumps(old["extra"])
-    cluster = Nodes(first, draw.choice((1, 2, 3)), " ".join(RECEIVERS), extra, peer_timeout_s=2.0)
+    cluster = Nodes(first, draw.choice((1, 2, 3)), " ".join(RECEIVERS), extra, peer_timeout_s=PEER_TIMEOUT_S)
     with cluster.with_histories(folder) as nodes:
         for at_s, step in sorted(story(draw, nodes), key=lambda one: one[0]):
             nodes.until(at_s)
