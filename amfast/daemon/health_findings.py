@@ -54,7 +54,7 @@ def _lost(peer: AbsentPeer, now_ns: int) -> Finding:
     time = peer.since(now_ns)
     if not peer.name:
         return Finding("lost", (), f"the peer {peer.address} cannot be joined since {time}")
-    what = f"left at {time} and has not come back" if peer.has_left else f"is lost since {time}"
+    what = f"left at {time} and has not come back" if peer.has_left else f"has been lost since {time}"
     return Finding("lost", (peer.name,), f"{peer.name} ({peer.address}) {what}")
 
 

@@ -50,7 +50,7 @@ class ClusterHistory:
                 unasked.append(reply)
                 continue
             try:
-                counts[node] = counts_in(question.steps, reply)
+                counts[node] = counts_in(question, reply)
             except NONSENSE:
                 unasked.append(Unasked(node, NOT_UNDERSTOOD))
         more = {"cluster": coverage(self._name, counts, unasked)} if self._name else {}

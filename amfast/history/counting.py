@@ -46,13 +46,15 @@ class Counts(NamedTuple):
     since_ns: int
     series: dict[str, list[int]]
     noisiest: list[Noise]
+    groups: list[list[int]]
+    """Each group of the question has here how many of its alerts began to fire in each step."""
 
 
 def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
     """Count in this node's database. Raises TooMuch, and what the reader raises."""
     wanted = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
     since_ns = max(question.since_ns, keep_from_ns, _first_ns(reader))
-    tally, work = _Tally(question, _names(reader)), 0
+    tally, work = _Tally(question, _names(reader), _members(reader, question.groups)), 0
     for row in reader.between(since_ns, question.until_ns):
         if work > WORK_MAX:
             since_ns = row.until_ns + 1
@@ -61,7 +63,7 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
             work += 1 + len(entry.alerts) // _ALERTS_A_WORK
             if entry.kind in _SERIES and since_ns <= entry.at_ns < question.until_ns:
                 tally.add(entry, wanted)
-    return Counts(since_ns, tally.series, tally.noisiest())
+    return Counts(since_ns, tally.series, tally.noisiest(), tally.groups)
 
 
 def _first_ns(reader: Reader) -> int:
@@ -84,10 +86,27 @@ def _names(reader: Reader) -> dict[int, str]:
     return found
 
 
+def _members(reader: Reader, groups: Sequence[str]) -> dict[int, frozenset[int]]:
+    """Return for each alert that was in some of the groups their places in the sequence."""
+    places = {its_id.encode(): place for place, its_id in enumerate(groups)}
+    found: dict[int, frozenset[int]] = {}
+    by_tags: dict[bytes, frozenset[int]] = {}
+    for row in reader.alerts_rows() if groups else ():
+        for alert, line in row.alerts():
+            if (its := by_tags.get(tags := line.partition(b"\t")[2])) is None:
+                ids = (tag.partition(b" ")[0] for tag in tags.split(b"\t"))
+                its = by_tags[tags] = frozenset(places[one] for one in ids if one in places)
+            if its:
+                found[alert] = its | found[alert] if alert in found else its
+    return found
+
+
 class _Tally:
-    def __init__(self, question: Counting, names: dict[int, str]) -> None:
+    def __init__(self, question: Counting, names: dict[int, str], members: dict[int, frozenset[int]]) -> None:
         self._question = question
         self._names = names
+        self._members = members
+        self.groups = [[0] * question.steps for _ in question.groups]
         self.series = {name: [0] * question.steps for name in SERIES}
         self._fired: Counter[int] = Counter()
         self._notifications: Counter[str | None] = Counter()
@@ -101,6 +120,9 @@ class _Tally:
         self.series[_SERIES[entry.kind]][step] += 1 if is_notification else max(len(alerts), 1)
         if entry.kind == "fired":
             self._fired.update(filter(self._names.__contains__, alerts))
+            for places, fired in Counter(filter(None, map(self._members.get, alerts))).items():
+                for place in places:
+                    self.groups[place][step] += fired
         elif entry.kind == "notified":
             self._notifications.update(set(map(self._names.get, alerts)))
 
@@ -117,13 +139,15 @@ def _worst(noises: Iterable[Noise]) -> list[Noise]:
     return sorted(noises, key=lambda one: (-one.fired, -one.notifications, one.alertname))[:NOISIEST]
 
 
-def counts_in(steps: int, reply: bytes) -> Counts:
+def counts_in(question: Counting, reply: bytes) -> Counts:
     """Read what a node has counted. Raises one of ``NONSENSE`` if it has another shape."""
-    since_ns, series, noisiest = json.loads(reply)
+    since_ns, series, noisiest, groups = json.loads(reply)
+    steps = range(question.steps)
     return Counts(
         min(max(int(since_ns), 0), LAST_NS),
-        {name: [int(series[name][step]) for step in range(steps)] for name in SERIES},
+        {name: [int(series[name][step]) for step in steps] for name in SERIES},
         [Noise(str(name), *map(int, numbers)) for name, *numbers in noisiest[:NOISIEST]],
+        [[int(groups[place][step]) for step in steps] for place in range(len(question.groups))],
     )
 
 
@@ -144,4 +168,8 @@ def merged(question: Counting, counts: Sequence[Counts]) -> dict[str, object]:
             for name in SERIES
         },
         "noisiest": [one._asdict() for one in _worst(noises.values())],
+        "groups": {
+            its_id: list(map(max, zip(*(its.groups[place] for its in counts), strict=True)))
+            for place, its_id in enumerate(question.groups)
+        },
     }

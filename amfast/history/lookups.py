@@ -14,7 +14,7 @@ from typing import Any, Final, NamedTuple
 
 from amfast.history.chosen_alerts import labels_in
 from amfast.history.counting import count
-from amfast.history.query import LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
+from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
 from amfast.history.reading import Reader
 from amfast.history.selection import Selected, Selection, members_of, position_of
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
@@ -77,10 +77,10 @@ def lookup_in(request: bytes) -> Lookup:
             raise ValueError("each alert has one time")
         return wanted
     if name == "Counting":
-        since_ns, until_ns, steps = _numbers(fields[1:])
-        if not 0 < steps <= STEPS_MAX:
-            raise ValueError("the number of steps is out of range")
-        return Counting(matchers_from(fields[0]), since_ns, until_ns, steps)
+        since_ns, until_ns, steps = _numbers(fields[1:4])
+        if not 0 < steps <= STEPS_MAX or len(fields[4]) > GROUPS_MAX:
+            raise ValueError("the number of steps or groups is out of range")
+        return Counting(matchers_from(fields[0]), since_ns, until_ns, steps, _texts(fields[4]))
     if name != "Select":
         raise ValueError("there is no such look-up")
     node, is_compared, specs, (receiver, group_id, kinds), numbers, before = fields

@@ -25,6 +25,7 @@ KINDS: Final = (
 SHOWN: Final = 10
 """An entry shows this many alerts unless the query asks for more."""
 STEPS_MAX: Final = 500
+GROUPS_MAX: Final = 250
 LAST_NS: Final = (1 << 63) - 1
 """The database has no later time than this."""
 
@@ -67,6 +68,8 @@ class Counting(NamedTuple):
     since_ns: int
     until_ns: int
     steps: int
+    groups: Sequence[str] = ()
+    """The alerts that fired are also counted for each of the groups with these ids."""
 
 
 class TooMuch(Exception):  # noqa: N818 - it stands for a response

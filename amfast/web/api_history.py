@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Final
 
 from amfast.history.query import (
+    GROUPS_MAX,
     KINDS,
     LAST_NS,
     OF_NODES,
@@ -71,14 +72,15 @@ class HistoryApi:
             matchers = parse_filter(params.many("filter"), self._mode, OF_FILTER)
             until_ns = _time(params, "until", now_ns, now_ns)
             since_ns = _time(params, "since", now_ns, max(until_ns - _DAY_NS, 0))
-            question = Counting(
-                matchers, since_ns, until_ns, read_limit(params, STEPS, STEPS_MAX, name="steps")
-            )
+            steps = read_limit(params, STEPS, STEPS_MAX, name="steps")
         except BadParameter as error:
             return json_response(400, str(error))
         if since_ns >= until_ns:
             return json_response(400, "since must be before until")
-        return self._answer(self._history, question)
+        groups = list(dict.fromkeys(params.many("group")))
+        if len(groups) > GROUPS_MAX:
+            return json_response(400, f"group may be given up to {GROUPS_MAX} times")
+        return self._answer(self._history, Counting(matchers, since_ns, until_ns, steps, groups))
 
     async def _answer(self, history: HistoryReader, question: HistoryQuery | Counting) -> Response:
         try:

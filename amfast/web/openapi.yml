@@ -298,6 +298,10 @@ paths:
         in: query
         description: The number of steps.
         schema: {type: integer, minimum: 1, maximum: 500, default: 24}
+      - name: group
+        in: query
+        description: The `id` of each group whose alerts are also counted alone.
+        schema: {type: array, items: {type: string}, maxItems: 250}
       responses:
         '200':
           description: The numbers of the whole cluster.
@@ -717,7 +721,7 @@ components:
         cluster: &coverage {$ref: '#/components/schemas/Coverage'}
     HistoryCounts:
       type: object
-      required: [since, until, knownSince, fired, notified, failed, muted, noisiest]
+      required: [since, until, knownSince, fired, notified, failed, muted, noisiest, groups]
       properties:
         since: *time
         until: *time
@@ -732,6 +736,7 @@ components:
             type: object
             required: [alertname, fired, alerts, notifications]
             properties: {alertname: *string, fired: *integer, alerts: *integer, notifications: *integer}
+        groups: {type: object, additionalProperties: *steps, description: The numbers of `fired` by the id of a group.}
         cluster: *coverage
     HistoryEntry:
       type: object

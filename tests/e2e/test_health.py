@@ -49,7 +49,7 @@ def test_the_exit_status_says_whether_all_is_well(programs: Programs, capsysbina
     assert (answer["status"], len(answer["peers"])) == ("ready", 3)
 
     second.kill()
-    eventually(lambda: "is lost since" in cluster(capsysbinary, first)[1], "the killed node is lost")
+    eventually(lambda: "has been lost since" in cluster(capsysbinary, first)[1], "the killed node is lost")
     status, text = cluster(capsysbinary, first, "-o", "extended")
     assert status == 2
     assert [second.gossip_address, "b", "lost", "-", "-", "-"] in map(str.split, text.splitlines())

@@ -106,7 +106,7 @@ SAYS = {
             for position in (0, 1)
         ],
         "problems": [
-            {"text": "am3 (10.0.0.3:9094) is lost since 2026-03-14T03:03:35.377Z"},
+            {"text": "am3 (10.0.0.3:9094) has been lost since 2026-03-14T03:03:35.377Z"},
             {"text": "am2 failed to reload and runs an earlier configuration; its log says why"},
         ],
         "unknown": [],

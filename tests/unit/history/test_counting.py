@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from amfast.history import counting, rows
+from amfast.history.query import Counting
 from amfast.model.members import NONSENSE
 from tests.support.nodes import Nodes
 
@@ -48,6 +49,18 @@ def test_every_node_counts_each_event_once_and_names_the_noisiest_alerts(nodes: 
     assert [sum(found[name]) for name in counting.SERIES] == [1, 1, 0, 0]
 
 
+def test_each_group_that_is_asked_for_has_its_own_numbers_at_every_node(nodes: Nodes) -> None:
+    nodes.post(*({"alertname": "Down", "instance": name} for name in "bc"), ends_in_s=3600)
+    flap(nodes, 2)
+    nodes.post(FLAPPING)
+    nodes.pass_s(20)
+    flapping, down = (group["id"] for group in nodes.get("alerts/groups/summary")["groups"])
+    asked = f"history/counts?since=700s&steps=2&group={down}&group={flapping}&group={down}&group=none"
+    for node in range(3):
+        assert nodes.get(asked, node)["groups"] == {down: [2, 0], flapping: [1, 2], "none": [0, 0]}
+    assert nodes.get(f"{asked}&filter=instance=b")["groups"][down] == [1, 0]
+
+
 def test_the_failures_of_all_nodes_add_up_and_a_dead_node_is_named(nodes: Nodes) -> None:
     nodes.receivers["page"].mode = "fails"
     nodes.post(FLAPPING)
@@ -70,7 +83,16 @@ def test_a_node_that_stops_counting_says_how_far_back_it_has_come(
     assert part["knownSince"] > whole["knownSince"]
 
 
-@pytest.mark.parametrize("reply", [b"", b"[0,{},[]]", b'[0,{"fired":[]},[]]', b"[1e999,0,0]"])
+@pytest.mark.parametrize(
+    "reply",
+    [
+        b"",
+        b"[0,{},[],[]]",
+        b'[0,{"fired":[]},[],[]]',
+        b"[1e999,0,0,0]",
+        b'[0,{"fired":[0],"notified":[0],"failed":[0],"muted":[0]},[],[]]',
+    ],
+)
 def test_a_malformed_reply_is_nonsense(reply: bytes) -> None:
     with pytest.raises(NONSENSE):
-        counting.counts_in(1, reply)
+        counting.counts_in(Counting((), 0, 1, 1, ["a"]), reply)
