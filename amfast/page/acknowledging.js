@@ -61,7 +61,8 @@ export async function acknowledge(group, wanted) {
  * @param {Wanted} wanted
  */
 export async function takeBack(group, wanted) {
-  await api.unacknowledge(group.id, wanted);
+  // Nobody is asked for a name here, as nothing may stand in the way of being notified again.
+  await api.unacknowledge(group.id, wanted, recall(AUTHOR));
   notice("The acknowledgement is taken back. The alerts notify again.");
   return true;
 }

@@ -84,9 +84,10 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {boolean} [fromLog]
  * @property {string} [member] that was lost or has joined
  * @property {boolean} [changed]
- * @property {string} [user] who was signed in and changed a silence
- * @property {{ id: string, state: string, createdBy: string, endsAt: string, matchers: string[] }} [silence]
- * @property {{ silence?: string, createdBy?: string, comment?: string, labels?: Texts, timeIntervals?: string[] }} [by]
+ * @property {string} [user] who changed a silence
+ * @property {boolean} [automatic] whether the node changed the silence by itself
+ * @property {{ id: string, state: string, createdBy: string, endsAt: string, matchers: string[], acknowledgedAt?: string }} [silence]
+ * @property {{ silence?: string, createdBy?: string, comment?: string, acknowledgedAt?: string, labels?: Texts, timeIntervals?: string[] }} [by]
  */
 /**
  * @typedef {object} Wanted
@@ -392,9 +393,10 @@ export function acknowledge(id, { matchers, words }, createdBy) {
 /**
  * @param {string} id of a group
  * @param {Wanted} wanted of its alerts
+ * @param {string} by the name of who does it, which may be empty
  */
-export function unacknowledge(id, { matchers, words }) {
-  return ask(`acknowledgements?${query({ matchers, words }, { id })}`, { method: "DELETE" });
+export function unacknowledge(id, { matchers, words }, by) {
+  return ask(`acknowledgements?${query({ matchers, words }, { id, by })}`, { method: "DELETE" });
 }
 
 /** @returns {Promise<any>} */
@@ -473,13 +475,13 @@ export function history(more, wanted = {}) {
 /** @typedef {{ alertname: string, fired: number, alerts: number, notifications: number }} Noise */
 /**
  * @typedef {Record<"fired" | "notified" | "failed" | "muted", number[]>
- *   & { since: string, until: string, knownSince: string, noisiest: Noise[], cluster?: Coverage }} HistoryCounts
+ *   & { since: string, until: string, knownSince: string, noisiest: Noise[], groups: Record<string, number[]>, cluster?: Coverage }} HistoryCounts
  */
 
 /**
  * How much has happened in each step of a time, and which alerts have fired most often.
  *
- * @param {{ since: string, until: string, steps: number }} time
+ * @param {{ since: string, until?: string, steps: number, group?: string[] }} time and the groups to count alone
  * @param {Wanted} wanted
  * @returns {Promise<HistoryCounts>}
  */

@@ -4,7 +4,7 @@
 
 import { h } from "./dom.js";
 import { sumOf } from "./labels.js";
-import { lastDay } from "./last_day.js";
+import { knownSinceMs, lastDay } from "./last_day.js";
 import { notificationSections } from "./notifications.js";
 
 /** Counting the day of a large group takes the history a while, so it is asked at most this often. */
@@ -19,6 +19,7 @@ const [LARGE, LARGE_MS] = [100, 10_000];
 export function aside(place, id) {
   const sections = notificationSections(id);
   const day = h("section", { class: "day" });
+  const known = knownSinceMs();
   let askedMs = 0;
   place.append(sections.reasons, day, sections.history);
   return (/** @type {import("./api.js").OpenGroup | undefined} */ group) => {
@@ -26,7 +27,7 @@ export function aside(place, id) {
     if (!group || sumOf(group.alerts) < LARGE || Date.now() - askedMs >= LARGE_MS) {
       const began = Date.now();
       askedMs = began;
-      lastDay(id, group)
+      lastDay(id, known, group)
         .catch(() => []) // The section of the history says what has failed.
         .then((content) => began === askedMs && day.replaceChildren(...content));
     }

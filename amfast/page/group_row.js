@@ -6,7 +6,7 @@ import { alertsAddress, groupAddress, groupSilenceAddress, STATES } from "./addr
 import { h } from "./dom.js";
 import { alertCount, breakable, label, MEANINGS, nameOf, PLACES, sumOf, summaryOf, withCommas } from "./labels.js";
 import { badge, kindOf } from "./severity.js";
-import { formatTime, short } from "./times.js";
+import { ago, formatTime } from "./times.js";
 
 /** @typedef {import("./address.js").Address} Address */
 /** @typedef {import("./api.js").Group} Group */
@@ -14,8 +14,11 @@ import { formatTime, short } from "./times.js";
 /** @typedef {{ receiver: string, minAge: string, at: string | null }} Escalation */
 /** @typedef {ReturnType<typeof rowsOf>[number]} Row */
 
-/** A row names as many hosts as fit into about this many characters. */
+/** About this many characters of hosts fit beside the other labels. More get their own line, if there is room. */
 const ROOM = 20;
+/** The hosts on a card of a column take at most about this many characters. */
+const ROOM_ON_CARD = 80;
+const PHONE = matchMedia("(max-width: 40rem)");
 
 /**
  * What the row of each group shows besides the group itself: the duration, so that the row is made again when a minute
@@ -49,9 +52,10 @@ export function rowsOf(groups, address = {}, wanted = address) {
       address,
       // A matcher for a label of the group itself selects all of its alerts.
       wanted: { matchers: wanted.matchers?.filter(({ name }) => !(name in group.labels)), words: wanted.words },
-      since: short(Date.now() - Date.parse(group.startsAt)),
+      since: ago(Date.now() - Date.parse(group.startsAt)),
       receiver: listed.some((one) => one.receiver.name !== group.receiver.name) ? group.receiver.name : "",
       escalation: escalationOf(same),
+      hasRoom: !PHONE.matches && !address.wall,
     };
   });
 }
@@ -79,7 +83,7 @@ function escalationOf(groups) {
 }
 
 /** @param {Row} facts */
-export function row({ group, address, wanted, since, receiver, escalation }) {
+export function row({ group, address, wanted, since, receiver, escalation, hasRoom }) {
   const summary = summaryOf({ ...group.oldest.annotations, ...group.commonAnnotations });
   const { active, acknowledged } = group.alerts;
   const mood = active > 0 ? "" : acknowledged ? " taken" : " quiet";
@@ -93,7 +97,8 @@ export function row({ group, address, wanted, since, receiver, escalation }) {
       badge(group.severity),
       h("a", { class: "open", href }, h("strong", {}, breakable(nameOf(group.commonLabels, group.oldest.labels)))),
       h("span", { class: "summary" }, summary),
-      where(group, !summary, address, receiver),
+      where(group, !summary, address, receiver, hasRoom),
+      hasRoom && h("a", { class: "hours", href, tabindex: -1, "aria-hidden": "true", "data-group": group.id }),
       h("span", { class: "count" }, counts(group)),
       h("time", { datetime: group.startsAt }, since),
       active > 0 && acknowledgeButton(group, wanted, "Acknowledge"),
@@ -109,8 +114,9 @@ export function row({ group, address, wanted, since, receiver, escalation }) {
  * @param {boolean} isAll whether to show all common labels, because no summary says what is wrong
  * @param {Partial<Address>} address
  * @param {string} receiver
+ * @param {boolean} hasRoom for a line of hosts
  */
-function where({ labels, commonLabels, varying, alerts }, isAll, address, receiver) {
+function where({ labels, commonLabels, varying, alerts }, isAll, address, receiver, hasRoom) {
   /** @type {import("./labels.js").Filtered} */
   const filtered = (matcher) => alertsAddress({ ...address, matchers: [...(address.matchers ?? []), matcher] });
   const place = PLACES.find((name) => name in commonLabels);
@@ -118,15 +124,20 @@ function where({ labels, commonLabels, varying, alerts }, isAll, address, receiv
     (name) => (isAll || name in labels || name === place) && !["alertname", "severity", address.by].includes(name),
   );
   const room = sumOf(alerts) <= 3 ? 2 * ROOM : ROOM; // To name all of them is worth a longer row.
-  const values =
-    varying?.values.filter((_, at, all) => at === 0 || all.slice(0, at + 1).join("     ").length <= room) ?? [];
-  return h(
-    "span",
-    { class: varying && sumOf(alerts) > values.length ? "labels partial" : "labels" },
+  const { name = "", values = [] } = varying ?? {};
+  const within = (/** @type {number} */ length) =>
+    values.filter((_, at) => at === 0 || values.slice(0, at + 1).join("     ").length <= length);
+  const isApart = hasRoom && within(room).length < values.length;
+  const named = within(isApart ? (address.by ? ROOM_ON_CARD : Infinity) : room);
+  const hosts = named.map((value, at) => label(name, value, filtered, at === 0));
+  const kind = varying && sumOf(alerts) > hosts.length ? "labels partial" : "labels";
+  const common = [
     receiver && h("span", { class: "receiver" }, `receiver ${receiver}`),
-    names.map((name) => label(name, commonLabels[name], filtered)),
-    varying && values.map((value, at) => label(varying.name, value, filtered, at === 0)),
-  );
+    ...names.map((one) => label(one, commonLabels[one], filtered)),
+  ].filter(Boolean);
+  return isApart
+    ? [h("span", { class: "labels" }, common), h("span", { class: `${kind} hosts` }, hosts)]
+    : h("span", { class: kind }, common, hosts);
 }
 
 /** @param {Group} group */

@@ -5,7 +5,7 @@
 import { growing, h, show } from "./dom.js";
 import { label, PLACES, summaryOf } from "./labels.js";
 import { badge, KIND_ORDER, kindOf } from "./severity.js";
-import { short } from "./times.js";
+import { ago } from "./times.js";
 
 /** @typedef {import("./api.js").Alert} Alert */
 /** @typedef {import("./labels.js").Filtered} Filtered */
@@ -144,7 +144,7 @@ function columnsOf(alerts, common, stateOf) {
     columns.push({ key: "@state", title: "State", text: stateOf });
   }
   const age = (/** @type {Alert} */ { startsAt }) => Math.max(Date.now() - Date.parse(startsAt), 0);
-  columns.push({ key: "@age", title: "Age", text: (alert) => short(age(alert)), order: (alert) => String(age(alert)) });
+  columns.push({ key: "@age", title: "Age", text: (alert) => ago(age(alert)), order: (alert) => String(age(alert)) });
   return columns;
 }
 

@@ -12,13 +12,20 @@ const HOUR_MS = 3_600_000;
 const ENTRIES = 1000;
 const [WIDTH, HEIGHT] = [10, 36];
 
+/** Gives the time from which the history is complete, or 0 if it has the whole day or cannot say. */
+export async function knownSinceMs() {
+  const counts = await api.historyCounts({ since: `${HOURS}h`, steps: 1 }, {}).catch(() => undefined);
+  return counts && counts.knownSince > counts.since ? Date.parse(counts.knownSince) : 0;
+}
+
 /**
  * The content of the section; nothing if the history has no entry of the group in that time.
  *
  * @param {string} id
+ * @param {Promise<number>} known what knownSinceMs gives
  * @param {import("./api.js").Group} [group] unless it has ended
  */
-export async function lastDay(id, group) {
+export async function lastDay(id, known, group) {
   const asked = { group: id, event: ["fired", "ended"], since: `${HOURS}h`, limit: ENTRIES, alerts: 1 };
   const { entries, next, cluster } = await api.history(asked);
   const hours = Array(HOURS).fill(0);
@@ -43,11 +50,17 @@ export async function lastDay(id, group) {
       ? `Fired ${least}${often} in the last day, with ${alertCount(began)}.`
       : `${least ? "At least " : ""}${alertCount(began)} joined in the last day.`;
   const axis = h("p", { class: "axis" }, h("span", {}, "24h ago"), h("span", {}, "now"));
-  return [h("h2", {}, "The last day"), h("p", {}, text), bars(hours), axis];
+  const knownMs = await known;
+  const gap =
+    knownMs > Date.now() - HOURS * HOUR_MS && ` The history is incomplete before ${formatTime(new Date(knownMs))}.`;
+  return [h("h2", {}, "The last day"), h("p", {}, text, gap), bars(hours, knownMs), axis];
 }
 
-/** @param {number[]} hours how many alerts began to fire in each, the latest last */
-function bars(hours) {
+/**
+ * @param {number[]} hours how many alerts began to fire in each, the latest last
+ * @param {number} knownMs hours before this time are not drawn as quiet ones
+ */
+function bars(hours, knownMs) {
   const most = Math.max(...hours);
   return draw(
     "svg",
@@ -58,8 +71,9 @@ function bars(hours) {
       "aria-label": "Alerts that began to fire in each hour",
     },
     hours.map((count, at) => {
-      const height = count > 0 ? Math.max((HEIGHT * count) / most, 5) : 1.5;
-      const from = formatTime(new Date(Date.now() - (HOURS - at) * HOUR_MS));
+      const fromMs = Date.now() - (HOURS - at) * HOUR_MS;
+      const height = count > 0 ? Math.max((HEIGHT * count) / most, 5) : fromMs < knownMs ? 0 : 1.5;
+      const from = formatTime(new Date(fromMs));
       const box = { x: at * WIDTH, y: HEIGHT - height, width: WIDTH - 1.5, height, class: count > 0 && "fired" };
       return draw("rect", box, count > 0 && draw("title", {}, `${alertCount(count)} in the hour from ${from}`));
     }),

@@ -249,9 +249,9 @@ export function words(entry) {
       ];
     case "silenced":
       return [
-        `${alerts} silenced by `,
+        `${alerts} ${by.acknowledgedAt ? "acknowledged" : "silenced"} by `,
         h("a", { href: `#/silences/${by.silence}` }, by.createdBy || "somebody"),
-        ": ",
+        by.comment && ": ",
         ...withLinks(by.comment ?? ""),
       ];
     case "inhibited":
@@ -269,11 +269,19 @@ export function words(entry) {
  * @param {Entry} entry
  * @returns {Child[]}
  */
-function wordsAround({ event, silence, error, changed, member, user }) {
+function wordsAround({ event, silence, error, changed, member, user, automatic }) {
   if (silence) {
-    const link = h("a", { href: `#/silences/${silence.id}` }, `the silence of ${silence.createdBy || "somebody"}`);
-    const what = silence.state === "expired" ? [" was ended"] : [" was set until ", time(silence.endsAt)];
-    return [link, ...what, user ? ` by ${user}` : ""];
+    const isTaken = Boolean(silence.acknowledgedAt);
+    const name = `the ${isTaken ? "acknowledgement" : "silence"} of ${silence.createdBy || "somebody"}`;
+    const link = h("a", { href: `#/silences/${silence.id}` }, name);
+    const by = user ? ` by ${user}` : "";
+    if (silence.state !== "expired") {
+      const who = automatic ? " by the node, as the next window of its series" : user !== silence.createdBy && by;
+      return [link, " was set until ", time(silence.endsAt), who];
+    }
+    return automatic
+      ? [link, ` was ended by the node, as its ${isTaken ? "alerts are" : "series is"} over`]
+      : [link, isTaken && user ? " was taken back" : " was ended", by];
   }
   const texts = new Map([
     ["started", "the node started"],

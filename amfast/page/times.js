@@ -34,7 +34,16 @@ export function short(ms) {
       break;
     }
   }
-  return parts.join(" ") || "under 1m";
+  return parts.join(" ") || "less than a minute";
+}
+
+/**
+ * How long ago something began, for a narrow column.
+ *
+ * @param {number} ms
+ */
+export function ago(ms) {
+  return ms < MINUTE ? "just now" : short(ms);
 }
 
 /**

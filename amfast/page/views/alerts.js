@@ -152,6 +152,12 @@ export async function open(place, asked) {
       ([tab]) => tab.follow(wanted, found),
       () => {}, // The header says that the node does not answer.
     );
+    if (list.querySelector(".hours")) {
+      import("../row_hours.js").then(
+        (hours) => hours.follow(list),
+        () => {},
+      );
+    }
   }
 
   /**

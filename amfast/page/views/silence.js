@@ -49,7 +49,7 @@ export async function open(place, address) {
             silence.matchers.map((one) => texted("span", "label", writeMatcher(fromSilence(one)))),
           ),
           texted("p", "text", silence.comment),
-          h("p", { class: "facts" }, `${silence.createdBy} · ${silence.status?.state} · ${left}`),
+          h("p", { class: "facts" }, `${silence.createdBy || "No name"} · ${silence.status?.state} · ${left}`),
           h(
             "p",
             { class: "facts" },

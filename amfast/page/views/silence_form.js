@@ -55,10 +55,10 @@ export async function open(place, address) {
     pattern: ".*\\S.*", // blanks are no name
     title: "So that others know whom to ask",
     autocomplete: "name",
-    value: old?.createdBy ?? (user || recall(AUTHOR) || known?.createdBy),
+    value: old?.createdBy || user || recall(AUTHOR) || known?.createdBy,
   });
   const why = address.comment || (isPlanned ? "Maintenance" : "I am on it");
-  const comment = h("textarea", { required: true, rows: 2 }, known?.comment ?? why);
+  const comment = h("textarea", { rows: 2 }, known?.comment ?? why);
   const send = h("button", { type: "submit", class: "main" }, old ? "Save" : "Silence");
   const problem = h("p", { class: "problem", role: "alert", hidden: true });
 

@@ -198,7 +198,7 @@ export function leftOf({ startsAt, endsAt, status }) {
   }
   return status?.state === "pending"
     ? `begins ${formatTime(new Date(start))}, for ${writeDuration(end - start)}`
-    : `${end - now < MINUTE ? "less than a minute" : short(end - now)} left, until ${formatTime(new Date(end))}`;
+    : `${short(end - now)} left, until ${formatTime(new Date(end))}`;
 }
 
 /** @param {{ silence: Silence, left: string, count: number, next?: string }} row with the number of covered alerts */
@@ -216,7 +216,7 @@ function item({ silence, left, count, next }) {
     h(
       "span",
       { class: "facts" },
-      `${silence.annotations?.amfast_acknowledged ? "Acknowledged by " : ""}${silence.createdBy} · ${left}`,
+      `${silence.annotations?.amfast_acknowledged ? "Acknowledged by " : ""}${silence.createdBy || "No name"} · ${left}`,
       state !== "expired" &&
         ` · ${state === "active" ? "covers" : "would cover"} ${count ? alertCount(count) : "no alerts"}`,
     ),
