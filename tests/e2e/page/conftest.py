@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import closing
 from typing import NamedTuple
 
 import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, expect, sync_playwright
 
-from tests.e2e.cluster import Cluster
-from tests.e2e.programs import Programs
-from tests.e2e.settings import config_text
-from tests.e2e.sink import Sink
 from tests.support.browser import launch
 from tests.support.waiting import PATIENCE_S
 
+from .installation import Installation
+
 expect.set_options(timeout=PATIENCE_S * 1000)
 PHONE = {"width": 390, "height": 844}
+SETTINGS = ("CONFIG", "EXTRA", "FLAGS")
 
 
 class Visitor(NamedTuple):
@@ -39,26 +39,15 @@ class Visitor(NamedTuple):
         return page
 
 
-class Installation(NamedTuple):
-    """Three nodes, which are called am-0 to am-2, and their receiver."""
-
-    nodes: Cluster
-    sink: Sink
-    programs: Programs
-
-
 @pytest.fixture(scope="module")
-def installation(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Installation]:
-    programs, sink = Programs(tmp_path_factory.mktemp("installation")), Sink()
-    try:
-        nodes = Cluster(programs, ["amfast"] * 3, config_text(sink.url()))
-        for number, node in enumerate(nodes):
-            node.flags = [f"--cluster.peer-name=am-{number}", "--web.page-title=Production"]
-        nodes.start()
-        yield Installation(nodes, sink, programs)
-    finally:
-        programs.stop()
-        sink.close()
+def installation(
+    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[Installation]:
+    """Three nodes for a file of tests, with its ``CONFIG``, ``EXTRA`` and ``FLAGS`` if it has them."""
+    given = {name.lower(): value for name, value in vars(request.module).items() if name in SETTINGS}
+    with closing(Installation(tmp_path_factory.mktemp("installation"), **given)) as installation:
+        installation.start()
+        yield installation
 
 
 @pytest.fixture(scope="module")

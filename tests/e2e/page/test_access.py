@@ -9,11 +9,9 @@ from playwright.sync_api import Browser, Page
 
 from tests.e2e.api import alert, matcher
 from tests.e2e.api import silence as silence_of
-from tests.e2e.node import Node
-from tests.e2e.polling import eventually
-from tests.e2e.programs import Programs
 
 from .conftest import PHONE
+from .installation import Installation
 
 AXE = Path(__file__).parents[3] / "scripts/page/node_modules/axe-core/axe.min.js"
 CONFIG = "route: {receiver: people, group_by: [severity]}\nreceivers: [{name: people}]\n"
@@ -21,35 +19,32 @@ SEVERITIES = ("critical", "error", "warning", "info", "odd")
 
 
 @pytest.mark.skipif(not AXE.exists(), reason="needs axe-core, which `make page` installs")
-def test_axe_finds_nothing_in_any_view(programs: Programs, browser: Browser) -> None:
-    node = Node(programs, "node", "amfast", CONFIG)
-    node.start()
-    eventually(node.api.is_healthy, "the node answers")
+def test_axe_finds_nothing_in_any_view(installation: Installation, browser: Browser) -> None:
     long = {"annotations": {"summary": "long " * 2000}}
-    node.api.post_alerts(*(alert("one", severity=one) for one in SEVERITIES), alert("long") | long)
-    node.api.post_alerts(*(alert(f"one-of-many-{number}", severity="many") for number in range(120)))
-    node.api.add_silence(silence_of(matcher("severity", "odd")))
+    installation.post_alerts([*(alert("one", severity=one) for one in SEVERITIES), alert("long") | long])
+    installation.post_alerts([alert(f"one-of-many-{number}", severity="many") for number in range(120)])
+    installation.post_silence(silence_of(matcher("severity", "odd")))
     for scheme in ("light", "dark"):
         context = browser.new_context(viewport=PHONE, color_scheme=scheme, bypass_csp=True)
         page = context.new_page()
-        page.goto(node.api.base_url)
+        page.goto(installation.url)
         page.locator(".row").first.wait_for()
         found = {"alerts": faults(page)}
         page.get_by_label("Filter").press_sequentially("on")
         page.get_by_role("listbox").get_by_role("option").first.wait_for()
         page.keyboard.press("ArrowDown")
         found["suggestions"] = faults(page)
-        page.goto(f"{node.api.base_url}/#/alerts?search=long")
+        page.goto(f"{installation.url}/#/alerts?search=long")
         page.locator(".chip").wait_for()
         page.locator(".row").click()
         page.locator(".explanation li").wait_for()
         found["group"] = faults(page)
-        page.goto(f"{node.api.base_url}/#/group?receiver=people&filter=severity%3D%22many%22")
+        page.goto(f"{installation.url}/#/group?receiver=people&filter=severity%3D%22many%22")
         page.get_by_label("Find alerts of this group").fill("many-11")
         page.get_by_text("11 alerts of 120.").wait_for()
         found["large group"] = faults(page)
         for address in ("silences/new?filter=case%3D%22one%22", "silences", "status"):
-            page.goto(f"{node.api.base_url}/#/{address}")
+            page.goto(f"{installation.url}/#/{address}")
             page.locator(f".view.{'new' if '?' in address else address} h1").wait_for()
             found[address] = faults(page)
         context.close()
@@ -58,7 +53,9 @@ def test_axe_finds_nothing_in_any_view(programs: Programs, browser: Browser) -> 
 
 def faults(page: Page) -> list[str]:
     """The faults that axe finds, each with its place."""
-    page.evaluate(AXE.read_text())
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE.read_text())
     return page.evaluate(
-        "axe.run().then(({ violations }) => violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"
+        "axe.run({ resultTypes: ['violations'] })"
+        ".then(({ violations }) => violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"
     )

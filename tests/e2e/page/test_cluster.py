@@ -11,15 +11,19 @@ from tests.e2e.api import alert, matcher, silence
 from tests.e2e.polling import eventually
 from tests.e2e.sink import Answer
 
-from .conftest import PHONE, Installation, Visitor
+from .conftest import PHONE, Visitor
+from .installation import Installation
 from .test_access import AXE, faults
+
+FLAGS = ()
+"""These nodes notice soon that one is lost."""
 
 
 @pytest.fixture
 def page(installation: Installation, visitor: Visitor) -> Page:
     """The page of the first node, whose clock can be put forward."""
     visitor.context.clock.install()
-    return visitor.open(installation.nodes[0].api.base_url)
+    return visitor.open(installation[0].api.base_url)
 
 
 def expect_soon(page: Page, place: Locator, words: str, *, is_there: bool = True) -> None:
@@ -50,7 +54,7 @@ def test_a_failing_receiver_shows_on_every_view_until_it_works(
     installation: Installation, page: Page
 ) -> None:
     installation.sink.plan(*[Answer(503)] * 1000)
-    installation.nodes.post_alert(alert("refused"))
+    installation.post_alert(alert("refused"))
     strip = page.locator("#trouble")
     expect_soon(page, strip, 'Notifications to "people" fail.')
     for view in ("Silences", "History", "Status"):
@@ -65,7 +69,7 @@ def test_a_failing_receiver_shows_on_every_view_until_it_works(
 def test_a_failed_reload_and_another_configuration_show_at_another_node(
     installation: Installation, page: Page
 ) -> None:
-    node = installation.nodes[1]
+    node = installation[1]
     config = node.config_file.read_text()
     node.config_file.write_text("route: {}")
     node.api.reload()
@@ -78,7 +82,7 @@ def test_a_failed_reload_and_another_configuration_show_at_another_node(
 
 
 def test_a_lost_node_shows_in_the_strip_and_in_the_drawing(installation: Installation, page: Page) -> None:
-    installation.nodes[2].kill()
+    installation[2].kill()
     expect_soon(page, page.locator("#trouble"), "The cluster has lost am-2.")
     page.get_by_role("link", name="Details").click()
     expect(page.get_by_role("heading", name="2 of 3 nodes")).to_be_visible()
@@ -90,18 +94,29 @@ def test_a_lost_node_shows_in_the_strip_and_in_the_drawing(installation: Install
 def test_the_history_draws_and_lists_all_that_for_the_whole_cluster(
     installation: Installation, page: Page
 ) -> None:
-    installation.nodes[0].api.post_alerts(*(alert("loud", alertname="Loud", instance=name) for name in "abc"))
+    installation[0].api.post_alerts(*(alert("loud", alertname="Loud", instance=name) for name in "abc"))
+    installation[0].api.add_silence(silence(matcher("case", "hushed")))
+    installation[0].api.post_alerts(alert("hushed"))
     installation.sink.wait_for("loud")
     page.get_by_role("link", name="History").click()
-    expect_soon(page, page.locator("#view"), "Loud\t3\t3\t1")
+    for words in ("Loud\t3\t3\t1", "1 alert silenced by night watch"):
+        expect_soon(page, page.locator("#view"), words)
     expect(page.locator("#view")).to_contain_text("am-2 could not be asked")
     expect(page.locator("#view")).to_contain_text("The shaded time before")
-    for drawn in (".fired rect", ".notified rect", ".failed rect", "circle.bad", "circle.usual"):
+    for drawn in (
+        ".fired rect",
+        ".notified rect",
+        ".failed rect",
+        ".muted rect",
+        "circle.bad",
+        "circle.usual",
+    ):
         expect(page.locator(f".time-line {drawn}").first).to_be_visible()
     page.get_by_role("link", name="Nodes").click()
     expect(page.locator(".entries .reloaded").last).to_contain_text(
         re.compile("a reload failed.* · am-1", re.DOTALL)
     )
+    expect(page.locator(".entries .started")).to_have_count(2)  # The lost node cannot be asked.
     expect(page.locator(".entries .lost")).to_contain_text("am-2")
     page.get_by_role("link", name="Week").click()
     expect(page.get_by_role("heading", name="Noisiest alerts of the last week")).to_be_visible()
@@ -117,7 +132,7 @@ def test_the_history_draws_and_lists_all_that_for_the_whole_cluster(
 
 @pytest.mark.skipif(not AXE.exists(), reason="needs axe-core, which `make page` installs")
 def test_axe_finds_nothing_in_the_views_of_all_that(installation: Installation, browser: Browser) -> None:
-    api = installation.nodes[0].api
+    api = installation[0].api
     notes = {"amfast_repeat": "daily 02:00-04:00 UTC", "amfast_until": "2100-01-01"}
     series = api.add_silence(silence(matcher("a", "b"), starts_in_s=3000) | {"annotations": notes})
     views = {"history": ".step", "status": ".lost", "plan": ".again", f"silences/{series}/edit": ".days"}

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
@@ -11,15 +10,28 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.e2e.api import matcher, silence
-from tests.support.reference import OurAlertmanager
 
+from .installation import Installation
 from .test_access import AXE, faults
 
 CONFIG = """
-route: {receiver: ops, group_by: [alertname], routes: [{receiver: dba, matchers: [team=db]}]}
+route:
+  receiver: ops
+  group_by: [alertname]
+  routes:
+  - {receiver: dba, matchers: [team=db]}
+  - {matchers: [team=asleep], mute_time_intervals: [always], group_wait: 0s}
 receivers: [{name: ops}, {name: dba}]
+inhibit_rules: [{source_matchers: [alertname=HostDown], target_matchers: [alertname=Slow]}]
+time_intervals: [{name: always, time_intervals: [{weekdays: ["sunday:saturday"]}]}]
 """
 PODS = "/#/group?filter=alertname%3DCrashing"
+LOUDNESS = """(badge) => {
+  const { backgroundColor, color } = getComputedStyle(badge);
+  const chroma = (text) => (([r, g, b]) => Math.max(r, g, b) - Math.min(r, g, b))(text.match(/\\d+/g));
+  return [chroma(backgroundColor), chroma(color)];
+}"""
+"""This script gives how colourful the ground and the letters of a badge are."""
 
 
 def alert(name: str, severity: str, minutes: int = 5, **labels: str) -> dict[str, Any]:
@@ -31,20 +43,20 @@ def alert(name: str, severity: str, minutes: int = 5, **labels: str) -> dict[str
 
 
 @pytest.fixture(scope="module")
-def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
-    node = OurAlertmanager(tmp_path_factory.mktemp("desktop"), CONFIG)
-    node.post_alerts(
+def nodes(installation: Installation) -> Installation:
+    installation.post_alerts(
         [
             *(alert("HostDown", "critical", team="db", instance=f"db{number}") for number in (1, 2)),
             *(alert("Crashing", "warning", 200 - n, team="shop", pod=f"cart-{n}") for n in range(130)),
             *(alert(f"Many{n:02}", "info", n, team="many") for n in range(70)),
             alert("Watchdog", "none"),
             alert("Backup", "critical", team="db"),
+            alert("Slow", "info"),
+            alert("Dozing", "info", team="asleep"),
         ]
     )
-    node.post_silence(silence(matcher("alertname", "Backup")))
-    yield node
-    node.close()
+    installation.post_silence(silence(matcher("alertname", "Backup")))
+    return installation
 
 
 @pytest.fixture
@@ -54,9 +66,9 @@ def laptop(page: Page) -> Page:
 
 
 def test_a_row_is_one_line_that_names_its_hosts_and_a_label_filters_or_excludes(
-    node: OurAlertmanager, laptop: Page
+    nodes: Installation, laptop: Page
 ) -> None:
-    laptop.goto(node.url)
+    laptop.goto(nodes.url)
     first = laptop.locator(".row").first
     expect(first.locator(".labels")).to_have_text("instance db1db2")
     expect(laptop.locator(".totals")).to_contain_text("1 of severity none")
@@ -75,9 +87,57 @@ def test_a_row_is_one_line_that_names_its_hosts_and_a_label_filters_or_excludes(
     expect(first).to_contain_text("Crashing")
 
 
-def test_states_receivers_and_columns_are_in_the_address(node: OurAlertmanager, laptop: Page) -> None:
+def test_a_large_group_names_six_pods_and_each_row_draws_its_last_day(
+    nodes: Installation, laptop: Page
+) -> None:
+    laptop.goto(nodes.url)
+    row = laptop.locator(".row", has_text="Crashing")
+    expect(row.locator(".hosts.partial .label")).to_have_count(6)
+    expect(row.locator(".hours title")).to_contain_text("130 alerts began to fire since")
+    expect(row.locator(".hours path")).to_have_attribute("d", re.compile(r"^M69 [^M]*$"))
+    expect(row.locator(".hours .known")).to_have_attribute(
+        "x", "69"
+    )  # Earlier hours are not known to be quiet.
+    expect(laptop.locator(".row", has_text="HostDown").locator(".hours title")).to_contain_text("2 alerts")
+
+
+def test_critical_is_the_loudest_colour_in_both_themes_and_the_zone_is_no_tab(
+    nodes: Installation, laptop: Page
+) -> None:
+    laptop.goto(nodes.url)
+    for scheme in ("light", "dark"):
+        laptop.emulate_media(color_scheme=scheme)
+        critical, *others = (
+            laptop.locator(f".badge.{name}").first.evaluate(LOUDNESS)
+            for name in ("critical", "warning", "info")
+        )
+        assert all(ground == 0 and letters < critical[0] for ground, letters in others), scheme
+    expect(laptop.get_by_role("navigation")).not_to_contain_text("Local time")
+    expect(laptop.get_by_role("button", name="Local time")).to_have_css("border-top-width", "1px")
+
+
+def test_each_number_leads_to_its_alerts_and_a_search_explains_those_that_are_held_back(
+    nodes: Installation, laptop: Page
+) -> None:
+    for number, name, meaning in (
+        ("2 critical", "HostDown", "2 alerts"),
+        ("1 silenced", "Backup", "silenced: somebody has turned notifications off"),
+        ("1 inhibited", "Slow", "inhibited: nobody is notified while a more important alert fires"),
+        ("1 muted", "Dozing", "muted: a time interval of the route holds notifications back"),
+    ):
+        laptop.goto(f"{nodes.url}/#/alerts")
+        expect(laptop.locator(".row").nth(2)).to_be_visible()
+        laptop.get_by_role("link", name=number, exact=True).click()
+        also = ["Backup"] if "critical" in number else []  # It is silenced, and so is marked and comes last.
+        expect(laptop.locator(".row strong")).to_have_text([name, *also])
+        laptop.goto(f"{nodes.url}/#/alerts?search={name}")
+        expect(laptop.locator(".chip")).to_contain_text([name])
+        expect(laptop.locator(".row")).to_contain_text(meaning)
+
+
+def test_states_receivers_and_columns_are_in_the_address(nodes: Installation, laptop: Page) -> None:
     names = laptop.locator(".row strong")
-    laptop.goto(node.url)
+    laptop.goto(nodes.url)
     laptop.get_by_role("link", name="1 silenced").click()
     expect(names).to_have_text(["Backup"])
     expect(laptop.locator(".remarks")).to_contain_text("somebody has turned notifications off")
@@ -92,17 +152,15 @@ def test_states_receivers_and_columns_are_in_the_address(node: OurAlertmanager, 
     expect(names).to_have_text(["HostDown", "HostDown", "Backup"])
 
 
-def test_columns_hide_no_alert_however_many_values_their_label_has(
-    node: OurAlertmanager, laptop: Page
-) -> None:
-    laptop.goto(f"{node.url}/#/alerts?group=pod&customGrouping=true")  # as Alertmanager's page writes it
+def test_columns_hide_no_alert_however_many_values_their_label_has(nodes: Installation, laptop: Page) -> None:
+    laptop.goto(f"{nodes.url}/#/alerts?group=pod&customGrouping=true")  # as Alertmanager's page writes it
     others = laptop.locator(".columns section").last
     expect(others.get_by_role("heading")).to_have_text("All others")
     expect(others.locator(".total")).to_contain_text(["2 critical", "119 warning"])
 
 
-def test_a_large_group_is_a_short_table_that_can_be_sorted(node: OurAlertmanager, laptop: Page) -> None:
-    laptop.goto(node.url + PODS)
+def test_a_large_group_is_a_short_table_that_can_be_sorted(nodes: Installation, laptop: Page) -> None:
+    laptop.goto(nodes.url + PODS)
     pods = laptop.locator(".alerts tbody td:first-child")
     expect(pods).to_have_count(130)
     assert laptop.evaluate("document.documentElement.scrollHeight") < 1400
@@ -117,8 +175,8 @@ def test_a_large_group_is_a_short_table_that_can_be_sorted(node: OurAlertmanager
     )
 
 
-def test_s_silences_the_row_and_escape_keeps_the_place(node: OurAlertmanager, laptop: Page) -> None:
-    laptop.goto(node.url)
+def test_s_silences_the_row_and_escape_keeps_the_place(nodes: Installation, laptop: Page) -> None:
+    laptop.goto(nodes.url)
     laptop.get_by_role("button", name="Show more").click()
     expect(laptop.locator(".row")).to_have_count(73)
     link = laptop.get_by_role("link", name="Many61")
@@ -132,8 +190,8 @@ def test_s_silences_the_row_and_escape_keeps_the_place(node: OurAlertmanager, la
         expect(link).to_be_in_viewport()
 
 
-def test_the_wall_fits_the_screen_and_counts_what_has_no_room(node: OurAlertmanager, laptop: Page) -> None:
-    laptop.goto(node.url)
+def test_the_wall_fits_the_screen_and_counts_what_has_no_room(nodes: Installation, laptop: Page) -> None:
+    laptop.goto(nodes.url)
     laptop.get_by_role("link", name="Wall").click()
     expect(laptop.locator(".wall .rest")).to_contain_text("more groups")
     shown = laptop.locator(".row:visible")
@@ -145,15 +203,15 @@ def test_the_wall_fits_the_screen_and_counts_what_has_no_room(node: OurAlertmana
 
 
 @pytest.mark.skipif(not AXE.exists(), reason="needs axe-core, which `make page` installs")
-def test_axe_finds_nothing_in_columns_on_the_wall_or_in_a_table(node: OurAlertmanager, laptop: Page) -> None:
+def test_axe_finds_nothing_in_columns_on_the_wall_or_in_a_table(nodes: Installation, laptop: Page) -> None:
     views = {
-        "/#/alerts?search=db": ".row.quiet",
+        "/#/alerts?search=db": ".row.quiet .hours svg",
         "/#/alerts?search=db&by=instance": ".columns .row",
         "/#/alerts?search=db&wall=true": ".wall .row",
         "/#/group?filter=alertname%3DCrashing": ".day svg",
     }
     for address, element in views.items():
-        laptop.goto(node.url + address)
+        laptop.goto(nodes.url + address)
         laptop.locator(element).first.wait_for()
         if ".day" in element:
             laptop.get_by_label("Find alerts of this group").fill("cart-12")

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from tests.support.reference import OurAlertmanager
+from .installation import Installation
 
 CONFIG = """
 route:
@@ -36,8 +35,7 @@ def alert(name: str, severity: str, minutes: int, summary: str, **labels: str) -
 
 
 @pytest.fixture(scope="module")
-def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
-    node = OurAlertmanager(tmp_path_factory.mktemp("groups"), CONFIG)
+def nodes(installation: Installation) -> Installation:
     crashes = [
         alert(
             "KubePodCrashLooping",
@@ -50,7 +48,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
         )
         for pod in ("cart-1", "cart-2", "cart-3")
     ]
-    node.post_alerts(
+    installation.post_alerts(
         [
             *crashes,
             alert("KubeJobFailed", "critical", 5, "The job failed.", namespace="shop", job_name="backup"),
@@ -58,12 +56,11 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
             alert("KubePodCrashLooping", "warning", 5, "Pod is crash looping.", namespace="web", pod="web-1"),
         ]
     )
-    yield node
-    node.close()
+    return installation
 
 
-def test_the_worst_alert_speaks_for_its_group(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
+def test_the_worst_alert_speaks_for_its_group(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     row = page.locator(".row").first
     expect(row).to_contain_text("KubeJobFailed and others")
     expect(row).to_contain_text("The job failed.")
@@ -76,8 +73,8 @@ def test_the_worst_alert_speaks_for_its_group(node: OurAlertmanager, page: Page)
     )
 
 
-def test_what_alerts_of_one_name_have_in_common_is_shown_once(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
+def test_what_alerts_of_one_name_have_in_common_is_shown_once(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     page.locator(".row").first.click()
     expect(page.get_by_role("heading", level=3)).to_have_text(
         ["critical KubeJobFailed 1 alert", "warning KubePodCrashLooping 3 alerts"]
@@ -89,26 +86,26 @@ def test_what_alerts_of_one_name_have_in_common_is_shown_once(node: OurAlertmana
 
 
 def test_a_label_shows_at_each_alert_as_soon_as_another_alert_has_a_different_one(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
     one, other, third = (
         alert("Full", "warning", 5, "Disk is full.", namespace="disks", host=host, disk=disk)
         for host, disk in (("a", "1"), ("a", "2"), ("b", "3"))
     )
-    node.post_alerts([one, other])
-    page.goto(f"{node.url}/#/group?filter=namespace%3D%22disks%22")
+    nodes.post_alerts([one, other])
+    page.goto(f"{nodes.url}/#/group?filter=namespace%3D%22disks%22")
     expect(page.locator(".alerts li")).to_have_count(2)
-    node.post_alerts([third])
+    nodes.post_alerts([third])
     expect(page.locator(".alerts .labels")).to_contain_text(["host a", "host a", "host b"])
 
 
-def test_groups_of_the_same_alerts_differ_by_their_receivers(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
+def test_groups_of_the_same_alerts_differ_by_their_receivers(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     expect(page.locator(".receiver")).to_have_text(["receiver web-team", "receiver ops"])
 
 
-def test_a_silence_that_reaches_beyond_its_group_warns(node: OurAlertmanager, page: Page) -> None:
-    page.goto(f"{node.url}/#/group?filter=namespace%3D%22web%22")
+def test_a_silence_that_reaches_beyond_its_group_warns(nodes: Installation, page: Page) -> None:
+    page.goto(f"{nodes.url}/#/group?filter=namespace%3D%22web%22")
     page.get_by_role("link", name="Silence…").click()
     covers = page.locator(".covers")
     expect(covers).to_have_text("Covers 1 alert now: KubePodCrashLooping. See them")
@@ -119,20 +116,20 @@ def test_a_silence_that_reaches_beyond_its_group_warns(node: OurAlertmanager, pa
 
 
 def test_a_silence_is_narrowed_by_labels_of_the_alerts_that_it_covers(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
-    page.goto(f"{node.url}/#/silences/new?filter=namespace%3Dweb")
+    page.goto(f"{nodes.url}/#/silences/new?filter=namespace%3Dweb")
     expect(page.locator(".covers")).to_contain_text("Covers 1 alert")
     page.get_by_label("Another matcher").press_sequentially("pod=")
     expect(page.get_by_role("option")).to_have_text(["pod=web-1 1 alert"])
 
 
 def test_the_number_of_alerts_that_a_silence_covers_is_that_of_its_latest_matchers(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
     late: list[Route] = []
     page.route("**/summary?filter=alertname*&filter=namespace*", late.append)
-    page.goto(f"{node.url}/#/silences/new?filter=alertname%3DKubePodCrashLooping%2Cnamespace%3Dweb")
+    page.goto(f"{nodes.url}/#/silences/new?filter=alertname%3DKubePodCrashLooping%2Cnamespace%3Dweb")
     with page.expect_request("**/summary?filter=alertname*&filter=namespace*"):
         pass
     page.get_by_role("button", name='Without namespace="web"').click()
@@ -143,9 +140,9 @@ def test_the_number_of_alerts_that_a_silence_covers_is_that_of_its_latest_matche
     expect(page.locator(".covers")).to_contain_text("Covers 4 alerts")
 
 
-def test_a_group_that_stays_open_says_how_long_it_has_been_firing(node: OurAlertmanager, page: Page) -> None:
+def test_a_group_that_stays_open_says_how_long_it_has_been_firing(nodes: Installation, page: Page) -> None:
     page.clock.install()
-    page.goto(f"{node.url}/#/group?filter=namespace%3D%22web%22")
+    page.goto(f"{nodes.url}/#/group?filter=namespace%3D%22web%22")
     facts = page.locator(".about .facts")
     expect(facts).to_contain_text(re.compile(r"\(\d+m\)"))
     minutes = int(facts.inner_text().partition("(")[2].partition("m")[0])
@@ -154,20 +151,20 @@ def test_a_group_that_stays_open_says_how_long_it_has_been_firing(node: OurAlert
 
 
 def test_a_repeat_that_may_come_with_the_next_flush_has_one_time_if_both_are_in_the_same_minute(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
     times = "2026-12-24T03:00:05Z or 2026-12-24T03:00:15Z"
     answer = {"alerts": [{"sentences": [f"It repeats at {times}."], "groups": []}]}
     page.route("**/explain?*", lambda route: route.fulfill(body=json.dumps(answer)))
-    page.goto(f"{node.url}/#/group?filter=namespace%3D%22web%22")
+    page.goto(f"{nodes.url}/#/group?filter=namespace%3D%22web%22")
     expect(page.locator(".explanation time")).to_have_count(1)
 
 
 def test_a_long_name_has_a_line_of_its_own_and_is_broken_between_its_words(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
     page.set_viewport_size({"width": 320, "height": 600})
-    page.goto(f"{node.url}/#/alerts?filter=namespace%3D%22db%22")
+    page.goto(f"{nodes.url}/#/alerts?filter=namespace%3D%22db%22")
     name = page.get_by_text("KubeDeploymentReplicasMismatch", exact=True)
     lines = name.evaluate("""(element) => {
       const range = document.createRange();
@@ -185,8 +182,8 @@ def test_a_long_name_has_a_line_of_its_own_and_is_broken_between_its_words(
     assert badge["y"] >= strong["y"] + strong["height"]
 
 
-def test_a_text_from_right_to_left_is_in_its_order(node: OurAlertmanager, page: Page) -> None:
-    page.goto(f"{node.url}/#/alerts?filter=namespace%3D%22db%22")
+def test_a_text_from_right_to_left_is_in_its_order(nodes: Installation, page: Page) -> None:
+    page.goto(f"{nodes.url}/#/alerts?filter=namespace%3D%22db%22")
     first, last = page.get_by_text(
         ARABIC
     ).evaluate("""(element) => [0, element.firstChild.length - 1].map((at) => {

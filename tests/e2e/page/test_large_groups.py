@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
 from playwright.sync_api import Page, Response, expect
 
-from tests.support.reference import OurAlertmanager
+from .installation import Installation
 
 CONFIG = "{route: {receiver: ops, group_by: [cluster]}, receivers: [{name: ops}]}"
 COUNT = 1500
@@ -35,24 +34,22 @@ def alert(name: str, severity: str, cluster: str, number: int) -> dict[str, Any]
 
 
 @pytest.fixture(scope="module")
-def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
-    """A node with a group of one name, and a group of two names whose worst has too many alerts to see the other."""
-    node = OurAlertmanager(tmp_path_factory.mktemp("large"), CONFIG)
-    node.post_alerts([alert("HostDown", "critical", "eu", number) for number in range(COUNT)])
-    node.post_alerts([alert("HostDown", "critical", "us", number) for number in range(200)])
-    node.post_alerts([alert("DiskFull", "warning", "us", number) for number in range(300)])
-    yield node
-    node.close()
+def nodes(installation: Installation) -> Installation:
+    """Nodes with a group of one name, and a group of two names whose worst has too many alerts to see the other."""
+    installation.post_alerts([alert("HostDown", "critical", "eu", number) for number in range(COUNT)])
+    installation.post_alerts([alert("HostDown", "critical", "us", number) for number in range(200)])
+    installation.post_alerts([alert("DiskFull", "warning", "us", number) for number in range(300)])
+    return installation
 
 
 def test_a_notification_opens_a_large_group_of_which_few_alerts_are_loaded(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
     answers: list[Response] = []
     page.on(
         "response", lambda response: answers.append(response) if "/api/v2/alerts" in response.url else None
     )
-    page.goto(node.url + LINK.format("eu"))
+    page.goto(nodes.url + LINK.format("eu"))
     expect(page.get_by_role("heading", name="HostDown")).to_be_visible()
     expect(page.locator(".about .facts")).to_contain_text("1,500 alerts since")
     expect(page.get_by_role("link", name="Runbook")).to_be_visible()
@@ -63,17 +60,15 @@ def test_a_notification_opens_a_large_group_of_which_few_alerts_are_loaded(
     expect(page.locator(".covers")).to_have_text("Covers 1,500 alerts now: HostDown. See them")
 
 
-def test_more_alerts_of_a_large_group_are_listed_on_demand(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url + LINK.format("eu"))
+def test_more_alerts_of_a_large_group_are_listed_on_demand(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url + LINK.format("eu"))
     page.get_by_role("button", name="Show 1,000 of 1,500").click()
     expect(page.locator(".alerts tbody")).to_have_count(1000)
     expect(page.get_by_text("These are the worst 1,000.")).to_be_visible()
 
 
-def test_any_alert_of_a_large_group_is_found_by_its_labels_and_texts(
-    node: OurAlertmanager, page: Page
-) -> None:
-    page.goto(node.url + LINK.format("eu"))
+def test_any_alert_of_a_large_group_is_found_by_its_labels_and_texts(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url + LINK.format("eu"))
     items, field = page.locator(".alerts tbody"), page.get_by_label("Find alerts of this group")
     field.press_sequentially("host-1499 does")
     expect(items).to_have_count(1)  # nothing was entered
@@ -92,23 +87,23 @@ def test_any_alert_of_a_large_group_is_found_by_its_labels_and_texts(
     expect(page.get_by_role("button", name="Show 1,000 of 1,500")).to_be_visible()
 
 
-def test_a_large_group_is_followed_live(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url + LINK.format("eu"))
+def test_a_large_group_is_followed_live(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url + LINK.format("eu"))
     items = page.locator(".alerts tbody")
     expect(items).to_have_count(100)
     first = alert("HostDown", "critical", "eu", COUNT)
     first["startsAt"] = (datetime.now(UTC) - timedelta(hours=5)).isoformat()
-    node.post_alerts([first])
+    nodes.post_alerts([first])
     expect(items.first).to_contain_text(f"host-{COUNT}")
     expect(page.locator(".about .facts")).to_contain_text("1,501 alerts since")
-    node.post_alerts([first | {"endsAt": datetime.now(UTC).isoformat()}])
+    nodes.post_alerts([first | {"endsAt": datetime.now(UTC).isoformat()}])
     expect(page.locator(".about .facts")).to_contain_text("1,500 alerts since")
 
 
 def test_every_alertname_of_a_large_group_has_its_number_and_its_alerts(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
-    page.goto(node.url + LINK.format("us"))
+    page.goto(nodes.url + LINK.format("us"))
     names = page.locator(".above .chip")
     expect(names).to_have_text(["DiskFull · 300 alerts", "HostDown · 200 alerts"])
     names.first.click()

@@ -7,40 +7,50 @@ import json
 from playwright.sync_api import Page, expect
 
 from tests.e2e.api import alert
-from tests.e2e.node import Node
 from tests.e2e.polling import eventually
-from tests.e2e.programs import Programs
-from tests.e2e.sink import Sink
 from tests.support.templates import Mail, data_of_case, renderer
+
+from .installation import SINK, Installation
 
 RECEIVER = "db (nights) + 运维"
 LABELS = {"path": 'C:\\new "disk" (1). a+b & 100% ~/x#y,\nz', "odd name": "größe"}
+ROUTE = {"receiver": RECEIVER, "group_by": ["case", *LABELS], "group_wait": "0s"}
+CONFIG = json.dumps({"route": ROUTE, "receivers": [{"name": RECEIVER, "webhook_configs": [{"url": SINK}]}]})
+RUNBOOK = "https://runbooks.example.org/demo"
 
 
-def test_the_buttons_open_acknowledge_and_silence_the_group(
-    programs: Programs, sink: Sink, page: Page
+def test_the_mail_begins_with_the_summary_and_its_buttons_open_acknowledge_and_silence_the_group(
+    installation: Installation, page: Page
 ) -> None:
-    route = {"receiver": RECEIVER, "group_by": ["case", *LABELS], "group_wait": "0s"}
-    config = {"route": route, "receivers": [{"name": RECEIVER, "webhook_configs": [{"url": sink.url()}]}]}
-    node = Node(programs, "node", "amfast", json.dumps(config), flags=["--cluster.listen-address="])
-    node.start()
-    eventually(node.api.is_ready, "the node answers")
-    node.api.post_alerts(alert("one", **LABELS), alert("one", path="other"), alert("two", **LABELS))
-    eventually(lambda: len(sink.of("one")) == 2, "both groups are notified")
-    (data,) = (one.body for one in sink.of("one") if len(one.body["groupLabels"]) == 3)
+    first = alert("one", **LABELS)
+    first["annotations"]["runbook_url"] = RUNBOOK
+    installation.post_alerts([first, alert("one", path="other"), alert("two", **LABELS)])
+    data, *_ = eventually(
+        lambda: [one.body for one in installation.sink.of("one") if len(one.body["groupLabels"]) == 3],
+        "the group is notified",
+    )
     html = renderer().html('{{ template "email.default.html" . }}', data_of_case({"data": data}))
     opening, acknowledging, silencing = Mail.read(html).links[:3]
+    page.set_content(html)
+    text = page.locator("body").inner_text()
+    assert text.startswith("demo one is down")
+    expect(page.locator(f"a[href='{RUNBOOK}']").first).to_be_visible()
 
     page.goto(opening)
     expect(page.locator(".view.group")).to_contain_text("größe")
+    page.evaluate("localStorage.setItem('defaultCreator', 'mara')")
     page.goto(acknowledging)
     expect(page.get_by_role("button", name="Acknowledge").first).to_be_focused()
-    assert node.api.silences() == {}
+    assert [node.api.silences() for node in installation] == [{}] * 3
+    page.keyboard.press("Enter")
+    expect(page.locator(".notes")).to_contain_text("Acknowledged by mara")
     page.goto(silencing)
     expect(page.locator(".covers")).to_contain_text("Covers 1 alert now")
-    page.get_by_label("Your name").fill("mara")
     page.get_by_role("button", name="Silence", exact=True).click()
     expect(page.locator("#notices")).to_contain_text("Silenced until")
-    (made,) = node.api.silences().values()
+    (made,) = eventually(
+        lambda: [one for one in installation[2].api.silences().values() if not one.get("annotations")],
+        "the last node has the silence",
+    )
     labels = {one["name"]: one["value"] for one in made["matchers"]}
     assert labels == {"alertname": "DemoDown", "case": "one", **LABELS}

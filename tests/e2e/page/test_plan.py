@@ -13,7 +13,8 @@ from tests.e2e.api import matcher, silence
 from tests.e2e.node import Node
 from tests.e2e.polling import eventually
 
-from .conftest import Installation, Visitor
+from .conftest import Visitor
+from .installation import Installation
 
 
 @pytest.fixture
@@ -22,7 +23,7 @@ def node(installation: Installation, visitor: Visitor) -> Iterator[Node]:
     visitor.context.add_init_script(
         "if (location.host) Object.assign(localStorage, {defaultCreator: 'mara', zone: 'UTC'})"
     )
-    node = installation.nodes[0]
+    node = installation[0]
     yield node
     for one in coming(node):
         node.api.expire_silence(one["id"])
@@ -69,7 +70,7 @@ def test_a_silence_is_planned_shown_in_the_week_of_another_node_and_keeps_its_le
     assert [times_of(one) for one in coming(node)] == [(day(3, 23), day(4, 1))]
 
     with page.context.new_page() as other:
-        other.goto(f"{installation.nodes[2].api.base_url}/#/plan")
+        other.goto(f"{installation[2].api.base_url}/#/plan")
         expect(other.locator(".week > li").nth(4)).to_contain_text("to 01:00")
         assert [one.locator("rect.once").count() for one in other.locator(".week > li").all()] == [
             0,
@@ -125,6 +126,9 @@ def test_a_series_whose_window_runs_is_listed_once_and_a_copy_does_not_bring_it_
     page.goto(f"{node.api.base_url}/#/silences?filter=job%3Dcopy")
     eventually(lambda: len(coming(node)) == 2, "the next window is made")
     expect(page.get_by_role("link", name="Edit series")).to_be_visible()
+    page.get_by_role("link", name="History").click()
+    expect(page.locator(".entries")).to_contain_text("by the node, as the next window of its series")
+    page.go_back()
     expect(page.locator(".tabs button")).to_have_text(["active 1", "pending 0", "expired 0"])
     page.get_by_role("link", name="Edit series").click()
     page.get_by_label("Why").fill("Another reason")

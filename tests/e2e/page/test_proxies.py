@@ -15,7 +15,8 @@ from tests.e2e.polling import eventually
 from tests.e2e.ports import free_port
 from tests.e2e.programs import real_program
 
-from .conftest import Installation, Visitor
+from .conftest import Visitor
+from .installation import Installation
 
 FAULTS = {
     "login_elsewhere": ("302 http://127.0.0.1:{other_port}/login", "The login has run out."),
@@ -80,7 +81,7 @@ def nginx(installation: Installation) -> Proxy:
         f"if (-f {folder}/faults/{name}) {{ return {answer.format(other_port=other_port)}; }}"
         for name, (answer, _) in FAULTS.items()
     )
-    node = installation.nodes[0].api.base_url
+    node = installation[0].api.base_url
     (folder / "faults").mkdir()
     (folder / "users").write_text("ops:{PLAIN}secret\n")
     settings = folder / "nginx.conf"
@@ -121,7 +122,7 @@ def test_a_page_whose_refresh_fails_is_not_live_although_its_stream_is_open_and_
     for name, (_, words) in FAULTS.items():
         fault = fault.rename(proxy.folder / name)
         if name == "login_elsewhere":
-            installation.nodes.post_alert(alert("unseen", kind="fault"))
+            installation.post_alert(alert("unseen", kind="fault"))
         else:
             page.clock.fast_forward(5_000)
         expect(page.locator("#outdated")).to_contain_text(words)
@@ -170,7 +171,7 @@ def test_a_view_that_could_not_open_opens_by_itself_later(proxy: Proxy, visitor:
 def test_a_refresh_that_hangs_is_not_live(installation: Installation, proxy: Proxy, visitor: Visitor) -> None:
     page = open_live(visitor, f"{proxy.url}/on/call/")
     page.evaluate(HOLD_LISTS)
-    installation.nodes.post_alert(alert("hanging"))
+    installation.post_alert(alert("hanging"))
     eventually(lambda: page.evaluate("held.length"), "the page asks for the list")
     with page.expect_response("**/cluster?*"):  # The node still answers all else.
         page.clock.fast_forward(15_000)
@@ -184,7 +185,7 @@ def test_behind_a_proxy_that_buffers_events_the_page_asks_by_itself(
 ) -> None:
     page = visitor.open(f"{proxy.url}/buffered/#/alerts?filter=case%3Dbuffered")
     expect(page.locator(".none")).to_be_visible()
-    installation.nodes.post_alert(alert("buffered"))
+    installation.post_alert(alert("buffered"))
     page.clock.fast_forward(7_000)
     expect(page.locator("#view")).to_contain_text("demo buffered is down")
     expect(page.locator("#freshness")).to_have_text("Live")
@@ -198,7 +199,7 @@ def test_a_hidden_page_keeps_asking_for_what_its_title_says(
         "Object.defineProperty(document, 'hidden', {value: true});"
         "document.dispatchEvent(new Event('visibilitychange'))"
     )
-    installation.nodes.post_alert(alert("hidden"))
+    installation.post_alert(alert("hidden"))
     page.clock.fast_forward(61_000)
     expect(page.locator("#view")).to_contain_text("demo hidden is down")
     (proxy.folder / "unauthorized").touch()
@@ -211,7 +212,7 @@ def test_an_address_with_user_and_password_works(
 ) -> None:
     url = proxy.url.replace("//", "//ops:secret@")
     page = open_live(visitor, f"{url}/basic/#/alerts?filter=case%3Dbasic")
-    installation.nodes.post_alert(alert("basic"))
+    installation.post_alert(alert("basic"))
     page.locator(".row").click()
     expect(page.locator(".view.group")).to_be_visible()
     page.evaluate("location.hash = '#/silences/new?filter=case%3Dbasic'")

@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
 
+from tests.e2e.api import matcher
+from tests.e2e.api import silence as silence_of
 from tests.e2e.page.conftest import Visitor
 from tests.support.reference import OurAlertmanager
 
@@ -147,6 +149,19 @@ def test_a_user_who_leaves_out_their_name_is_taken_to_its_field(node: OurAlertma
     page.keyboard.type("mara")
     page.keyboard.press("Enter")
     expect(page.locator("#notices")).to_contain_text("Silenced until")
+
+
+def test_a_silence_needs_no_comment_and_one_without_an_author_says_so(
+    node: OurAlertmanager, page: Page
+) -> None:
+    known = node.post_silence(silence_of(matcher("instance", "db-7")) | {"createdBy": "", "comment": ""})
+    page.goto(f"{node.url}/#/silences/{known}")
+    expect(page.locator(".view.silence")).to_contain_text("No name · active")
+    page.get_by_role("link", name="Edit").click()
+    expect(page.get_by_label("Why")).to_be_empty()
+    page.get_by_label("Your name").fill("mara")
+    page.get_by_role("button", name="Save").click()
+    expect(page.locator(".view.silence")).to_contain_text("mara · active")
 
 
 @pytest.mark.usefixtures("silence")

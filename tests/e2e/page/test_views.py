@@ -1,10 +1,9 @@
-"""The page in a browser, before a node with alerts."""
+"""The page in a browser, before three nodes with alerts."""
 
 from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any
 from urllib.parse import quote_plus
@@ -12,7 +11,7 @@ from urllib.parse import quote_plus
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.support.reference import OurAlertmanager
+from .installation import Installation
 
 CONFIG = """
 route: {receiver: db, group_by: [alertname], routes: [{receiver: web, matchers: [team="web"]}]}
@@ -33,9 +32,8 @@ def alert(name: str, severity: str, minutes: int = 5, **labels: str) -> dict[str
 
 
 @pytest.fixture(scope="module")
-def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
-    node = OurAlertmanager(tmp_path_factory.mktemp("page"), CONFIG)
-    node.post_alerts(
+def nodes(installation: Installation) -> Installation:
+    installation.post_alerts(
         [
             alert("DiskWillFill", "warning", 90, instance="a"),
             alert("DiskWillFill", "warning", 30, instance="b"),
@@ -44,14 +42,11 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
             {"labels": {"alertname": "Odd", "path": MARKUP}, "annotations": {"summary": MARKUP}},
         ]
     )
-    yield node
-    node.close()
+    return installation
 
 
-def test_the_worst_comes_first_with_its_summary_and_text_stays_text(
-    node: OurAlertmanager, page: Page
-) -> None:
-    page.goto(node.url)
+def test_the_worst_comes_first_with_its_summary_and_text_stays_text(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     rows = page.locator(".row")
     expect(rows).to_have_count(3)
     expect(rows.first).to_contain_text("NodeDown")
@@ -64,16 +59,17 @@ def test_the_worst_comes_first_with_its_summary_and_text_stays_text(
     assert page.evaluate("document.documentElement.scrollWidth") == 390
 
 
-def test_an_alert_without_a_summary_shows_its_labels(node: OurAlertmanager, page: Page) -> None:
+def test_an_alert_without_a_summary_shows_its_labels(nodes: Installation, page: Page) -> None:
     bare = {"labels": {"alertname": "Bare", "instance": "db-7", "severity": "page"}}
-    node.post_alerts([bare])
-    page.goto(f"{node.url}/#/alerts?search=Bare")
+    nodes.post_alerts([bare])
+    page.goto(f"{nodes.url}/#/alerts?search=Bare")
     expect(page.locator(".row")).to_contain_text("instance db-7")
-    node.post_alerts([bare | {"endsAt": datetime.now(UTC).isoformat()}])
+    expect(page.locator(".row time")).to_have_text(re.compile("just now|1m"))
+    nodes.post_alerts([bare | {"endsAt": datetime.now(UTC).isoformat()}])
 
 
-def test_an_alert_is_silenced_in_three_taps_and_that_can_be_undone(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
+def test_an_alert_is_silenced_in_three_taps_and_that_can_be_undone(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     page.evaluate("localStorage.setItem('defaultCreator', 'ops')")
     page.get_by_text("DiskWillFill", exact=True).click()
     expect(page.get_by_role("link", name="Runbook")).to_have_attribute(
@@ -89,8 +85,8 @@ def test_an_alert_is_silenced_in_three_taps_and_that_can_be_undone(node: OurAler
     expect(page.locator(".row")).to_have_count(3)
 
 
-def test_an_alert_is_silenced_with_the_keyboard_alone(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
+def test_an_alert_is_silenced_with_the_keyboard_alone(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     expect(page.locator(".row")).to_have_count(3)
     press = page.keyboard.press
     press("j")
@@ -115,8 +111,8 @@ def test_an_alert_is_silenced_with_the_keyboard_alone(node: OurAlertmanager, pag
     expect(page.locator(".row")).to_have_count(3)
 
 
-def test_words_find_what_alerts_say_while_they_are_typed(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
+def test_words_find_what_alerts_say_while_they_are_typed(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     expect(page.locator(".row")).to_have_count(3)
     field = page.get_by_label("Filter")
     field.press_sequentially("IS bad")
@@ -131,8 +127,8 @@ def test_words_find_what_alerts_say_while_they_are_typed(node: OurAlertmanager, 
     expect(page.locator(".chip")).to_contain_text(["bad"])
 
 
-def test_labels_are_completed_with_the_keyboard(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
+def test_labels_are_completed_with_the_keyboard(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     field = page.get_by_role("combobox", name="Filter")
     options = page.locator(".suggestion:visible")
     field.press_sequentially("inst")
@@ -154,11 +150,11 @@ def test_labels_are_completed_with_the_keyboard(node: OurAlertmanager, page: Pag
 
 
 def test_a_late_answer_to_the_first_letter_leaves_room_for_the_one_to_the_whole_word(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
     labels, held = "**/alerts/labels?*", []
     page.clock.install()
-    page.goto(node.url)
+    page.goto(nodes.url)
     expect(page.locator(".row")).to_have_count(3)
     field = page.get_by_role("combobox", name="Filter")
     page.route(labels, lambda route: held.append(route), times=1)  # noqa: PLW0108 - which looks at its arguments
@@ -176,9 +172,9 @@ def test_a_late_answer_to_the_first_letter_leaves_room_for_the_one_to_the_whole_
 
 
 def test_only_labels_of_alerts_that_are_shown_are_suggested_and_these_stay_while_a_matcher_is_typed(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
-    page.goto(f"{node.url}/#/alerts?filter=alertname%3D%22DiskWillFill%22")
+    page.goto(f"{nodes.url}/#/alerts?filter=alertname%3D%22DiskWillFill%22")
     expect(page.locator(".row")).to_have_count(1)
     field = page.get_by_label("Filter")
     field.press_sequentially("instance!=")
@@ -188,46 +184,44 @@ def test_only_labels_of_alerts_that_are_shown_are_suggested_and_these_stay_while
     expect(page.locator(".suggestion:visible")).to_have_count(0)
 
 
-def test_a_silence_says_how_many_alerts_it_covers_now(node: OurAlertmanager, page: Page) -> None:
+def test_a_silence_says_how_many_alerts_it_covers_now(nodes: Installation, page: Page) -> None:
     times = {
         "startsAt": datetime.now(UTC).isoformat(),
         "endsAt": (datetime.now(UTC) + timedelta(hours=1)).isoformat(),
     }
     matchers = [{"name": "job", "value": "batch", "isRegex": False}]
-    known = node.post_silence({"matchers": matchers, "createdBy": "me", "comment": "c", **times})
-    page.goto(f"{node.url}/#/silences")
+    known = nodes.post_silence({"matchers": matchers, "createdBy": "me", "comment": "c", **times})
+    page.goto(f"{nodes.url}/#/silences")
     expect(page.locator(".silences li")).to_contain_text("covers no alerts")
-    node.post_alerts([alert("Batch", "warning", job="batch")])
+    nodes.post_alerts([alert("Batch", "warning", job="batch")])
     expect(page.locator(".silences li")).to_contain_text("covers 1 alert")
-    node.expire_silence(known)
-    node.post_alerts([alert("Batch", "warning", job="batch") | {"endsAt": datetime.now(UTC).isoformat()}])
+    nodes.expire_silence(known)
+    nodes.post_alerts([alert("Batch", "warning", job="batch") | {"endsAt": datetime.now(UTC).isoformat()}])
 
 
-def test_what_comes_and_what_others_silence_is_seen_without_a_reload(
-    node: OurAlertmanager, page: Page
-) -> None:
-    page.goto(f"{node.url}/#/alerts?filter=team%3D%22late%22")
+def test_what_comes_and_what_others_silence_is_seen_without_a_reload(nodes: Installation, page: Page) -> None:
+    page.goto(f"{nodes.url}/#/alerts?filter=team%3D%22late%22")
     expect(page.locator(".none")).to_have_text("No firing alert matches this.")
-    node.post_alerts([alert("Late", "warning", team="late")])
+    nodes.post_alerts([alert("Late", "warning", team="late")])
     expect(page.locator(".row")).to_have_count(1)
     times = {
         "startsAt": datetime.now(UTC).isoformat(),
         "endsAt": (datetime.now(UTC) + timedelta(hours=1)).isoformat(),
     }
     matchers = [{"name": "team", "value": "late", "isRegex": False}]
-    node.post_silence({"matchers": matchers, "createdBy": "me", "comment": "c", **times})
+    nodes.post_silence({"matchers": matchers, "createdBy": "me", "comment": "c", **times})
     expect(page.locator(".row.quiet")).to_contain_text("1 silenced")
 
 
-def test_values_of_100_kb_leave_every_view_in_shape(node: OurAlertmanager, page: Page) -> None:
+def test_values_of_100_kb_leave_every_view_in_shape(nodes: Installation, page: Page) -> None:
     long = alert("Long", "warning", text="x" * 100_000)
     long["annotations"] = {"summary": "word " * 20_000, "description": "y" * 100_000}
-    node.post_alerts([long])
+    nodes.post_alerts([long])
 
     def size() -> list[int]:
         return page.evaluate("[document.documentElement.scrollWidth, document.documentElement.scrollHeight]")
 
-    page.goto(f"{node.url}/#/alerts?search=Long")
+    page.goto(f"{nodes.url}/#/alerts?search=Long")
     expect(page.locator(".row")).to_have_count(1)
     assert size() == [390, 844]
     page.locator(".row").click()
@@ -239,26 +233,26 @@ def test_values_of_100_kb_leave_every_view_in_shape(node: OurAlertmanager, page:
     page.get_by_role("link", name="Silence…").click()
     expect(page.locator(".covers")).to_contain_text("Covers 1 alert")
     assert size()[0] == 390
-    node.post_alerts([long | {"endsAt": datetime.now(UTC).isoformat()}])
+    nodes.post_alerts([long | {"endsAt": datetime.now(UTC).isoformat()}])
 
 
-def test_a_group_says_how_many_of_its_alerts_are_silenced(node: OurAlertmanager, page: Page) -> None:
+def test_a_group_says_how_many_of_its_alerts_are_silenced(nodes: Installation, page: Page) -> None:
     times = {
         "startsAt": datetime.now(UTC).isoformat(),
         "endsAt": (datetime.now(UTC) + timedelta(hours=1)).isoformat(),
     }
     matchers = [{"name": "instance", "value": "a", "isRegex": False}]
-    known = node.post_silence({"matchers": matchers, "createdBy": "mara", "comment": "c", **times})
-    page.goto(node.url)
+    known = nodes.post_silence({"matchers": matchers, "createdBy": "mara", "comment": "c", **times})
+    page.goto(nodes.url)
     page.get_by_text("DiskWillFill", exact=True).click()
     expect(page.locator(".by")).to_contain_text("1 of 2 silenced by mara until")
-    node.expire_silence(known)
+    nodes.expire_silence(known)
 
 
 def test_what_has_happened_names_each_alert_by_what_it_has_of_its_own(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
-    page.goto(node.url)
+    page.goto(nodes.url)
     page.get_by_text("DiskWillFill", exact=True).click()
     fired = page.locator(".history li.fired")
     expect(fired).to_contain_text("2 alerts fired")
@@ -266,48 +260,46 @@ def test_what_has_happened_names_each_alert_by_what_it_has_of_its_own(
     expect(fired).to_contain_text("instance b")
 
 
-def test_a_notification_links_to_its_group(node: OurAlertmanager, page: Page) -> None:
+def test_a_notification_links_to_its_group(nodes: Installation, page: Page) -> None:
     name = "Disk is, full + 5%"
-    node.post_alerts([alert(name, "warning")])
+    nodes.post_alerts([alert(name, "warning")])
 
     def link(name: str) -> str:  # as the template in docs/page.md writes it
-        return f"{node.url}/#/group?receiver=db&filter=alertname%3D%22{quote_plus(name)}%22%2C"
+        return f"{nodes.url}/#/group?receiver=db&filter=alertname%3D%22{quote_plus(name)}%22%2C"
 
     page.goto(link(name))
     expect(page.get_by_role("heading", name=name)).to_be_visible()
     expect(page.get_by_role("link", name="Runbook")).to_be_visible()
-    node.post_alerts([alert(name, "warning") | {"endsAt": datetime.now(UTC).isoformat()}])
+    nodes.post_alerts([alert(name, "warning") | {"endsAt": datetime.now(UTC).isoformat()}])
     page.goto(link("Disk"))
     expect(page.get_by_role("heading", name="Not known to be resolved")).to_be_visible()
 
 
-def test_what_holds_an_alert_back_has_its_name(node: OurAlertmanager, page: Page) -> None:
-    page.goto(f"{node.url}/#/alerts?inhibited=true&active=false")
+def test_what_holds_an_alert_back_has_its_name(nodes: Installation, page: Page) -> None:
+    page.goto(f"{nodes.url}/#/alerts?inhibited=true&active=false")
     page.get_by_text("BackupMissing", exact=True).click()
     expect(page.locator(".by")).to_contain_text("It is inhibited by NodeDown: nobody is notified while")
 
 
-def test_a_row_that_changes_under_a_finger_is_opened(node: OurAlertmanager, page: Page) -> None:
-    page.goto(f"{node.url}/#/alerts?filter=team%3D%22tap%22")
-    node.post_alerts([alert("Tapped", "warning", team="tap")])
+def test_a_row_that_changes_under_a_finger_is_opened(nodes: Installation, page: Page) -> None:
+    page.goto(f"{nodes.url}/#/alerts?filter=team%3D%22tap%22")
+    nodes.post_alerts([alert("Tapped", "warning", team="tap")])
     row = page.locator(".row")
     row.hover()
     page.mouse.down()
     more = alert("Tapped", "warning", team="tap", instance="b")
-    node.post_alerts([more])
+    nodes.post_alerts([more])
     expect(row).to_contain_text("2 alerts")
     page.mouse.up()
     expect(page.get_by_role("heading", name="Tapped")).to_be_visible()
     ended = {"endsAt": datetime.now(UTC).isoformat()}
-    node.post_alerts([more | ended, alert("Tapped", "warning", team="tap") | ended])
+    nodes.post_alerts([more | ended, alert("Tapped", "warning", team="tap") | ended])
 
 
-def test_all_groups_get_a_row_and_who_comes_back_is_where_they_were(
-    node: OurAlertmanager, page: Page
-) -> None:
+def test_all_groups_get_a_row_and_who_comes_back_is_where_they_were(nodes: Installation, page: Page) -> None:
     many = [alert(f"Many{number:02}", "warning", number, team="many") for number in range(40)]
-    node.post_alerts(many)
-    page.goto(f"{node.url}/#/alerts?filter=team%3D%22many%22")
+    nodes.post_alerts(many)
+    page.goto(f"{nodes.url}/#/alerts?filter=team%3D%22many%22")
     rows = page.locator(".row strong")
     expect(rows).to_have_text([one["labels"]["alertname"] for one in many])
     page.get_by_text("Many35", exact=True).scroll_into_view_if_needed()
@@ -318,7 +310,7 @@ def test_all_groups_get_a_row_and_who_comes_back_is_where_they_were(
     expect(rows).to_have_count(40)
     expect(page.get_by_text("Many35", exact=True)).to_be_in_viewport()
     assert before > 1000
-    node.post_alerts([one | {"endsAt": datetime.now(UTC).isoformat()} for one in many])
+    nodes.post_alerts([one | {"endsAt": datetime.now(UTC).isoformat()} for one in many])
 
 
 LINKS = {
@@ -350,8 +342,8 @@ LINKS = {
 """Every form of a link that is met in public, and what it means."""
 
 
-def test_links_are_read_in_all_the_ways_in_which_they_are_written(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
+def test_links_are_read_in_all_the_ways_in_which_they_are_written(nodes: Installation, page: Page) -> None:
+    page.goto(nodes.url)
     read = """async (links) => {
       const { readAddress } = await import("/page/address.js");
       const { writeMatcher } = await import("/page/matchers.js");
@@ -361,30 +353,30 @@ def test_links_are_read_in_all_the_ways_in_which_they_are_written(node: OurAlert
     assert found == LINKS
 
 
-def test_each_link_opens_its_view_with_what_it_asks_for(node: OurAlertmanager, page: Page) -> None:
+def test_each_link_opens_its_view_with_what_it_asks_for(nodes: Installation, page: Page) -> None:
     for link, (view, matchers) in LINKS.items():
         if view in ("alerts", "new"):
-            page.goto(f"{node.url}/{link}")
+            page.goto(f"{nodes.url}/{link}")
             expect(page.locator(f".view.{view} .chip")).to_have_count(matchers.count("="))
             expect(page.get_by_role("alert")).to_have_count(0)
 
 
 def test_a_link_that_cannot_be_read_says_so_and_never_shows_everything(
-    node: OurAlertmanager, page: Page
+    nodes: Installation, page: Page
 ) -> None:
-    page.goto(f"{node.url}/#/alerts?filter=%7Bcluster%7D")
+    page.goto(f"{nodes.url}/#/alerts?filter=%7Bcluster%7D")
     expect(page.get_by_role("alert")).to_contain_text("cannot be read: cluster")
     expect(page.locator(".row")).to_have_count(0)
 
 
-def test_a_fingerprint_leads_to_its_alert(node: OurAlertmanager, page: Page) -> None:
-    (wanted,) = [one for one in node.alerts() if one["labels"]["alertname"] == "NodeDown"]
-    page.goto(f"{node.url}/#/alerts?filter=%7Bfingerprint%3D%22{wanted['fingerprint']}%22%7D")
+def test_a_fingerprint_leads_to_its_alert(nodes: Installation, page: Page) -> None:
+    (wanted,) = [one for one in nodes.api.alerts() if one["labels"]["alertname"] == "NodeDown"]
+    page.goto(f"{nodes.url}/#/alerts?filter=%7Bfingerprint%3D%22{wanted['fingerprint']}%22%7D")
     expect(page.locator(".row")).to_have_count(1)
 
 
-def test_the_status_says_who_gets_an_alert(node: OurAlertmanager, page: Page) -> None:
-    page.goto(f"{node.url}/#/settings")  # which Alertmanager's page has
+def test_the_status_says_who_gets_an_alert(nodes: Installation, page: Page) -> None:
+    page.goto(f"{nodes.url}/#/settings")  # which Alertmanager's page has
     page.get_by_label("Labels of an alert").fill('{alertname="X", team="web"}')
     page.get_by_role("button", name="Find").click()
     expect(page.locator(".taken")).to_have_text('team="web" → web gets it')
