@@ -17,6 +17,7 @@ import { formatTime, utc } from "./times.js";
 const PAGE = 40;
 /** If there are more alerts than this, they are only counted. */
 const NAMED = 3;
+const BURST_MS = 60_000;
 /** Every node records these events, so it says nothing which of them did so first. */
 export const SEEN_BY_ALL = ["fired", "ended", "silenced", "inhibited", "muted"];
 const TIME = /(\d{4}-\d\d-\d\dT[\d:.]+Z)/;
@@ -113,7 +114,7 @@ export function notificationSections(id) {
     showUnasked(gaps, unasked);
     show(
       entries,
-      runs(found.entries),
+      runs(bursts(found.entries)),
       ({ first }) => first.id,
       (run) => line(run, labels, asked.length + unasked.length > 1),
     );
@@ -164,6 +165,30 @@ export function withTimes(text) {
 export function time(text) {
   const at = new Date(text);
   return h("time", { datetime: text, title: utc(at) }, formatTime(at));
+}
+
+/**
+ * Join the many entries in which a storm of alerts begins or ends within a minute. Few alerts keep their names.
+ *
+ * @param {Entry[]} entries of one group, the newest first
+ */
+function bursts(entries) {
+  /** @type {Entry[]} */
+  const found = [];
+  for (const entry of entries) {
+    const later = found.at(-1);
+    const isAlike = later?.event === entry.event && ["fired", "ended"].includes(entry.event);
+    if (
+      isAlike &&
+      Math.max(later.total, entry.total) > NAMED &&
+      Date.parse(later.at) - Date.parse(entry.at) < BURST_MS
+    ) {
+      later.total += entry.total;
+    } else {
+      found.push({ ...entry });
+    }
+  }
+  return found;
 }
 
 /**

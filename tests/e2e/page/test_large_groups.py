@@ -106,6 +106,9 @@ def test_every_alertname_of_a_large_group_has_its_number_and_its_alerts(
     page.goto(nodes.url + LINK.format("us"))
     names = page.locator(".above .chip")
     expect(names).to_have_text(["DiskFull · 300 alerts", "HostDown · 200 alerts"])
+    expect(page.locator(".history .fired")).to_contain_text(
+        "500 alerts fired"
+    )  # They came in several batches.
     names.first.click()
     expect(page.locator(".above")).to_contain_text("severity warning")
     expect(page.locator(".above").get_by_role("link", name="Runbook")).to_have_attribute(
