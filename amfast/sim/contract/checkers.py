@@ -26,6 +26,7 @@ class _Known:
     over_us: int
     is_silenced: bool
     silenced_us: int
+    ends_ns: int
 
 
 class StaleNewsChecker:
@@ -67,10 +68,12 @@ class StaleNewsChecker:
             is_silenced = not node.app.silences.kinds.are_acknowledgements(
                 silencing(stored.labels, stored.key)
             )
-            known = before.get(fingerprint) or _Known(is_over, now_us, is_silenced, now_us)
+            known = before.get(fingerprint) or _Known(is_over, now_us, is_silenced, now_us, stored.ends_at_ns)
             all_known[fingerprint] = known
-            if known.is_over != is_over:
+            # An alert may also have expired and been repeated between two looks.
+            if known.is_over != is_over or known.ends_ns <= now_ns < stored.ends_at_ns:
                 known.is_over, known.over_us = is_over, now_us
+            known.ends_ns = stored.ends_at_ns
             if known.is_silenced != is_silenced:
                 known.is_silenced, known.silenced_us = is_silenced, now_us
 
@@ -91,7 +94,7 @@ class StaleNewsChecker:
 
     def _compare(self, notification: Notification, since_us: int, claim: str) -> None:
         if notification.time_us - since_us > self._stale_us:
-            text = f"node{notification.node} tells {notification.receiver} that {claim}"
+            text = f"node{notification.node} notifies {notification.receiver} that {claim}"
             self._violations.add(
                 notification.time_us, f"{text}, and has known better since {since_us / MILLION:.3f}s"
             )
@@ -177,7 +180,7 @@ class RepeatedNotifications:
         self.worst = max(self.worst, copies)
         last.notification, last.crossed = notification, crossed
         if copies > allowed:
-            what = f"node{notification.node} tells {notification.receiver} of {notification.group}"
+            what = f"node{notification.node} notifies {notification.receiver} of {notification.group}"
             what += f" for {notification.reason!r}"
             self._violations.add(notification.time_us, f"{what}: copy {copies}, allowed are {allowed}")
 
