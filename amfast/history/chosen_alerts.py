@@ -104,15 +104,27 @@ class ChosenAlerts:
 
     @cached_property
     def _span(self) -> tuple[int, int]:
-        alerts, since_ns = self.all or set(), LAST_NS
+        alerts, since_ns, oldest = self.all or set(), LAST_NS, None
         blamed = self._reader.current
         for row in self._reader.alerts_rows():
             if not alerts.isdisjoint(hashes := row.hashes()):
                 starts = zip(hashes, numbers(row.packed_since), strict=True)
                 since_ns = min(since_ns, *(start for alert, start in starts if alert in alerts))
+                oldest = row.number
+        if oldest is not None:
+            since_ns = self._begin_ns(alerts, oldest, since_ns)
         until_ns = self._end_ns(set(alerts)) + AFTERMATH_NS
         self._reader.current = blamed
         return since_ns, until_ns
+
+    def _begin_ns(self, alerts: set[int], entry_number: int, starts_ns: int) -> int:
+        """Return the first start of the alerts, or when one fired from that entry on, if that is earlier."""
+        first = self._reader.entry(entry_number)
+        for row in self._reader.between(0 if first is None else first.at_ns, starts_ns):
+            for entry in row.entries() if not alerts.isdisjoint(numbers(unpack(row.changes))) else ():
+                if entry.kind == "fired" and not alerts.isdisjoint(entry.alerts):
+                    starts_ns = min(starts_ns, entry.at_ns)
+        return starts_ns
 
     def _end_ns(self, alerts: set[int]) -> int:
         """Return when the last of the alerts has ended, or the end of time if one fires."""

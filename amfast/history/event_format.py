@@ -18,6 +18,7 @@ from amfast.events import (
     Silenced,
 )
 from amfast.history.batch import Row
+from amfast.matching.matcher_grammar import RESERVED
 from amfast.model.goquote import quote
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.json_text import encode
@@ -143,7 +144,8 @@ def _silence(silence: Silence, now_ns: int) -> dict[str, object]:
 def _matcher(spec: MatcherSpec) -> str:
     """Write a matcher. One that came from a peer may have an operator that nobody knows."""
     operator = _OPERATORS[spec.type] if spec.type < len(_OPERATORS) else "?"
-    return f"{spec.name}{operator}{quote(spec.pattern)}"
+    name = spec.name if RESERVED.isdisjoint(spec.name) else quote(spec.name)
+    return f"{name}{operator}{quote(spec.pattern)}"
 
 
 def number_of(group: InGroup) -> int:

@@ -52,6 +52,28 @@ def test_an_acknowledgement_has_who_since_when_its_deadline_and_who_took_it_back
     ]
 
 
+@pytest.mark.parametrize(
+    "more",
+    [{"labels": DOWN | {"service name": "a"}}, {"endsAt": "2027-01-15T09:00:00Z"}],
+    ids=["name", "start"],
+)
+def test_the_history_of_an_alert_with_an_odd_label_or_a_start_ahead_has_what_people_did(
+    nodes: Nodes, more: dict[str, object]
+) -> None:
+    nodes.silence('alertname="Down"', for_s=5)
+    nodes.pass_s(20)
+    assert nodes.request("POST", "/alerts", [{"labels": DOWN} | more])[0] == 200
+    nodes.pass_s(20)
+    nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada"})
+    nodes.pass_s(20)
+    nodes.request("DELETE", f"{ACKNOWLEDGEMENTS}&by=bob")
+    found = entries(nodes, "event=silence&filter=alertname=Down")
+    assert [(one["silence"]["createdBy"], one.get("user")) for one in found] == [
+        ("ada", None),
+        ("ada", "bob"),
+    ]
+
+
 def test_a_silence_of_karma_is_shown_as_an_acknowledgement(nodes: Nodes) -> None:
     times = {"startsAt": "2027-01-15T08:00:00Z", "endsAt": "2027-01-15T08:15:00Z"}
     nodes.request(
