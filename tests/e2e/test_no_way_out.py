@@ -108,7 +108,7 @@ def test_without_a_network_the_local_receiver_is_notified_of_everything_and_all_
         memory_kib, files = footprint(node)
         node.api.post_alerts({**alert("passing"), "endsAt": in_seconds(0)})
         eventually(lambda: sink.statuses("passing")[-1] == "resolved", "the near one gets the resolution")
-        sink.wait_for("lasting", 4)
+        sink.wait_for("lasting", 4, within_s=60)  # A flush that waits for a destination may take 20 s.
         assert footprint(node)[0] < memory_kib + RSS_GROWTH_MAX_KIB
         assert footprint(node)[1] < files + len(BUILT)
 
