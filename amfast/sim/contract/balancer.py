@@ -80,10 +80,13 @@ class Balancer:
         node.post(body)
         self._reference.post(body, RESOLVE_TIMEOUT_NS)
         self._look_at_reference()
+        ends = {stored.labels["alertname"]: stored.ends_at_ns for stored in node.app.store}
+        over_ns = self._clock.now_ns() - self._world.promises.skew_s * NS
         for posted in json.loads(body):
-            alert = self._alerts[posted["labels"]["alertname"]]
+            alert = self._alerts[name := posted["labels"]["alertname"]]
             alert.knowing, alert.is_lost = {(node.index, node.lives)}, False
-            alert.is_resolved = alert.ends_ns < self._clock.now_ns() - self._world.promises.skew_s * NS
+            # Of two ends in the past a node keeps the later one, which may be that of an expired copy.
+            alert.is_resolved = max(alert.ends_ns, ends.get(name, 0)) < over_ns
 
     def _post_for_a_week(self, name: str, fires: bool, end_s: float) -> None:
         """Post an alert or its resolution once, as a person does."""

@@ -136,12 +136,16 @@ class RepeatedNotifications:
         """For each receiver, the alerts that fire as far as it knows."""
         self._nobody_us = 0
         """This is the last time at which no process was running."""
+        self._ahead_us = 0
+        """This is the latest time that a clock has shown while it was ahead."""
         self._unconfirmed_us: dict[str, int] = {}
         """When each receiver last accepted a notification without confirming it."""
         world.notification_watchers.append(self.on_notification)
 
     def poll(self) -> None:
-        """Note which receivers do not confirm, and whether any node runs."""
+        """Note which receivers do not confirm, whether any node runs, and how far a clock is ahead."""
+        if (ahead_ns := max(node.wall.wrong_ns for node in self._world.nodes)) > COLLISION_NS:
+            self._ahead_us = max(self._ahead_us, self._world.now_us + ahead_ns // 1000)
         if not any(node.serving for node in self._world.nodes):
             self._nobody_us = self._world.now_us
         for receiver in self._world.receivers.values():
@@ -212,7 +216,8 @@ class RepeatedNotifications:
             self._met += 1
             meetings = 1 + self.reasons // _REASONS_A_MEETING
             return promises.copies_meeting if self._met <= meetings * promises.copies_meeting else 0
-        return promises.copies_handover + world.starts - last.starts
+        # Entries that replace one from the future get nearly its time, and so they seem to have crossed.
+        return promises.copies_handover + world.starts - last.starts + (last.since_us < self._ahead_us)
 
     def _is_doubtful(self, notification: Notification) -> bool:
         """Return whether a flush may still be running that the receiver has accepted and not confirmed."""

@@ -34,6 +34,12 @@ pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
 ONCE_FAILED = {
+    "entries that had replaced one of a fast clock seemed to have crossed": ("balancer", 40680, None),
+    "a copy expired before the resolution came, and its end lay ahead on a slow clock": (
+        "balancer",
+        40698,
+        None,
+    ),
     "an alert expired and was repeated between two looks of the checker": ("balancer", 40221, None),
     "a node restarted while only it knew a resolution, and took the alert back": ("balancer", 28049, None),
     "an end that a fast clock had given to a removed alert lay ahead when that was set back": (
