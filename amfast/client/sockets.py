@@ -22,6 +22,8 @@ CONNECT_S: Final = 20.0
 HANDSHAKE_S: Final = 10.0
 """A TLS handshake may take this long, as in Go."""
 _PORT_MAX: Final = 65535
+_SERVICES: Final = {"smtp": 25, "submissions": 465, "submission": 587, "http": 80, "https": 443}
+"""These names are known without ``/etc/services``, which small systems and images lack."""
 UNACKNOWLEDGED_S: Final = 30.0
 """A connection counts as dead when sent data stays unacknowledged for this long (Linux only)."""
 _KEEPALIVE_IDLE_S: Final = 15
@@ -77,6 +79,8 @@ async def addresses(host: str, port: int | str) -> Found:
 
 def _port_of(text: str) -> int:
     """Return the port for a number or for the name of a service. Raises OSError."""
+    if text in _SERVICES:
+        return _SERVICES[text]
     try:
         port = int(text) if text.isascii() and text.isdecimal() else socket.getservbyname(text, "tcp")
     except OSError:

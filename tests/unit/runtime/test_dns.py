@@ -53,6 +53,16 @@ def test_names_that_nobody_answers_for_hold_up_no_other():
     uvloop.run(body())
 
 
+@pytest.mark.usefixtures("asked")
+@pytest.mark.parametrize(("name", "port"), [("smtp", 25), ("submission", 587), ("submissions", 465)])
+def test_ports_of_mail_have_their_names_on_a_system_without_a_list_of_services(monkeypatch, name, port):
+    def unknown(*_):
+        raise OSError("service/proto not found")
+
+    monkeypatch.setattr(socket, "getservbyname", unknown)
+    assert uvloop.run(addresses("known", name)) == there(port)
+
+
 def test_whoever_asks_for_the_same_name_meanwhile_waits_for_the_same_answer(asked):
     async def body():
         first = asyncio.create_task(addresses("silent", 80))
