@@ -20,7 +20,7 @@ def parser(make: type[argparse.ArgumentParser]) -> argparse.ArgumentParser:
     made = make(
         prog="python -m amfast.sim contract",
         description="Run clusters of 2 to 9 whole nodes under faults, and check what they notify.",
-        epilog=f"faults:\n{classes}  calm         None.\n  chaos        All but the last two.\n",
+        epilog=f"faults:\n{classes}  calm         None.\n  chaos        All but fallbacks, balancer and oncall.\n",
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     made.add_argument("faults", nargs="?", default="all", help="a class of the list below, or 'all' of them")
