@@ -60,10 +60,10 @@ cluster: build
 	-@command -v curl >/dev/null || scripts/install-packages curl
 	$(VENV_PYTHON) examples/cluster/run.py $(ARGS)
 
-bench: build
+# It writes its figures into docs/performance.md.
+bench: bytecode
+	PYTHONPATH=. $(VENV_PYTHON) bench/renew.py
 	$(VENV_PYTHON) -m pytest bench
-	PYTHONPATH=. $(VENV_PYTHON) bench/alert_path.py $(ARGS)
-	PYTHONPATH=. $(VENV_PYTHON) bench/receivers.py
 
 # Two hours, or `make soak ARGS='--minutes 10'`.
 soak: build

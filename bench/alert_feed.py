@@ -10,16 +10,19 @@ from collections.abc import Awaitable, Callable, Sequence
 from copy import copy
 from dataclasses import dataclass
 from typing import Any
+from urllib.parse import quote
 
 from processes import Node, cpu_ns, memory_kib
 
 from amfast.load.batch import Batch, stamp
 from amfast.load.client import Answer, Connection
-from amfast.load.shape import Shape
+from amfast.load.shape import TWELFTH, Shape
 from amfast.load.target import POST_TAIL, Target
 
 TIMEOUT_S = 120.0
 VALIDITY_NS = 3600 * 10**9
+FILTER = "/api/v2/alerts?" + "&".join(f"filter={quote(matcher)}" for matcher in TWELFTH)
+LISTS = {"a list": "/api/v2/alerts", "the groups": "/api/v2/alerts/groups", "a filtered list": FILTER}
 _SENDER_URL = "http://prometheus-1.example:9090"
 _QUIET_SHARE = 0.02
 _QUIET_WINDOW_S = 0.1
@@ -86,6 +89,11 @@ class Client:
         if answer.status != 200:
             raise RefusedError(f"{self.node.kind}: {answer.problem or answer.status}")
         return answer
+
+
+def close(clients: Sequence[Client]) -> None:
+    for client in clients:
+        client.connection.close()
 
 
 def fetch(node: Node, path: str) -> Any:  # noqa: ANN401 - JSON

@@ -1,227 +1,175 @@
-"""The path of an alert: ours beside Alertmanager, one core each, in turns within one run.
-
-``GO_ALERTMANAGER`` names another one than Debian's. What is measured is the processor time of the server's process; the
-sender is on the other core. Writes ``alert_path.json``, ``.md`` and ``.svg`` into ``bench/results``.
-"""
+"""Measures what alerts and lists cost amfast and Alertmanager, step by step in turns, on the same core."""
 
 from __future__ import annotations
 
 import argparse
 import asyncio
-import json
 import os
-import signal
+import shutil
+import socket
+import statistics
 import subprocess
-import sys
-import time
-from collections.abc import Awaitable
-from dataclasses import asdict
+from collections import defaultdict
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
 from pathlib import Path
-from typing import Any
 
 import uvloop
-from alert_comparison import BARE, SENDER_CORE, SERVER_CORE, Row, Sizes, Table, beside
-from alert_limits import Figure, expressions, inhibition, silences, very_many, with_pollers
-from processes import GO_ALERTMANAGER
+from alert_feed import FILTER, LISTS, Client, Feed, close, cost_us, fetch, quiet, rss_bytes
+from pinned import SENDER_CORE, SERVER_CORE, start
+from processes import Machine, Node, cpu_ns, free_port, kinds, say, wait_for
 
-from amfast import __version__
-from amfast.load.report import machine
-from amfast.svg import Bar, bars
+from amfast.history.history import LOOK_S, WRITE_S
 
-INTERRUPTED = 130
-RESULTS = Path(__file__).parent / "results"
+BARE = "system calls"
+"""A server that only reads requests and answers them. No server can cost less."""
+CONNECTIONS = 8
+"""So many senders keep a server busy, so that it need not be woken for each request."""
+STEP_S = 1.0
+"""Each kind of work is repeated for this long."""
 
-
-class Bench:
-    """What was found so far. A part that fails leaves a line and not the whole run."""
-
-    def __init__(self) -> None:
-        self.table = Table()
-        self.figures: list[Figure] = []
-        self.failures: list[str] = []
-
-    async def part(self, name: str, work: Awaitable[list[Figure] | None]) -> None:
-        try:
-            self.figures += await work or []
-        except (OSError, RuntimeError) as error:
-            self.failures.append(f"{name}: {type(error).__name__}: {error}")
-            say(f"FAILED {self.failures[-1]}")
+Table = defaultdict[tuple[str, str], defaultdict[str, list[float]]]
+"""For each kind of work with its unit, and each kind of server, one value from each repetition."""
+Work = Callable[[], Awaitable[int]]
 
 
-def say(text: str) -> None:
-    print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr, flush=True)
+async def measure(repeats: int, alerts: int, many_repeats: int, many: int) -> Table:
+    """Run all repetitions, each with fresh servers."""
+    table: Table = defaultdict(lambda: defaultdict(list))
+    for size, count in ((alerts, repeats), (many, many_repeats)):
+        feed = Feed(range(size), 64)
+        for repeat in range(count):
+            say(f"repetition {repeat + 1} of {count}: {size:,} alerts")
+            with Machine() as machine:
+                order = list(kinds())[:: -1 if repeat % 2 else 1]
+                clients = [Client.to(start(machine, kind)) for kind in order]
+                await _fill(clients, feed, table)
+                if size == alerts:
+                    await _resend(clients + [Client.to(node) for node in start_bare(machine)], feed, table)
+                await _lists(clients, size, table)
+                close(clients)
+    return table
 
 
-async def measure(*, quick: bool) -> Bench:
-    bench = Bench()
-    sizes = Sizes(1, 10_000, 0, 0, 0.3) if quick else Sizes(9, 10_000, 100_000, 3, 1.0)
-    polled_rounds, many, rules, alerts, rounds = (
-        (3, 20_000, 1000, 3000, 3) if quick else (40, 1_000_000, 10_000, 10_000, 15)
-    )
-    await bench.part("beside", beside(sizes, bench.table, say))
-    polled = 3000 if quick else 10_000
-    await bench.part("pollers", with_pollers(polled, 0.4, 0.8, polled_rounds, say))
-    await bench.part("pollers of few", with_pollers(50, 10.0, 0.8, polled_rounds, say))
-    await bench.part("silences", silences(rules, alerts, rounds, say))
-    await bench.part("inhibition", inhibition(rules, alerts, rounds, say))
-    await bench.part("expressions", expressions(rules, alerts, rounds, say))
-    await bench.part("very many", very_many(many, say))
-    return bench
+def start_bare(machine: Machine) -> list[Node]:
+    """Start the server that only makes system calls on the same core, if there is a C compiler."""
+    compiler = shutil.which("cc") or shutil.which("gcc")
+    if compiler is None:
+        return []
+    program, port = machine.folder / "http_echo", free_port()
+    source = Path(__file__).with_name("http_echo.c")
+    subprocess.run([compiler, "-O2", "-o", program, source], check=True, timeout=60)
+    pid = machine.start([str(program), str(port)], SERVER_CORE)
+    wait_for(lambda: not machine.runs(pid) or listens(port), 10.0)
+    return [Node(BARE, pid, port, 0)]
 
 
-def about(*, quick: bool) -> dict[str, Any]:
-    """Where, what and when."""
-    return {
-        "machine": machine(),
-        "versions": {"amfast": __version__, "go": _go_version()},
-        "commit": _git("rev-parse", "--short=12", "HEAD")
-        + ("+changes" if _git("status", "-s", "-uno") else ""),
-        "mode": "quick" if quick else "full",
-        "at": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
-    }
+def listens(port: int) -> bool:
+    """Whether a server listens on a port. Raises OSError while it does not."""
+    with socket.create_connection(("127.0.0.1", port), timeout=1):
+        return True
 
 
-def _go_version() -> str | None:
-    if GO_ALERTMANAGER is None:
-        return None
-    done = subprocess.run(
-        [GO_ALERTMANAGER, "--version"], capture_output=True, text=True, check=False, timeout=30
-    )
-    return (done.stdout + done.stderr).splitlines()[0].partition(" (")[0]
+async def _fill(clients: list[Client], feed: Feed, table: Table) -> None:
+    """Post new alerts. The count goes on until the history has written them."""
+    await asyncio.sleep(2 * LOOK_S)  # The history opens its file a second after the start.
+    for client in clients:
+        node = client.node
+        await quiet(node)
+        before_ns, before_bytes = cpu_ns(node.pid), rss_bytes(node)
+        await client.send(feed)
+        await asyncio.sleep(WRITE_S + LOOK_S)
+        await quiet(node)
+        spent_us, grown = (cpu_ns(node.pid) - before_ns) / 1000, rss_bytes(node) - before_bytes
+        of = f"of {feed.alerts:,}"
+        table[f"a new alert, routed and grouped, {of}", "µs"][node.kind].append(spent_us / feed.alerts)
+        table[f"memory for an alert, {of}", "bytes"][node.kind].append(grown / feed.alerts)
 
 
-def _git(*words: str) -> str:
-    command = ["git", *words]
-    folder = Path(__file__).parent
-    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=30, cwd=folder)
-    return done.stdout.strip() or "unknown" if words[0] == "rev-parse" else done.stdout.strip()
+async def _resend(clients: list[Client], feed: Feed, table: Table) -> None:
+    for size, batches in ((64, feed), (256, Feed(range(feed.alerts), 256))):
+        for client in clients:
+            cost = await cost_us(client.node, _sending(client, batches), STEP_S)
+            table[f"an alert that is sent again, in batches of {size}", "µs"][client.node.kind].append(cost)
+    singles = Feed(range(min(feed.alerts, 2000)), 1)
+    for client in clients:
+        async with _crowd(client, CONNECTIONS, singles) as post:
+            cost = await cost_us(client.node, post, 2 * STEP_S)
+        table[f"the same in a request of its own, {CONNECTIONS} senders", "µs"][client.node.kind].append(cost)
 
 
-def as_json(bench: Bench, facts: dict[str, Any]) -> dict[str, Any]:
-    rows = [
-        {
-            "name": row.name,
-            "unit": row.unit,
-            "target_ratio": row.target,
-            "medians": {kind: row.median(kind) for kind in row.values},
-            "values": row.values,
-            "ratios": row.ratios(),
-            "ratio": middle(row.ratios()),
-        }
-        for row in bench.table.rows.values()
-    ]
-    return {
-        **facts,
-        "beside": rows,
-        "bounds": [asdict(one) for one in bench.figures],
-        "failures": bench.failures,
-    }
+async def _lists(clients: list[Client], alerts: int, table: Table) -> None:
+    for client in clients:
+        _check_filter(client.node, alerts)
+    for name, path in LISTS.items():
+        for client in clients:
+            cost = await cost_us(client.node, _reading(client, path), STEP_S, 100)
+            table[f"{name} of {alerts:,} alerts", "ms"][client.node.kind].append(cost / 1000)
 
 
-def middle(values: list[float]) -> float | None:
-    return sorted(values)[len(values) // 2] if values else None
+def _sending(client: Client, feed: Feed) -> Work:
+    return lambda: client.send(feed)
 
 
-def markdown(bench: Bench, facts: dict[str, Any]) -> str:
-    place, versions = facts["machine"], facts["versions"]
-    where = f"{place['cpu']}, {place['cores']} cores, {place['kernel']}, Python {place['python']}"
-    other = versions["go"] or "nothing (no Go Alertmanager here)"
-    lines = [
-        "# The path of an alert",
-        "",
-        f"{facts['at']}, {facts['mode']} run, commit {facts['commit']}. {where}.",
-        f"amfast {versions['amfast']} beside {other}, one core each, the sender on the other.",
-        "Processor time of the server's process, medians; a ratio is Go's to ours within one repetition.",
-        "",
-        "By the system calls alone, a server that reads requests and answers without looking: nobody comes below that.",
-        "",
-        "| work | amfast | Go | ratio | smallest | largest | at least | | system calls |",
-        "| --- | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |",
-        *(_row(row) for row in bench.table.rows.values()),
-        "",
-        "| bound | measured | at most | | |",
-        "| --- | ---: | ---: | --- | --- |",
-        *(_figure(figure) for figure in bench.figures),
-        "",
-    ]
-    if bench.failures:
-        lines += ["Not measured:", "", *(f"- {text}" for text in bench.failures), ""]
-    return "\n".join([*lines, "![ratios](alert_path.svg)", ""])
+@asynccontextmanager
+async def _crowd(client: Client, connections: int, feed: Feed) -> AsyncIterator[Work]:
+    """As many connections at once, each of which posts its share of the feed."""
+    clients = [Client.to(client.node) for _ in range(connections)]
+    shares = [feed.share(i, connections) for i in range(connections)]
+
+    async def post() -> int:
+        return sum(
+            await asyncio.gather(*(one.send(share) for one, share in zip(clients, shares, strict=True)))
+        )
+
+    yield post
+    close(clients)
 
 
-def _row(row: Row) -> str:
-    ratios = row.ratios()
-    ours, theirs, ratio = row.median("amfast"), row.median("go"), middle(ratios)
-    cells = [row.name, _number(ours, row.unit), _number(theirs, row.unit), _number(ratio)]
-    cells += [_number(min(ratios)) if ratios else "-", _number(max(ratios)) if ratios else "-"]
-    bare = _number(row.median(BARE), row.unit) if BARE in row.values else ""
-    return f"| {' | '.join([*cells, f'{row.target:g}' if row.target else '', _verdict(row), bare])} |"
-
-
-def _verdict(row: Row) -> str:
-    ratio, highest = middle(row.ratios()), middle(row.ratios(BARE))
-    if ratio is None or row.target is None:
-        return ""
-    if ratio >= row.target:
-        return "reached"
-    # This is shown only where the machine leaves no room for the target.
-    no_room = highest is not None and highest < row.target
-    return f"not reached; {highest:.2f} by the system calls alone" if no_room else "not reached"
-
-
-def _figure(figure: Figure) -> str:
-    bound = _number(figure.bound, figure.unit) if figure.bound is not None else ""
-    cells = (figure.name, _number(figure.value, figure.unit), bound, figure.verdict(), figure.note)
-    return f"| {' | '.join(cells)} |"
-
-
-def _number(value: float | None, unit: str = "") -> str:
-    if value is None:
-        return "-"
-    if unit == "us" and value >= 10_000:
-        value, unit = value / 1000, "ms"
-    return f"{value:,.{0 if abs(value) >= 100 else 1 if abs(value) >= 10 else 2}f} {unit.replace('us', 'µs')}".strip()
-
-
-def plot(table: Table) -> str:
-    found = [
-        Bar(row.name, ratio, min(row.ratios()), max(row.ratios()), row.target)
-        for row in table.rows.values()
-        if (ratio := middle(row.ratios())) is not None
-    ]
-    title = "How many times cheaper than Go's Alertmanager (red: to reach)"
-    return bars(title, "ratio of processor time, or of memory", found) if found else ""
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--quick", action="store_true", help="about three minutes instead of twenty")
-    parser.add_argument(
-        "--out", type=Path, help="where to write (default bench/results, with --quick the folder quick in it)"
-    )
-    chosen = parser.parse_args()
-    available = os.sched_getaffinity(0)
-    if not {SERVER_CORE, SENDER_CORE} <= available:
-        print(f"needs the processors {SERVER_CORE} and {SENDER_CORE}, this machine has {sorted(available)}")
+def _reading(client: Client, path: str) -> Work:
+    async def read() -> int:
+        await client.get(path)
         return 1
+
+    return read
+
+
+def _check_filter(node: Node, alerts: int) -> None:
+    """A filter that selects something else would be a measurement of something else."""
+    found = len(fetch(node, FILTER))
+    if abs(found - alerts / 12) > 24:
+        raise RuntimeError(f"{node.kind} lists {found} alerts for a twelfth of {alerts}")
+
+
+def _number(value: float) -> str:
+    return f"{value:,.{0 if value >= 100 else 1 if value >= 10 else 2}f}"
+
+
+def _row(name: str, unit: str, values: dict[str, list[float]]) -> str:
+    def median(kind: str) -> str:
+        return f"{_number(statistics.median(values[kind]))} {unit}" if kind in values else ""
+
+    ratios = [theirs / ours for ours, theirs in zip(values["amfast"], values.get("go", ()), strict=False)]
+    ratio = _number(statistics.median(ratios)) if ratios else ""
+    spread = f"{_number(min(ratios))} to {_number(max(ratios))}" if ratios else ""
+    return f"| {name} | {median('amfast')} | {median('go')} | {ratio} | {spread} | {median(BARE)} |"
+
+
+def main() -> None:
+    """Print a table."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--alerts", type=int, default=10_000)
+    parser.add_argument("--repeats", type=int, default=5)
+    parser.add_argument("--many", type=int, default=100_000, help="alerts of the second part")
+    parser.add_argument("--many-repeats", type=int, default=3)
+    chosen = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that servers are stopped then, too
-    signal.signal(signal.SIGINT, signal.default_int_handler)
-    facts = about(quick=chosen.quick)
-    try:
-        with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-            bench = runner.run(measure(quick=chosen.quick))
-    except KeyboardInterrupt:
-        return INTERRUPTED
-    out = chosen.out or (RESULTS / "quick" if chosen.quick else RESULTS)
-    out.mkdir(parents=True, exist_ok=True)
-    text = markdown(bench, facts)
-    (out / "alert_path.md").write_text(text)
-    (out / "alert_path.json").write_text(json.dumps(as_json(bench, facts), indent=1) + "\n")
-    (out / "alert_path.svg").write_text(plot(bench.table))
-    print(text)
-    return 1 if bench.failures else 0
+    table = uvloop.run(measure(chosen.repeats, chosen.alerts, chosen.many_repeats, chosen.many))
+    print("| work | amfast | Alertmanager | times cheaper | range | system calls alone |")
+    print("| --- | ---: | ---: | ---: | ---: | ---: |")
+    for (name, unit), values in table.items():
+        print(_row(name, unit, values))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -13,11 +13,11 @@ import statistics
 import subprocess
 from pathlib import Path
 
-from processes import Machine, Node, cpu_ns, free_port, kinds, status, wait_for
+from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds, status, wait_for
 
 from tests.support.message_bodies import encode_body
 
-PINGS = 100_000
+PINGS = 30_000
 PLACE_OF_SEQ_NO = 0x7FABCDEF
 ACK_BYTES = len(b"\x02" + encode_body(2, {"SeqNo": PLACE_OF_SEQ_NO, "Payload": b""}))
 NODE_CORE, LOAD_CORE = 0, 1
@@ -83,7 +83,7 @@ def _name(node: Node) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--pings", type=int, default=PINGS, help="in each run")
-    parser.add_argument("--rounds", type=int, default=7)
+    parser.add_argument("--rounds", type=int, default=5)
     chosen = parser.parse_args()
     if os.cpu_count() == 1:
         raise SystemExit("two cores are needed: one for the pings, one for the node")
@@ -96,13 +96,10 @@ def main() -> None:
             for who, taken in runs.items():
                 taken.append(bench.ns_per_ping(who))
     floor = statistics.median(runs["system calls"])
-    print(f"{chosen.rounds} rounds of {chosen.pings} pings each; processor time, user and system")
+    print("| | processor time a ping | to the system calls |\n| --- | ---: | ---: |")
     for who, taken in runs.items():
         median = statistics.median(taken)
-        print(
-            f"{who:13} {median:7.0f} ns a ping (from {min(taken):.0f} to {max(taken):.0f}), "
-            f"{1e9 / median:9,.0f} pings a core-second, {median / floor:.2f} of the system calls"
-        )
+        print(f"| {NAMES.get(who, who)} | {median / 1000:.1f} µs | {median / floor:.2f} |")
 
 
 if __name__ == "__main__":

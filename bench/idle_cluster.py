@@ -10,7 +10,7 @@ import statistics
 import time
 from collections.abc import Sequence
 
-from processes import Machine, Node, cpu_ns, kinds, memory_kib, wait_for_members
+from processes import NAMES, Machine, Node, cpu_ns, kinds, memory_kib, wait_for_members
 
 NODES = 10
 SETTLE_S = 15.0
@@ -18,7 +18,7 @@ SETTLE_S = 15.0
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seconds", type=int, default=60)
+    parser.add_argument("--seconds", type=int, default=30)
     chosen = parser.parse_args()
     with Machine() as machine:
         nodes = start_cluster(machine)
@@ -31,21 +31,12 @@ def main() -> None:
         busy = {node.pid: (cpu_ns(node.pid) - before_ns[node.pid]) / seconds for node in nodes}
         memory = {node.pid: memory_kib(node.pid) for node in nodes}
         wait_for_members(nodes, NODES)
-    print(f"a cluster of {NODES} with nothing to do, {chosen.seconds} seconds; medians over the nodes")
-    of_go = 0.0
-    for kind in reversed(list(kinds())):
+    print("| | processor time a second | memory |\n| --- | ---: | ---: |")
+    for kind in kinds():
         pids = [node.pid for node in nodes if node.kind == kind]
         median_us = statistics.median(busy[pid] for pid in pids) / 1000
-        of_go = of_go or median_us
-        rss, pss = (statistics.median(memory[pid][i] for pid in pids) / 1024 for i in (0, 1))
-        print(
-            f"{kind:7} {median_us:7.0f} us of processor time a second, {median_us / of_go:.2f} of {next_to(kind)}; "
-            f"RSS {rss:.1f} MiB, PSS {pss:.1f} MiB"
-        )
-
-
-def next_to(kind: str) -> str:
-    return "itself" if len(list(kinds())) == 1 or kind == "go" else "go"
+        mib = statistics.median(memory[pid][0] for pid in pids) / 1024
+        print(f"| {NAMES[kind]} | {median_us:,.0f} µs | {mib:.0f} MiB |")
 
 
 def start_cluster(machine: Machine) -> Sequence[Node]:

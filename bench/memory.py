@@ -18,8 +18,8 @@ from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from busy_node import Sink
 from processes import Machine, Node, cpu_ns, get, memory_kib, wait_for_members
+from sink import Sink
 
 NODES = 3
 LOAD = ("--alerts=20000", "--interval=1m", "--churn=50", "--pollers=5")

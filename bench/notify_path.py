@@ -13,16 +13,14 @@ import json
 import os
 import re
 import statistics
-import sys
 import time
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 
-import processes
 import uvloop
-from alert_comparison import GO_ENVIRONMENT, SENDER_CORE, SERVER_CORE, answers_empty
 from alert_feed import Client
-from processes import Machine, Node, cpu_ns, free_port, kinds, memory_kib, wait_for
+from pinned import SENDER_CORE, start
+from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds
 
 from amfast.load.client import Connection
 from amfast.load.target import Target
@@ -82,24 +80,20 @@ class Result:
     """One run of one server."""
 
     kind: str
-    notifications: int
     cpu_us: float
     """The processor time for each notification."""
     late_s: list[float]
     """How late the notifications of the measured interval came."""
     first_late_s: float
     """The median of how late the first notification of a group came."""
-    memory_mib: float
     lost: int
     """The number of groups without a notification."""
 
     def line(self) -> str:
         late = statistics.quantiles(self.late_s, n=100) if len(self.late_s) > 1 else [0.0] * 99
         return (
-            f"| {self.kind} | {self.notifications:,} | {self.cpu_us:.0f} µs | {self.first_late_s * 1e3:.1f} ms "
-            f"| {late[49] * 1e3:.1f} ms "
-            f"| {late[98] * 1e3:.1f} ms | {max(self.late_s, default=0.0) * 1e3:.1f} ms | {self.memory_mib:.0f} MiB "
-            f"| {self.lost} |"
+            f"| {NAMES[self.kind]} | {self.cpu_us:,.0f} µs | {self.first_late_s * 1e3:.1f} ms "
+            f"| {late[49] * 1e3:.1f} ms | {late[98] * 1e3:.0f} ms | {self.lost} |"
         )
 
 
@@ -122,17 +116,13 @@ async def run(kind: str, groups: int, interval_s: int) -> Result:
     port = free_port()
     server = await asyncio.get_running_loop().create_server(lambda: Sink(arrivals), "127.0.0.1", port)
     with Machine() as machine:
-        config = CONFIG.format(interval=interval_s, port=port)
-        environment = GO_ENVIRONMENT if kind == "go" else {}
-        node = machine.node(kind, core=SERVER_CORE, environment=environment, config=config, alone=True)
-        wait_for(lambda: answers_empty(machine, node), 60.0)
+        node = start(machine, kind, CONFIG.format(interval=interval_s, port=port))
         posted_s = await _post_all(node, groups, interval_s)
         start_s = time.time() + _SLACK_S
         await asyncio.sleep(_SLACK_S)
         before_ns = cpu_ns(node.pid)
         await asyncio.sleep(interval_s)
         spent_ns = cpu_ns(node.pid) - before_ns
-        memory_mib = memory_kib(node.pid)[0] / 1024
         count = arrivals.between(start_s, start_s + interval_s)
     server.close()
     late_s = [
@@ -147,11 +137,9 @@ async def run(kind: str, groups: int, interval_s: int) -> Result:
     )
     return Result(
         kind,
-        count,
         spent_ns / 1e3 / max(count, 1),
         late_s,
         first_late_s,
-        memory_mib,
         groups - len(arrivals.at_s),
     )
 
@@ -170,30 +158,24 @@ async def _post_all(node: Node, groups: int, interval_s: int) -> list[float]:
     return posted_s
 
 
-async def main(groups: int, interval_s: int) -> None:
+async def measure(groups: int, interval_s: int) -> None:
     """Print a row for each server."""
-    os.sched_setaffinity(0, {SENDER_CORE})
-    print(f"{groups:,} groups, each flushed every {interval_s} s")
     print(
-        "| | notifications | CPU each | first late, median | others late, median | p99 | most | memory | groups lost |"
+        "| | processor time each | a group's first is late by | later ones by | 99 of 100 within | groups lost |"
     )
-    print("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
+    print("| --- | ---: | ---: | ---: | ---: | ---: |")
     for kind in kinds():
-        print(f"{time.strftime('%H:%M:%S')} {kind}", file=sys.stderr, flush=True)
         print((await run(kind, groups, interval_s)).line(), flush=True)
 
 
-def sizes(parser: argparse.ArgumentParser) -> argparse.Namespace:
-    """How much is done, and beside whom, from the command line."""
-    parser.add_argument("--go", help="another Alertmanager than the installed one, to compare with")
-    parser.add_argument("--groups", type=int, default=10_000)
-    parser.add_argument("--interval", type=int, default=60, metavar="SECONDS")
-    arguments = parser.parse_args()
-    if arguments.go:
-        processes.GO_ALERTMANAGER = arguments.go
-    return arguments
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--groups", type=int, default=2000)
+    parser.add_argument("--interval", type=int, default=10, metavar="SECONDS")
+    chosen = parser.parse_args()
+    os.sched_setaffinity(0, {SENDER_CORE})
+    uvloop.run(measure(chosen.groups, chosen.interval))
 
 
 if __name__ == "__main__":
-    asked = sizes(argparse.ArgumentParser(description=__doc__))
-    uvloop.run(main(asked.groups, asked.interval))
+    main()

@@ -21,6 +21,7 @@ from typing import Any, Self
 GO_ALERTMANAGER = os.environ.get("GO_ALERTMANAGER") or shutil.which("prometheus-alertmanager")
 PYTHON = os.environ.get("AMFAST_PYTHON")
 """Another Python with amfast installed, to measure in place of this one and this tree."""
+NAMES = {"amfast": "amfast", "go": "Alertmanager"}
 CONFIG = "route:\n  receiver: nobody\nreceivers:\n- name: nobody\n"
 READY_TIMEOUT_S = 60.0
 
@@ -47,6 +48,7 @@ class Machine:
         self._children: list[subprocess.Popen[bytes]] = []
 
     def __enter__(self) -> Self:
+        signal.signal(signal.SIGTERM, signal.default_int_handler)  # The processes are stopped then, too.
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -198,6 +200,11 @@ def memory_kib(pid: int) -> tuple[int, int]:
         elif name == "Pss":
             pss = int(rest.split()[0])
     return rss, pss
+
+
+def say(text: str) -> None:
+    """Show progress, apart from the results."""
+    print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr, flush=True)
 
 
 def kinds() -> Iterator[str]:

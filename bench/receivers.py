@@ -22,10 +22,10 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Final, cast
 
-import processes
 from aiosmtpd.controller import Controller
-from alert_comparison import GO_ENVIRONMENT, SENDER_CORE, SERVER_CORE, RefusedError, answers_empty
-from processes import Machine, Node, cpu_ns, free_port, kinds, wait_for
+from alert_feed import RefusedError
+from pinned import SENDER_CORE, start
+from processes import Machine, Node, cpu_ns, free_port, kinds, say
 
 from amfast.config.receivers import BUILT
 from tests.support.certificates import Authority
@@ -165,11 +165,8 @@ def _config(kind: str, entry: str, alerts: bytes) -> str:
 
 def _notifying(server: str, kind: str, machine: Machine, entry: str, alerts: bytes) -> Node | None:
     """Start a server that notifies of the alerts from now on. Return None if it does not know the kind."""
-    config = _config(kind, entry, alerts)
-    environment = GO_ENVIRONMENT if server == "go" else {}
-    node = machine.node(server, core=SERVER_CORE, environment=environment, config=config, alone=True)
     try:
-        wait_for(lambda: answers_empty(machine, node), 60.0)
+        node = start(machine, server, _config(kind, entry, alerts))
     except RefusedError:
         return None
     _post(node, alerts)
@@ -207,28 +204,26 @@ def costs_us(servers: Sequence[str], kind: str, alerts: bytes, seconds: int) -> 
 def main() -> None:
     """Print a row for each kind."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--go", help="another Alertmanager than the installed one, to compare with")
     parser.add_argument("--alerts", type=int, default=1, help="in each group")
     parser.add_argument("--groups", type=int, help="200, and fewer of many alerts, unless you say how many")
-    parser.add_argument("--seconds", type=int, default=5)
+    parser.add_argument("--seconds", type=int, default=4)
     parser.add_argument("kinds", nargs="*", default=BUILT, help="kinds of receivers")
     arguments = parser.parse_args()
-    if arguments.go:
-        processes.GO_ALERTMANAGER = arguments.go
     os.sched_setaffinity(0, {SENDER_CORE})
     for name in [name for name in os.environ if name.startswith("AWS_")]:
         del os.environ[name]
     os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
     groups = arguments.groups or max(200 // arguments.alerts, 2)
-    print("| | amfast | Go | ratio |\n| --- | ---: | ---: | ---: |")
+    print("| kind | amfast | Alertmanager | times cheaper |\n| --- | ---: | ---: | ---: |")
     for kind in arguments.kinds:
+        say(kind)
         alerts = _alerts(groups, arguments.alerts)
         costs = costs_us(list(kinds()), kind, alerts, arguments.seconds)
         ours, theirs = costs.get("amfast"), costs.get("go")
         if ours is None:
             print(f"| {kind} | does not start; is its extra installed? | - | - |", flush=True)
             continue
-        beside = f"{theirs:,.0f} µs | {ours / theirs:.2f}" if theirs else "- | -"
+        beside = f"{theirs:,.0f} µs | {theirs / ours:.1f}" if theirs else "|"
         print(f"| {kind} | {ours:,.0f} µs | {beside} |", flush=True)
 
 

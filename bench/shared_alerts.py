@@ -1,8 +1,8 @@
 """Measures how soon three real nodes share alerts, and what that costs them.
 
 Repeats run in compressed time: one round every ``--period`` seconds, with ends three periods ahead, as from Prometheus
-with an evaluation every 20 s. The processor time
-is that of the whole processes, so it includes their gossip and their flushes.
+with an evaluation every 20 s. The processor time is that of the whole processes, so it includes their gossip and
+their flushes.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from alert_feed import Client, Feed, RefusedError, quiet
-from processes import GO_ALERTMANAGER, Machine, Node, cpu_ns, get, memory_kib, wait_for_members
+from processes import GO_ALERTMANAGER, Machine, Node, cpu_ns, get, say, wait_for_members
 
 from amfast.load.batch import stamp
 from amfast.load.target import POST_TAIL
@@ -94,10 +94,12 @@ async def single(_chosen: argparse.Namespace) -> None:
                     await asyncio.sleep(0.001)
             times_ms.append(1000 * (time.monotonic() - began_s))
     floor_ms = system_calls_s(6000 * 200, 6000)
+    median_ms = statistics.median(times_ms)
     print(
-        f"one alert is on all nodes after {statistics.median(times_ms):.0f} ms (median), up to {max(times_ms):.0f} ms"
+        f"- One alert is listed by all nodes after {median_ms:.0f} ms, the median of {len(times_ms)}.",
+        end=" ",
     )
-    print(f"  the system calls of its six requests take {floor_ms:.2f} ms")
+    print(f"The system calls of its six requests take {floor_ms:.1f} ms.")
 
 
 async def storm(chosen: argparse.Namespace) -> None:
@@ -116,29 +118,22 @@ async def storm(chosen: argparse.Namespace) -> None:
         probes = [asyncio.create_task(probe(Client.to(node))) for node in nodes]
         began_s, before_s = time.monotonic(), [cpu_s([node]) for node in nodes]
         await Client.to(nodes[0]).send(feed)
-        posted_s = time.monotonic() - began_s
         await until_taken(nodes[1:], feed.alerts)
         took_s = time.monotonic() - began_s
         for task in probes:
             task.cancel()
-        costs = ", ".join(
-            f"{cpu_s([node]) - before:.2f}" for node, before in zip(nodes, before_s, strict=True)
-        )
+        cost_s = max(cpu_s([node]) - before for node, before in zip(nodes, before_s, strict=True))
         size = int(metric(nodes[1], "amfast_shared_alerts_received_bytes_total"))
-        print(f"{feed.alerts:,} new alerts: posted in {posted_s:.2f} s, on all nodes after {took_s:.2f} s")
-        print(f"  processor time {costs} s; the longest request took {1000 * max(waits_s):.0f} ms")
-        print(
-            f"  one node received {size / 1e6:.0f} MB, whose system calls take {system_calls_s(size, size >> 18):.3f} s"
-        )
-        print(f"  memory {', '.join(str(memory_kib(node.pid)[0] >> 10) for node in nodes)} MiB")
         began_s = time.monotonic()
         new = machine.node("amfast", [nodes[0].gossip_address])
         wait_for_members([new], 4)
-        serves_s = time.monotonic() - began_s
         await until_taken([new], feed.alerts)
-        print(
-            f"  a new member serves after {serves_s:.2f} s, and has them after {time.monotonic() - began_s:.2f} s"
-        )
+        joined_s = time.monotonic() - began_s
+    floor_s = system_calls_s(size, size >> 18)
+    print(f"- {feed.alerts:,} new alerts are on all nodes after {took_s:.1f} s.", end=" ")
+    print(f"No request waits longer than {1000 * max(waits_s):.0f} ms.")
+    print(f"  The busiest node takes {cost_s:.1f} s, and the system calls of the transfer {floor_s:.2f} s.")
+    print(f"  A new member has them {joined_s:.1f} s after its start.")
 
 
 async def repeat(feed: Feed, clients: Sequence[Client], period_s: float, rounds: int) -> None:
@@ -174,7 +169,8 @@ async def to_all(chosen: argparse.Namespace) -> None:
             *(repeat_us(feed, nodes, 3, chosen.period, chosen.rounds) for nodes in (sharing, apart))
         )
     print(
-        f"a repeat to all: {with_us:.2f} µs with sharing, {without_us:.2f} without, {with_us / without_us:.2f} times"
+        f"- A repeat of one of {feed.alerts:,} alerts that is sent to all nodes takes them {with_us:.1f} µs together,",
+        f"{with_us / without_us:.2f} times as much\n  as without sharing.",
     )
 
 
@@ -183,7 +179,7 @@ async def to_one(chosen: argparse.Namespace) -> None:
     feed = Feed(range(chosen.alerts), BATCH)
     with cluster() as (_, nodes):
         ours_us = await repeat_us(feed, nodes, 1, chosen.period, chosen.rounds)
-    print(f"a repeat to one: {ours_us:.2f} µs for three amfast nodes")
+    print(f"- Sent to one node, it takes the three {ours_us:.1f} µs.")
     if GO_ALERTMANAGER:
         with cluster("go") as (_, nodes):
             clients = [Client.to(node) for node in nodes]
@@ -192,10 +188,17 @@ async def to_one(chosen: argparse.Namespace) -> None:
                 await asyncio.gather(*(client.send(feed) for client in clients))
                 await asyncio.gather(*map(quiet, nodes))
             go_us = (cpu_s(nodes) - before_s) / feed.alerts * 1e6
-        print(f"  {go_us:.0f} µs for three Go nodes that each get it, {go_us / ours_us:.0f} times as much")
+        print(
+            f"  Three Alertmanagers that each get it take {go_us:.0f} µs, {go_us / ours_us:.0f} times as much."
+        )
 
 
-PARTS = {"single": single, "storm": storm, "to-all": to_all, "to-one": to_one}
+async def million(chosen: argparse.Namespace) -> None:
+    """The storm with ten times as many alerts."""
+    await storm(argparse.Namespace(alerts=10 * chosen.alerts))
+
+
+PARTS = {"single": single, "storm": storm, "million": million, "to-all": to_all, "to-one": to_one}
 
 
 def main() -> None:
@@ -206,6 +209,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     chosen = parser.parse_args()
     for part in chosen.parts:
+        say(part)
         asyncio.run(PARTS[part](chosen))
 
 

@@ -10,9 +10,8 @@ import statistics
 import time
 from datetime import UTC, datetime, timedelta
 
-from processes import Machine, Node, status, wait_for, wait_for_members
+from processes import NAMES, Machine, Node, kinds, status, wait_for, wait_for_members
 
-GOSSIP_INTERVAL_S = 0.2
 LOOK_EVERY_S = 0.002
 TIMEOUT_S = 10.0
 
@@ -57,30 +56,31 @@ def seconds_until_seen(setter: Api, others: list[Api], number: int) -> float:
     return time.monotonic() - set_at_s
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--silences", type=int, default=100)
-    parser.add_argument("--kind", choices=("amfast", "go"), default="amfast")
-    chosen = parser.parse_args()
+def row(kind: str, silences: int) -> str:
     chance = random.Random(1)
     with Machine() as machine:
-        nodes = [machine.node(chosen.kind)]
-        nodes += [machine.node(chosen.kind, [nodes[0].gossip_address]) for _ in range(2)]
+        nodes = [machine.node(kind)]
+        nodes += [machine.node(kind, [nodes[0].gossip_address]) for _ in range(2)]
         wait_for_members(nodes, 3)
         wait_for(lambda: all(status(node)["status"] == "ready" for node in nodes), 60)
         apis = [Api(node) for node in nodes]
         taken = []
-        for number in range(chosen.silences):
+        for number in range(silences):
             setter = apis[number % 3]
             taken.append(seconds_until_seen(setter, [api for api in apis if api is not setter], number))
             time.sleep(chance.uniform(0.1, 0.5))  # at any point of the gossip interval
     milliseconds = sorted(1000 * seconds for seconds in taken)
-    print(
-        f"{chosen.kind}: {len(taken)} silences, seen on both other nodes after "
-        f"{statistics.median(milliseconds):.0f} ms (median; 95 of 100 within "
-        f"{milliseconds[int(0.95 * len(taken))]:.0f} ms, all within {milliseconds[-1]:.0f} ms); "
-        f"the gossip interval is {1000 * GOSSIP_INTERVAL_S:.0f} ms"
-    )
+    median, most = statistics.median(milliseconds), milliseconds[int(0.95 * len(taken))]
+    return f"| {NAMES[kind]} | {median:.0f} ms | {most:.0f} ms | {milliseconds[-1]:.0f} ms |"
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--silences", type=int, default=45)
+    chosen = parser.parse_args()
+    print("| | median | 95 of 100 within | all within |\n| --- | ---: | ---: | ---: |")
+    for kind in kinds():
+        print(row(kind, chosen.silences))
 
 
 if __name__ == "__main__":

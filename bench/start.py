@@ -14,8 +14,7 @@ import tempfile
 import time
 from collections.abc import Sequence
 
-import processes
-from processes import Machine, cpu_ns, get, kinds, memory_kib, wait_for
+from processes import NAMES, READY_TIMEOUT_S, Machine, cpu_ns, get, kinds, memory_kib, wait_for
 
 CONFIG = """\
 route: {receiver: hook}
@@ -25,16 +24,13 @@ receivers: [{name: hook, webhook_configs: [{url: "http://127.0.0.1:9/"}]}]
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--starts", type=int, default=15)
-    parser.add_argument("--idle", type=float, default=3.0, help="seconds after which memory is read")
-    parser.add_argument("--go", help="the binary of Go's node, if not Debian's")
+    parser.add_argument("--starts", type=int, default=7)
+    parser.add_argument("--idle", type=float, default=2.0, help="seconds after which memory is read")
     parser.add_argument(
         "--installed", action="store_true", help="the amfast that this Python has installed, not this tree"
     )
     chosen = parser.parse_args()
     environment = {"PYTHONPATH": ""} if chosen.installed else {}
-    if chosen.go:
-        processes.GO_ALERTMANAGER = chosen.go
     found: dict[str, list[tuple[float, float, float]]] = {kind: [] for kind in kinds()}
     with tempfile.TemporaryDirectory() as bytecode:
         os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
@@ -43,12 +39,10 @@ def main() -> None:
         for _ in range(chosen.starts):
             for kind, figures in found.items():
                 figures.append(start(kind, chosen.idle, environment))
-    print(f"{chosen.starts} starts in turns; medians")
+    print("| | processor time | ready after | memory |\n| --- | ---: | ---: | ---: |")
     for kind, figures in found.items():
         busy_ms, seconds, mib = (middle(figures, column) for column in range(3))
-        print(
-            f"{kind:7} {busy_ms:4.0f} ms of processor time, {seconds * 1000:4.0f} ms in all; RSS {mib:.1f} MiB"
-        )
+        print(f"| {NAMES[kind]} | {busy_ms:.0f} ms | {seconds * 1000:.0f} ms | {mib:.0f} MiB |")
 
 
 def start(kind: str, idle_s: float, environment: dict[str, str]) -> tuple[float, float, float]:
@@ -56,7 +50,7 @@ def start(kind: str, idle_s: float, environment: dict[str, str]) -> tuple[float,
     with Machine() as machine:
         began_s = time.monotonic()
         node = machine.node(kind, config=CONFIG, environment=environment)
-        wait_for(lambda: bool(get(node, "/-/ready")), processes.READY_TIMEOUT_S, pause_s=0.005)
+        wait_for(lambda: bool(get(node, "/-/ready")), READY_TIMEOUT_S, pause_s=0.005)
         busy_ms, seconds = cpu_ns(node.pid) / 1e6, time.monotonic() - began_s
         time.sleep(idle_s)
         return busy_ms, seconds, memory_kib(node.pid)[0] / 1024

@@ -80,10 +80,10 @@ def full(side: AlertSide) -> AlertSide:
 
 @pytest.mark.parametrize("kind", ["alerts", "groups"])
 def test_list_10000(benchmark: BenchmarkFixture, full: AlertSide, kind: str) -> None:
-    read = getattr(full.views, kind)
+    read = getattr(full.queries, kind)
     assert benchmark(lambda: sum(map(len, read(AlertFilter())))) > 880 * LISTED
 
 
 def test_list_a_twelfth_of_10000(benchmark: BenchmarkFixture, full: AlertSide) -> None:
-    listed = benchmark(lambda: b"".join(full.views.alerts(AlertFilter(FILTER))))
+    listed = benchmark(lambda: b"".join(full.queries.alerts(AlertFilter(FILTER))))
     assert len(json.loads(listed)) == sum(number % 12 == 3 for number in range(LISTED))

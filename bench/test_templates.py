@@ -1,7 +1,4 @@
-"""Rendering default texts over a group of 20 alerts (10 labels, 3 annotations), and texts full of formats.
-
-``docs/performance.md`` says how long Go takes for the same.
-"""
+"""Rendering default texts over a group of 20 alerts (10 labels, 3 annotations), and texts full of formats."""
 
 from __future__ import annotations
 

@@ -149,29 +149,23 @@ def test_the_log_lines_that_the_manual_quotes_are_in_the_source() -> None:
     assert [line for line in lines if line not in source] == []
 
 
-MEASURED = {
-    "README.md": {
-        "an alert that is sent again, in batches of 64 | {} |": "re-sent alert, batches of 64",
-        "a new alert, routed and grouped, of 10,000 | {} |": "new alert, routed and grouped, batches of 64",
-        "a list of 10,000 alerts | {} |": "list of 10,000",
-        "memory for an alert, of 10,000 | {} |": "memory per alert, 10,000 alerts",
-    },
-    "docs/sizing.md": {
-        "a million alerts, all in all | {} MiB": "memory with 1,000,000 alerts",
-        "take {} % of the rate": "amfast: lost to 25 pollers of 10,000 alerts, 10 requests a second",
-    },
-}
-"""The costs that the manual gives operators, each with the row of bench/results/alert_path.md that it rounds."""
+def table_rows(page: str) -> dict[str, list[str]]:
+    """The first row with each first cell."""
+    rows = [
+        line.strip("| ").split(" | ") for line in (ROOT / page).read_text().splitlines() if line[:2] == "| "
+    ]
+    return {cells[0]: cells for cells in reversed(rows)}
 
 
-@pytest.mark.parametrize("page", MEASURED)
-def test_figures_are_those_of_the_last_measurement(page: str) -> None:
-    lines = (ROOT / "bench" / "results" / "alert_path.md").read_text().splitlines()
-    rows = {cells[0]: cells for line in lines if len(cells := line.strip("| ").split(" | ")) > 1}
-    text = " ".join((ROOT / page).read_text().split())
-    for phrase, row in MEASURED[page].items():
-        measured = rows[row][3 if page == "README.md" else 1].split()[0]
-        found = re.search(re.escape(phrase).replace(r"\{\}", r"([\d.]+)").replace(r"\ ", " "), text)
-        assert found, phrase
-        unit = 10 ** -len(found[1].partition(".")[2])
-        assert float(found[1]) == pytest.approx(float(measured), abs=0.51 * unit), phrase
+def test_the_figures_of_the_readme_are_those_of_the_last_measurement() -> None:
+    measured = table_rows("docs/performance.md")
+    shown = {
+        name: cells[1]
+        for name, cells in table_rows("README.md").items()
+        if re.fullmatch(r"[\d.]+", cells[-1])
+    }
+    ours, theirs = (float(measured[name][1].split()[0]) for name in ("amfast", "Alertmanager"))
+    assert len(shown) == 5
+    for name, figure in shown.items():
+        ratio = theirs / ours if "busy node" in name else float(measured[name][3])
+        assert float(figure) == pytest.approx(ratio, abs=0.51 * 10 ** -len(figure.partition(".")[2])), name

@@ -1,0 +1,29 @@
+"""Says where, when and beside what the figures are measured."""
+
+from __future__ import annotations
+
+import subprocess
+import time
+
+from processes import GO_ALERTMANAGER
+
+from amfast.load.report import machine
+
+
+def first_line(*command: str) -> str:
+    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=30)
+    return (done.stdout + done.stderr).partition("\n")[0]
+
+
+def main() -> None:
+    place = machine()
+    version = first_line(GO_ALERTMANAGER, "--version").split()[2] if GO_ALERTMANAGER else "none was found"
+    print(f"- Machine: {place['cpu']}, {place['cores']} cores, Python {place['python']}")
+    commit = first_line("git", "log", "-1", "--format=%h", "--", "amfast")
+    changes = " with changes" if first_line("git", "status", "--short", "amfast") else ""
+    print(f"- amfast: the package as of commit {commit}{changes}, on {time.strftime('%Y-%m-%d')}")
+    print(f"- Alertmanager: {version}")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,44 @@
+"""A webhook receiver for nodes that are measured."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from typing import cast
+
+
+class Sink(asyncio.Protocol):
+    """A receiver that accepts every notification."""
+
+    def __init__(self) -> None:
+        self._left = 0
+        self._head = b""
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast("asyncio.Transport", transport)
+
+    def data_received(self, data: bytes) -> None:
+        """A request comes after the answer to the one before."""
+        if self._left == 0:
+            head, end, body = (self._head + data).partition(b"\r\n\r\n")
+            if not end:
+                self._head = head
+                return
+            self._head, data = b"", body
+            length = re.search(rb"(?i)content-length: *(\d+)", head)
+            self._left = int(length[1]) if length else 0
+        self._left -= len(data)
+        if self._left == 0:
+            self._transport.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+
+
+@asynccontextmanager
+async def receiver() -> AsyncIterator[str]:
+    """Accept notifications while the block runs, at the URL that it is given."""
+    server = await asyncio.get_running_loop().create_server(Sink, "127.0.0.1", 0)
+    try:
+        yield f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/"
+    finally:
+        server.close()
