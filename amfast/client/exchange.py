@@ -25,6 +25,9 @@ JUST_NOW_S: Final = 1.0
 _NOT_SEEN: Final = (408, MISDIRECTED)
 """With these statuses a server rejects a kept connection, without having acted on the request (RFC 9110)."""
 
+WHILE_DIALLING: Final = "No connection was made."
+"""This note is on the cancellation of a request that has not left the node."""
+
 
 class Prepared(NamedTuple):
     """All of a request except its body, in a form that can be sent many times."""
@@ -125,6 +128,8 @@ class Exchange:
         try:
             await connect(connection, idle.route, self._contexts)
         except BaseException as error:
+            if isinstance(error, asyncio.CancelledError):
+                error.add_note(WHILE_DIALLING)
             connection.close()
             self._dials.fail(error)
             raise

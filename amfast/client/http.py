@@ -21,7 +21,7 @@ from amfast.client.credentials import (
 )
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.errors import HttpError
-from amfast.client.exchange import Exchange, Prepared
+from amfast.client.exchange import WHILE_DIALLING, Exchange, Prepared
 from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
@@ -153,8 +153,9 @@ class NetworkClient:
         try:
             with limit:
                 return await follow(method, url, headers, body, config, once=once)
-        except TimeoutError:
-            raise HttpError(f"no answer within {timeout_s:g} s", lost=True) from None
+        except TimeoutError as timeout:
+            is_sent = WHILE_DIALLING not in getattr(timeout.__context__, "__notes__", ())
+            raise HttpError(f"no answer within {timeout_s:g} s", lost=is_sent) from None
 
     async def _follow_in_span(
         self,

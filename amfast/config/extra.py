@@ -25,11 +25,13 @@ from amfast.config.containers import (
 from amfast.config.emit import Tree
 from amfast.config.http import OAuth2
 from amfast.config.kinds import DURATION, TEXT, Text
+from amfast.config.pace import PACE
 from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
 from amfast.config.schema import Block, Place, key
 from amfast.matching.matcher import Matcher, valid_label_name
 from amfast.model.own_alerts import EXPECT_LABEL
+from amfast.model.pace import Pace
 
 KNOWN: Final = "receivers of the first file"
 """The entry of ``Walk.found`` with the receivers by name. It is missing if the first file has errors."""
@@ -104,6 +106,12 @@ class ReceiverExtra(Block):
         "The receiver is notified only of alerts that have fired this long without being acknowledged or muted.",
         name="min_age",
         lost="the receiver is notified at once, like any other",
+    )
+    pace: Pace | None = key(
+        PACE,
+        None,
+        "The rate limit that is kept for each destination of the receiver, in place of the one of its service.",
+        lost="no rate limit is kept",
     )
     dingtalk_configs: tuple[DingtalkConfig, ...] = key(
         ListOf(BlockOf(lambda: DingtalkConfig)), (), lost="no message goes to DingTalk"

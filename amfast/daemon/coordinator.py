@@ -346,7 +346,7 @@ class Coordinator:
                 self._parts.log.error("A receiver cannot be built", extra=failed)  # noqa: TRY400
                 raise
             targets[receiver.name] = [
-                Target(integration, attempts, destination_of(its_config, templates))
+                Target(integration, attempts, destination_of(its_config, templates, receiver.extra.pace))
                 for integration, (its_config, attempts) in zip(
                     integrations, known[receiver.name], strict=True
                 )

@@ -62,16 +62,35 @@ ANSWER_S: Final[ContextVar[float]] = ContextVar("answer_s", default=60.0)
 class NotifyError(Exception):
     """An attempt that failed. ``retry`` says whether trying again can help; the text shows no secret.
 
-    ``after_s`` is how long the server asks us to wait before a retry.
+    ``after_s`` is how long the server asks us to wait before a retry. ``is_unanswered`` says that the request has
+    left the node, so that the service may have taken the message.
     """
 
     def __init__(
-        self, text: str, *, retry: bool, reason: FailureReason = "other", after_s: float = 0.0
+        self,
+        text: str,
+        *,
+        retry: bool,
+        reason: FailureReason = "other",
+        after_s: float = 0.0,
+        is_unanswered: bool = False,
     ) -> None:
         super().__init__(text)
         self.retry = retry
         self.reason = reason
         self.after_s = after_s
+        self.is_unanswered = is_unanswered
+
+    def reworded(self, text: str) -> NotifyError:
+        """The same failure with another text."""
+        return NotifyError(
+            text, retry=self.retry, reason=self.reason, after_s=self.after_s, is_unanswered=self.is_unanswered
+        )
+
+    @property
+    def counts_against_rate(self) -> bool:
+        """Whether the service may have counted the attempt. One that is down or turns it away as too many has not."""
+        return self.is_unanswered or self.reason == "clientError"
 
 
 class Integration(Protocol):

@@ -201,6 +201,11 @@ class DestinationQueue:
             self.is_limited = bool(self.waiting or self._pace.rates or self._pace.at_once)
         self._schedule()
 
+    def discount(self, began_us: int) -> None:
+        """Take an attempt that the service has not counted out of the rate. Call this before :meth:`end`."""
+        if began_us + self._arrival_us in self._arrivals_us:
+            self._arrivals_us.remove(began_us + self._arrival_us)
+
     def pause(self, asked_s: float, peer_wait_s: float) -> bool:
         """Admit nothing for as long as the service asks. Returns whether this begins a pause.
 
@@ -215,7 +220,8 @@ class DestinationQueue:
 
     def _count_arrival(self, at_us: int) -> None:
         insort(self._arrivals_us, at_us)
-        del self._arrivals_us[: -self._arrivals_max]
+        # Each attempt under way may be discounted, and an older arrival then decides.
+        del self._arrivals_us[: -self._arrivals_max - self._under_way]
 
     # Peers
 

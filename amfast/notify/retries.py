@@ -228,6 +228,8 @@ class Retries:
             # The traceback and the causes may refer to the error, and only the cycle collector would free them.
             error.__cause__ = error.__context__ = None
             queue.error = str(error)
+            if not error.counts_against_rate:
+                queue.discount(began_us)
             if asks_to_pause(error) and queue.pause(error.after_s, context.cluster_wait_s()):
                 self._log_pause(error)
             return error.with_traceback(None)

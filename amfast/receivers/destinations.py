@@ -14,19 +14,24 @@ from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.pace import Destination, DestinationOf
+from amfast.model.pace import Destination, DestinationOf, Pace
 from amfast.receivers.notifier import secrets_of, text_in_file
 from amfast.template import data as seen
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
 
 
-def destination_of(config: IntegrationConfig, templates: Renderer) -> DestinationOf:
-    """Return the destination of an integration. Equal values give the same one, whether a key or a file has them."""
+def destination_of(config: IntegrationConfig, templates: Renderer, pace: Pace | None = None) -> DestinationOf:
+    """Return the destination of an integration. Equal values give the same one, whether a key or a file has them.
+
+    ``pace`` is what ``amfast.yml`` sets in place of the limits of the service.
+    """
+    if pace is None:
+        pace = config.pace()
     texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
     if any(TEMPLATE_MARK in text for text in texts):
-        return partial(_rendered, config, texts, templates)
-    return _destination(config, texts)
+        return partial(_rendered, config.kind, texts, pace, templates)
+    return _destination(config.kind, texts, pace)
 
 
 def _value(config: object, path: str) -> object:
@@ -51,16 +56,16 @@ def _texts(key: str, value: object) -> Iterator[str]:
 
 
 def _rendered(
-    config: IntegrationConfig, texts: Sequence[str], templates: Renderer, notification: Notification
+    kind: str, texts: Sequence[str], pace: Pace, templates: Renderer, notification: Notification
 ) -> Destination:
     """Templates that fail or that go through the alerts count as one destination, which errs on the slow side."""
     data = seen.Outline.of(notification)
     data.route_labels_rendered = True
     with suppress(TemplateError, seen.AlertsAsked):
         texts = [templates.text(text, data) if TEMPLATE_MARK in text else text for text in texts]
-    return _destination(config, texts)
+    return _destination(kind, texts, pace)
 
 
-def _destination(config: IntegrationConfig, texts: Sequence[str]) -> Destination:
+def _destination(kind: str, texts: Sequence[str], pace: Pace) -> Destination:
     digest = xxh3_128_digest("\0".join(texts).encode("utf-8", "replace"))
-    return Destination(config.kind, digest, config.pace())
+    return Destination(kind, digest, pace)

@@ -37,7 +37,9 @@ class FileRetry:
             why = self._file_in_flux(before)
             if why is None or (error.retry and not error.after_s):
                 raise
-            raise NotifyError(f"{error} ({why})", retry=True, reason=error.reason) from None
+            passing = error.reworded(f"{error} ({why})")
+            passing.retry, passing.after_s = True, 0.0
+            raise passing from None
 
     def _file_in_flux(self, before: Sequence[_Stamp]) -> str | None:
         """Describe a file that seems to be in the middle of being replaced, or return None."""

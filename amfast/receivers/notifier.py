@@ -45,8 +45,7 @@ class Notifier(ABC, Generic[C]):
         try:
             await self.send(Texts(self._templates, data, notification))
         except NotifyError as error:
-            text = hidden(str(error), self.secrets() | notification.secrets)
-            raise NotifyError(text, retry=error.retry, reason=error.reason, after_s=error.after_s) from None
+            raise error.reworded(hidden(str(error), self.secrets() | notification.secrets)) from None
         if notification.trouble:
             notification.trouble = hidden(notification.trouble, self.secrets() | notification.secrets)
 

@@ -51,7 +51,9 @@ class Sender(Notifier[C]):
             )
         except HttpError as error:
             retry = error.retry and not (request.once and error.lost)
-            raise NotifyError(f"{request.method} failed: {error}", retry=retry) from None
+            raise NotifyError(
+                f"{request.method} failed: {error}", retry=retry, is_unanswered=error.lost
+            ) from None
         self._sent = answer.secrets
         if answer.doubt:  # No service of a known kind takes a message and then redirects.
             raise NotifyError(f"{request.method} failed: {answer.doubt}", retry=False)

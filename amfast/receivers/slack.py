@@ -106,7 +106,7 @@ class Slack(Sender[SlackConfig]):
             where = f"channel {body['channel']}: " if "channel" in body else ""
             meaning = next((f" ({why})" for word, why in _MEANINGS.items() if word in str(error)), "")
             text = f"{where}{error}{meaning}"
-            raise NotifyError(text, retry=error.retry, reason=error.reason, after_s=error.after_s) from None
+            raise error.reworded(text) from None
 
     def _warn(self, notification: Notification, text: str, why: str) -> None:
         attrs = {

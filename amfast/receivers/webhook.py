@@ -76,7 +76,8 @@ class Webhook:
                 config=self._http_config,
             )
         except HttpError as error:
-            raise NotifyError(f"posting to the webhook failed: {error}", retry=error.retry) from None
+            text = f"posting to the webhook failed: {error}"
+            raise NotifyError(text, retry=error.retry, is_unanswered=error.lost) from None
         if answer.status // 100 != 2:  # noqa: PLR2004 - the 2xx answers
             check_status(self._with_secrets(answer, url))
         doubt = answer.doubt

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final, NamedTuple
 
 from amfast.config.kinds import SECRET_TEXT
+from amfast.config.pace import PACE
 from amfast.config.schema import Block, rows_of
 from amfast.config.types import Config, Receiver
 from amfast.model.duration import format_duration
@@ -59,14 +60,17 @@ def compare_settings(old: Config, new: Config, *, is_masked: bool) -> Mapping[st
 def _keys(config: Config) -> Iterator[tuple[str, dict[str, _Value]]]:
     for receiver in config.receivers:
         for whom, _, integration in named(receiver):
-            yield whom, dict(_values(integration.used())) | _fallback(receiver)
+            yield whom, dict(_values(integration.used())) | _extras(receiver)
 
 
-def _fallback(receiver: Receiver) -> dict[str, _Value]:
-    """No receiver fails in a replay, so another fallback shows only in the keys."""
-    extra = receiver.extra
-    text = f"{extra.fallback} after {format_duration(extra.fallback_after_ns)}"
-    return {"fallback": _Value(text, text)} if extra.fallback else {}
+def _extras(receiver: Receiver) -> dict[str, _Value]:
+    """No receiver fails or waits in a replay, so another fallback or pace shows only in the keys."""
+    extra, texts = receiver.extra, {}
+    if extra.fallback:
+        texts["fallback"] = f"{extra.fallback} after {format_duration(extra.fallback_after_ns)}"
+    if extra.pace is not None:
+        texts["pace"] = str(PACE.show(extra.pace))
+    return {name: _Value(text, text) for name, text in texts.items()}
 
 
 def _is_same(key: str, old: _Value, new: _Value, *, is_masked: bool) -> bool:

@@ -10,6 +10,7 @@ from typing import Any, Self
 from urllib.parse import urlsplit
 
 from amfast.client.answers import Answer
+from amfast.client.errors import HttpError
 from amfast.config.load import loads
 from amfast.config.types import Config
 from amfast.daemon.alert_queries import AlertQueries
@@ -103,6 +104,8 @@ class Member:
 
     async def request(self, method: str, url: str, **more: Any) -> Answer:
         service = self.services[str(urlsplit(url).hostname)]
+        if service in self._cluster.unreachable:
+            raise HttpError("cannot connect: Connection refused")
         return await ServiceHttp(service, self._cluster.latency_s.get(service, LATENCY_S)).request(
             method, url, **more
         )
@@ -134,6 +137,7 @@ class Cluster:
         self.services = services
         self.size = nodes
         self.latency_s: dict[Service, float] = {}
+        self.unreachable: set[Service] = set()
         self.mail: MailClient = SmtpPool()
         self.history: list[Kept] = []
         self.nodes: list[Member] = []

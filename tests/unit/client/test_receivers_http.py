@@ -188,10 +188,14 @@ def test_a_refused_connection_is_reported_without_the_address() -> None:
         talk(lambda _: b"", elsewhere)
 
 
+@pytest.mark.parametrize(
+    ("connect_s", "timeout_s", "error"),
+    [(0.1, None, "^cannot connect: no address of the host answers$"), (30, 0.1, "^no answer within 0.1 s$")],
+)
 def test_a_host_that_takes_no_connection_is_given_up_and_nothing_is_lost(
-    monkeypatch: pytest.MonkeyPatch,
+    monkeypatch: pytest.MonkeyPatch, connect_s: float, timeout_s: float | None, error: str
 ) -> None:
-    monkeypatch.setattr("amfast.client.sockets.CONNECT_S", 0.1)
+    monkeypatch.setattr("amfast.client.sockets.CONNECT_S", connect_s)
     with socket.create_server(("127.0.0.1", 0), backlog=0) as full, contextlib.ExitStack() as stack:
         place = full.getsockname()
         for _ in range(3):  # one waits to be accepted, and further ones are ignored
@@ -199,8 +203,8 @@ def test_a_host_that_takes_no_connection_is_given_up_and_nothing_is_lost(
             knocking.setblocking(False)
             knocking.connect_ex(place)
         url = f"http://127.0.0.1:{place[1]}"
-        with pytest.raises(HttpError, match=r"^cannot connect: no address of the host answers$") as caught:
-            talk(lambda _: b"", lambda client, _: post()(client, url))
+        with pytest.raises(HttpError, match=error) as caught:
+            talk(lambda _: b"", lambda client, _: post(timeout_s=timeout_s)(client, url))
     assert (caught.value.retry, caught.value.lost) == (True, False)
 
 

@@ -11,14 +11,18 @@ from pathlib import Path
 import pytest
 
 from amfast.client.answers import Answer
+from amfast.client.errors import HttpError
 from amfast.config.load import loads
+from amfast.model.errors import AmfastError
 from amfast.model.notification import NotifyError
+from amfast.model.pace import UNPACED, Pace
 from amfast.notify.destination_queue import PAUSE_MAX_S
 from amfast.receivers.destinations import destination_of
 from amfast.receivers.payload import retry_after_s
 from tests.support.recording_server import Reply
 from tests.support.services.base import Call, Rate, Refusal, Service, as_json, as_text, whole_seconds
 from tests.support.services.slack import SlackService
+from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
@@ -431,3 +435,97 @@ def test_the_time_to_wait_is_read_from_the_header_or_the_body(
     header: str, body: bytes, after_s: float
 ) -> None:
     assert retry_after_s(Answer(429, body, {"retry-after": header})) == after_s
+
+
+TEAMS = "msteamsv2_configs: [{webhook_url: 'http://chat/flow'}]"
+
+
+@pytest.mark.parametrize("outage", ["refused connections", "status 503"])
+def test_attempts_that_a_service_did_not_take_leave_its_rate_untouched(outage: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+            if outage == "status 503":
+                teams.outage = as_text(503)
+            else:
+                cluster.unreachable.add(teams)
+            cluster.post(*alerts(6, severity="critical"))
+            await clock.sleep(8)
+            teams.outage = None
+            cluster.unreachable.clear()
+            await clock.sleep(12)
+            assert sorted(groups(teams)) == list(range(6))
+
+    run_virtual(main)
+
+
+def test_a_request_whose_answer_is_lost_counts_against_the_rate() -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+            request = cluster.nodes[0].request
+
+            async def unanswered(*what: str, **more: object) -> Answer:
+                await request(*what, **more)
+                raise HttpError("the server closed the connection", lost=True)
+
+            cluster.nodes[0].request = unanswered
+            cluster.post(*alerts(10, severity="critical"))
+            await clock.sleep(200)
+            assert (len(teams.arrived), teams.refused) == (25, [])
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("pace", "first_minute"), [("off", 60), ("40/1m", 40), ("10/1m", 10)])
+def test_a_receivers_own_pace_replaces_that_of_its_service(pace: str, first_minute: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService()
+        extra = f"receivers: {{one: {{pace: {pace}}}}}"
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, extra=extra) as cluster:
+            cluster.post(*alerts(60, severity="critical"))
+            await clock.sleep(55)
+            assert len(teams.arrived) == first_minute
+            await clock.sleep(330)
+            assert sorted(groups(teams)) == list(range(60))
+
+    run_virtual(main)
+
+
+def test_a_reload_that_switches_the_pace_off_sends_what_waits() -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService()
+        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+            cluster.post(*alerts(60))
+            await clock.sleep(10)
+            cluster.extra = "receivers: {one: {pace: off}}"
+            await cluster.nodes[0].coordinator.reload()
+            await clock.sleep(2)
+            assert sorted(groups(teams)) == list(range(60))
+
+    run_virtual(main)
+
+
+def own_pace(text: str) -> Pace | None:
+    return (
+        loads(config(TEAMS), "am.yml", extra=f"receivers:\n  one:\n    pace: {text}").receivers[0].extra.pace
+    )
+
+
+@pytest.mark.parametrize("text", ["off", "'off'", "OFF", "false"])
+def test_a_pace_is_switched_off_however_yaml_writes_that(text: str) -> None:
+    assert own_pace(text) == UNPACED
+
+
+@pytest.mark.parametrize(
+    ("text", "rate"),
+    [("300/5m", (300, 300)), ("300 / 5M", (300, 300)), ("1/s", (1, 1)), ("9/1h30m", (9, 5400))],
+)
+def test_a_pace_is_a_number_of_messages_in_a_duration(text: str, rate: tuple[int, int]) -> None:
+    assert own_pace(text).rates == (rate,)
+
+
+@pytest.mark.parametrize("text", ["300", "0/5m", "5/0s", "5/5", "-1/5m", "on", "5/2d", "100000/1h", "[1/s]"])
+def test_a_pace_that_makes_no_sense_is_refused_with_its_line(text: str) -> None:
+    with pytest.raises(AmfastError, match=r":3:\d+.*pace"):
+        own_pace(text)

@@ -124,6 +124,13 @@ def test_a_repeat_that_is_due_and_that_the_reload_moves_is_named(tool: Replay, n
     assert (status, "the reload would move the next repeat of 1 alert\n    1 Disk" in out) == (2, True), out
 
 
+def test_another_pace_is_a_change_although_nothing_waits_in_a_replay(tool: Replay) -> None:
+    Path("amfast.yml").write_text("receivers: {team: {pace: 3/1m}}")
+    status, out = tool(CONFIG, change(0, "Disk"), until(9), flags=("--config.extra=amfast.yml",))
+    assert status == 2, out
+    assert "  pace changes from nothing to 3/1m\n" in out
+
+
 def test_another_fallback_is_a_change_although_no_receiver_fails_in_a_replay(tool: Replay) -> None:
     Path("amfast.yml").write_text("receivers: {team: {fallback: mail, fallback_after: 1m}}")
     status, out = tool(CONFIG, change(0, "Disk"), until(9), flags=("--config.extra=amfast.yml",))
