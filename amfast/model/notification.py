@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
@@ -37,6 +38,10 @@ class Notification:
     """The time of the flush."""
     kept: dict[str, str] = field(default_factory=dict)
     """What the integration stores in the notification log for the group's next notification."""
+    known_firing: Sequence[int] = ()
+    """The hashes of the alerts that the integration's last message had as firing."""
+    known_resolved: Sequence[int] = ()
+    """The hashes of the alerts that were resolved in that message already."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)

@@ -216,6 +216,8 @@ class Delivery:
             self._context.external_url,
             flush.now_ns,
             texts_in(data) if data else {},
+            () if due.entry is None else due.entry.firing,
+            () if due.entry is None else due.entry.resolved,
         )
 
     async def _refresh(
