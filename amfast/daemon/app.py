@@ -55,7 +55,6 @@ from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
 from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
-from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
@@ -346,7 +345,6 @@ class App:
             cluster_settled=self._settled,
             last_peer_wait_s=self._last_peer_wait_s,
             external_url=external_url,
-            breakers=CircuitBreakers(self._clock),
             restored=RestoredAlerts(restored.pauses),
             cold_start=None if restored.saved_at_ns else self._cold_start(),
             tracing=self._tracing,

@@ -284,8 +284,8 @@ class Coordinator:
             if receiver.name in new.pipelines
             for integration in receiver.integrations
         )
-        parts.context.queues.senders = dict(
-            sender for name, pipeline in new.pipelines.items() for sender in pipeline.senders(name)
+        parts.context.outbox.on_reload(
+            dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name))
         )
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
         await parts.store.place_all()
@@ -423,7 +423,7 @@ class Coordinator:
             )
             rules = float(len(config.inhibit_rules))
             yield single("alertmanager_inhibition_rules", "gauge", "Inhibition rules.", rules)
-            yield from self._parts.context.queues.metrics()
+            yield from self._parts.context.outbox.metrics()
             if dispatcher is not None:
                 yield from dispatcher.metrics()
 

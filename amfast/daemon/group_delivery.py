@@ -71,14 +71,15 @@ def _undelivered(pipeline: Pipeline, group: Group) -> Iterator[dict[str, str]]:
         entry = nflog.peek(key)
         if entry is not None and nflog.age_ns(key, entry, clock.now_ns()) <= flushed_for_us * 1000:
             continue  # This node or a peer has delivered it since the flush began.
-        is_first = entry is None or not entry.firing
-        is_held = delivery.queue_of(key) is not None or (is_first and delivery.breaker.room <= 0)
-        if reason := _reason(delivery, group, now_us, is_held=is_held and flushed_for_us >= UNANSWERED_US):
+        outgoing, waiting = delivery.outgoing(key), pipeline.context.outbox.waiting.get(key)
+        is_in_line = outgoing is not None and outgoing.is_in_line
+        is_held = is_in_line and waiting is not None and now_us - waiting.since_us >= UNANSWERED_US
+        if reason := _reason(delivery, group, now_us, is_held=is_held):
             yield {"integration": f"{key[2]}[{key[3]}]", "reason": reason[:_ERROR_CHARS_MAX]}
 
 
 def _reason(delivery: Delivery, group: Group, now_us: int, *, is_held: bool) -> str:
-    """Say why a notification is late. One that ``is_held`` waits for its destination, or at a tripped breaker."""
+    """Say why a notification is late. One that ``is_held`` waits in line for its destination."""
     attempt = delivery.attempts.of(group.key)
     if attempt is not None and attempt.began_us is not None:
         is_overdue = attempt.took_us is None and now_us - attempt.began_us >= UNANSWERED_US

@@ -146,7 +146,7 @@ def saved_alerts(
     sharing: Sharing | None,
 ) -> Contents:
     """What the file of alerts holds. ``timers`` gives the next flushes of all groups."""
-    contents = Contents(store.dump, store.restore, timers, nflog.pending_resolved.rows, nflog.restore_pending)
+    contents = Contents(store.dump, store.restore, timers, nflog.pending_rows, nflog.restore_pending)
     if sharing is None:
         return contents
     return replace(contents, resolutions=sharing.dump, take_resolutions=sharing.restore)

@@ -18,6 +18,7 @@ from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
+from amfast.dispatch.group_timer import Timing
 from amfast.dispatch.route import Route
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.budget import Budget, OverBudgetError
@@ -72,16 +73,20 @@ class Dispatcher:
         """The cancelled timers, kept until there is time to free them."""
         self._group_routes: dict[Route, GroupRoute] = {}
         flush_clock = flush_clock or clock
-        self._context = GroupContext(
+        timing = Timing(
             flush_clock,
             FlushTimers(flush_clock, MANY),
             FlushTimers(flush_clock, MANY, spacing_us),
-            FlushTimers(flush_clock, FEW),
-            log,
             cluster_wait_s,
             take_collision,
             collided_us,
             not_before_us,
+        )
+        self._context = GroupContext(
+            flush_clock,
+            timing,
+            FlushTimers(flush_clock, FEW),
+            log,
             self._groups.forget,
             render_labels,
             recording or Recording(),
@@ -172,7 +177,10 @@ class Dispatcher:
         found = self._group_routes.get(route)
         if found is None:
             details = GroupDetails(route, self._context.clock, self._context.render_labels)
-            found = GroupRoute(route, self.pipeline_of(route), self._places, details, self._context)
+            interval_us = route.options.group_interval_ns // 1000
+            found = GroupRoute(
+                route, self.pipeline_of(route), self._places, details, self._context, interval_us
+            )
             self._group_routes[route] = found
         return found
 
@@ -266,7 +274,7 @@ class Dispatcher:
         self._is_running = False
         await self._late.stop()
         context = self._context
-        timers = context.flush_timers, context.interval_timers, context.deadlines
+        timers = context.timing.on_time, context.timing.together, context.deadlines
         self._cancelled += [one.clear() for one in timers]
         for groups in portions(self._groups):
             for group in groups:
@@ -277,12 +285,11 @@ class Dispatcher:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_S):
                 while flushing:
-                    await asyncio.wait([next(reversed(flushing.values()))])
-        # The latest go first. Otherwise they would move up in the queues of circuit breakers and begin attempts.
+                    await asyncio.wait([next(reversed(flushing))])
         while latest := list(islice(reversed(flushing.items()), FEW)):
-            for group, _ in latest:
+            for _, group in latest:
                 group.cut_off()
-            await asyncio.wait([task for _, task in latest])
+            await asyncio.wait([task for task, _ in latest])
 
     async def stop(self) -> None:
         """Halt, and release the alerts."""

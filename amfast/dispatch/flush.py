@@ -67,8 +67,13 @@ class FlushedGroup(Protocol):
         """Flush again at a monotonic time, unless the next flush comes sooner."""
         ...
 
-    def extend(self, deadline_us: int, /) -> bool:
-        """Let the flush go on until a monotonic time. False if it is about to be cut off by a reload or a stop."""
+    @property
+    def is_halted(self) -> bool:
+        """Whether a reload or a stop is about to cut the flush off."""
+        ...
+
+    def begin_delivering(self, number: int, /) -> None:
+        """Note that the flush with this number waits for nothing but destinations, so the next may begin beside it."""
         ...
 
     def renew(self, flush: Flush, alerts: Alerts, /) -> Awaitable[tuple[Flush, Alerts]]:
@@ -78,6 +83,8 @@ class FlushedGroup(Protocol):
 
 class DetachedGroup:
     """Stands for the group where a flush must not change one, and whose alerts stay as they are."""
+
+    is_halted = False
 
     def __init__(self, ages: Ages = NO_AGES) -> None:
         self.ages = ages
@@ -90,8 +97,8 @@ class DetachedGroup:
     def flush_by(self, time_us: int) -> None:
         self.flush_by_us = time_us if self.flush_by_us is None else min(self.flush_by_us, time_us)
 
-    def extend(self, _deadline_us: int) -> bool:
-        return True
+    def begin_delivering(self, _number: int) -> None:
+        """No other flush waits for this one."""
 
     async def renew(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         return flush, alerts
@@ -121,7 +128,7 @@ class Flush(NamedTuple):
     now_ns: int
     """The wall time of the flush. It is read once, and all stages decide for this moment."""
     deadline_us: int
-    """The monotonic time at which the flush is given up."""
+    """The monotonic time by which the flush should have ended. From then on the next one cuts off what hangs."""
     began_us: int = 0
     """The monotonic time from which the peer wait counts; 0 for the moment at which the wait begins."""
     next_us: int | None = None

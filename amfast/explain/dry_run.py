@@ -18,7 +18,6 @@ from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.events import Recording
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
-from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import LogKey
 from amfast.notify.pipeline import Pipeline
@@ -133,7 +132,6 @@ class DryRun:
             counts=Counts(),
             cluster_wait_s=lambda: 0.0,
             cluster_settled=lambda: None,
-            breakers=CircuitBreakers(self._clock),
             tracing=Tracing(),
             recording=Recording(),
             cold_start=context.cold_start and replace(context.cold_start, clock=self._clock),

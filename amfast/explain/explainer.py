@@ -334,7 +334,8 @@ class _Explainer:
     ) -> ex.Integration:
         integration = delivery.integration
         key = key_of(*where, integration)
-        queue = delivery.queue_of(key)
+        outgoing = delivery.outgoing(key)
+        queue = outgoing.queue if outgoing is not None and outgoing.is_in_line else None
         is_paused = queue is not None and queue.paused_until_us > self._parts.clock.monotonic_us()
         last = self._last(about, key, integration.send_resolved)
         return ex.Integration(
@@ -347,8 +348,8 @@ class _Explainer:
             last=last,
             next=coming,
             attempt=self._attempt(delivery.attempts.of(where[0]), self._logged(key).writer.at_ns),
-            is_refusing=delivery.breaker.room <= 0,
-            is_waiting=queue is not None,
+            is_refusing=queue is not None and queue.is_dead,
+            is_waiting=queue is not None and not queue.is_dead,
             paused_until_ns=self._wall_ns(queue.paused_until_us) if queue and is_paused else None,
         )
 

@@ -113,7 +113,7 @@ class Integration:
     next: NextNotification | None
     attempt: Attempt | None
     is_refusing: bool
-    """Whether it has failed for everybody lately, so that attempts wait at the circuit breaker."""
+    """Whether it has failed for everybody lately, so that attempts wait in line."""
     is_waiting: bool = False
     """Whether the group's notification waits for the pace of its destination."""
     paused_until_ns: int | None = None

@@ -111,7 +111,7 @@ class Forecast:
         if at_us < wanted_us:
             period_us = self._group.route.options.group_interval_ns // 1000
             # A group that has put its flush off after a collision keeps the new phase.
-            at_us = self._group.due_after(at_us) if at_us == self._group.due_us else at_us + period_us
+            at_us = self._group.timer.due_after(at_us) if at_us == self._group.due_us else at_us + period_us
             at_us += max(-((at_us - wanted_us) // period_us), 0) * period_us
         return self._shift_ns + at_us * 1000
 
@@ -120,4 +120,4 @@ def due_us(group: Group, log: NotificationLog) -> int | None:
     """The monotonic time of a group's next flush."""
     if group.due_us is None:
         return None
-    return group.due_us + int(group.postponement_s(log.has_collision) * 1e6)
+    return group.due_us + int(group.timer.postponement_s(log.has_collision) * 1e6)

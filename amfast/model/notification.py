@@ -11,6 +11,7 @@ from typing import Final, Literal, Protocol
 
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
+from amfast.model.rate import Rate
 
 FailureReason = Literal[
     "other",
@@ -48,6 +49,8 @@ class Notification:
     """Secrets that templates have rendered, which errors must not show."""
     trouble: str = ""
     """A warning for the log about an attempt that has succeeded nevertheless. It shows no secret."""
+    announced_rate: Rate | None = None
+    """The rate limit that the service has named in its answer."""
 
     def of(self, alerts: Alerts) -> Notification:
         """A copy of this notification with other alerts."""
@@ -91,6 +94,11 @@ class NotifyError(Exception):
         return NotifyError(
             text, retry=self.retry, reason=self.reason, after_s=self.after_s, is_unanswered=self.is_unanswered
         )
+
+    @property
+    def is_too_many(self) -> bool:
+        """Whether the service works, and asks the node to slow down."""
+        return self.retry and self.reason == "rateLimited"
 
     @property
     def counts_against_rate(self) -> bool:

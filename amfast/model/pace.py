@@ -6,21 +6,22 @@ from collections.abc import Callable
 from typing import Final, NamedTuple
 
 from amfast.model.notification import Notification
+from amfast.model.rate import Rate
 
-
-class Rate(NamedTuple):
-    """A service takes at most this many messages within any ``per_s`` seconds."""
-
-    messages: int
-    per_s: float
+__all__ = ["UNPACED", "Destination", "DestinationOf", "Pace", "Rate"]
 
 
 class Pace(NamedTuple):
-    """The limits that a service documents for one destination."""
+    """The limits of one destination. A limit is kept in advance only if exceeding it costs more than a retry."""
 
     rates: tuple[Rate, ...] = ()
+    """These are kept in advance, because the service would ban the sender, drop messages or refuse for long."""
     at_once: int = 0
     """How many attempts may be under way together; 0 for any number."""
+    after_refusal: Rate | None = None
+    """This is kept from a refusal until nothing waits any more."""
+    is_announced: bool = False
+    """Whether the service names its rate in its answers. The node waits for one before it sends many."""
 
 
 UNPACED: Final = Pace()
@@ -31,7 +32,7 @@ class Destination(NamedTuple):
 
     kind: str
     digest: bytes
-    """Stands for the address and the credentials, which are secret."""
+    """Stands for the kind, the address and the credentials, which are secret. It is the same on all nodes."""
     pace: Pace = UNPACED
 
 

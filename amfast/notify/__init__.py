@@ -1,0 +1,35 @@
+"""Takes the alerts of a flush to people: what is due, when it may be sent, and what happens if it cannot.
+
+A flush passes the stages, which drop muted alerts, and does its peer wait (``pipeline.py``). Each integration of the
+receiver then compares the alerts with its entry in the notification log (``delivery.py``). If they differ, or a repeat
+is due, there is an *outgoing* notification (``outgoing.py``). It makes attempts until one succeeds, and the entry that
+is then written tells the peers that they need not send it.
+
+**There is one place to wait: the queue of the destination** (``destination_queue.py``). A destination is what a service
+counts requests for, such as a Slack channel. Whatever keeps an attempt from beginning is a time in that queue: a rate,
+a pause that the service has asked for, the back-off after a failure, too many connections, a peer that is working
+there. The queue hands out turns in the order of ``urgency.py``. After every wait the notification takes its group's
+alerts anew and passes them through the stages again, so what is sent is true when it is sent.
+
+**Waiting holds up nothing else.** The group flushes again on time, and that flush takes the notification over, with its
+place in line (``outbox.py``). Resolved alerts stay in the group until every integration has got them.
+
+**An alert can end before anybody was notified of it** (``missed.py``). If it was waiting for its turn, it is sent last,
+as resolved. If the service was down all the while, it goes to the history and to the fallback (``fallback.py``).
+
+An example. A Teams workflow takes 25 messages in 300 s and drops the rest without an error, so its rate is kept in
+advance, and 5 of the 25 are reserved. Three nodes get the same alerts.
+
+=====  ==============================================================================================================
+  0 s  30 groups of warnings flush. The first node sends 20, and tells its peers when it did (``rate_log.py``). The
+       other 10 wait for the time 300 s.
+  5 s  A critical alert flushes. It may use the reserve, and is sent at once.
+ 17 s  The second node has done its peer wait, and finds 10 notifications due. It could send them at 300 s, and adds its
+       peer wait to that: 315 s.
+ 60 s  One of the 10 alerts is silenced, and another one resolves.
+300 s  The first node gives out turns. The silenced notification has nothing left to say, and ends. The resolved one
+       gives its turn back and goes to the end of the line. Eight cards are sent, then the one that says "resolved".
+301 s  The entries of these nine reach the second node, whose notifications look again and end. Had the first node died,
+       the second would have sent them at 315 s.
+=====  ==============================================================================================================
+"""

@@ -10,6 +10,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.notify.pending_resolved import Key
 
 FIRST: Final = "first notification"
+MORE_FIRING: Final = "new alerts added"
 ALL_RESOLVED: Final = "all alerts resolved"
 SOME_RESOLVED: Final = "some alerts resolved"
 REPEAT: Final = "repeat interval elapsed"
@@ -26,8 +27,16 @@ class Due(NamedTuple):
     """The hashes that the new entry will have as firing."""
     resolved: tuple[int, ...]
     reason: str
-    missed: Alerts | None = None
-    """The alerts to send, if they have resolved while their first notification waited for its destination."""
+    sent_alerts: Alerts
+    """The alerts of the message. Without ``send_resolved`` there may be none, and the entry is written all the same."""
+    missed: frozenset[int] = frozenset()
+    """The hashes of the alerts that have resolved while their first notification waited for its turn."""
+
+    def newly_firing(self) -> frozenset[int]:
+        """The hashes of the firing alerts that the notification is sent for."""
+        if self.reason not in (FIRST, MORE_FIRING):
+            return frozenset()
+        return frozenset(self.firing).difference(() if self.entry is None else self.entry.firing)
 
 
 def reason_to_notify(
@@ -49,7 +58,7 @@ def reason_to_notify(
     logged_firing = frozenset(() if entry is None else entry.firing)
     unacknowledged = [one for one in firing if one not in acknowledged] if acknowledged else firing
     if not logged_firing.issuperset(unacknowledged):
-        return "new alerts added" if logged_firing else FIRST
+        return MORE_FIRING if logged_firing else FIRST
     if entry is None or not firing:
         if send_resolved:
             # Alertmanager accepts any resolved alert here. A node that has not received the alerts which its peers have

@@ -14,19 +14,21 @@ from amfast.model.notification import Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
-from amfast.notify.dedup import ALL_RESOLVED, FIRST, Due, reason_to_notify
+from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.destination_queue import DestinationQueue
+from amfast.notify.missed import Missed, sort_out
 from amfast.notify.nflog import COLLISION_NS
+from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
-from amfast.notify.retries import Channel, Refresh, Retries
 
 _NOTHING: frozenset[int] = frozenset()
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
 """Gives a flush, and those of its alerts that pass the stages, as they are now."""
-Watch = Callable[[Retries], None]
-"""Is called with the attempts of each notification before they begin."""
+Watch = Callable[[Outgoing], None]
+"""Is called with each notification before its attempts begin."""
+OnLost = Callable[[Flush, Missed], None]
+"""Is called with alerts that never arrived, and that have resolved meanwhile."""
 FALLBACK_KEPT_NS: Final = 15 * 86_400 * 10**9
 """A fallback's entries are kept as if this were the repeat interval, as no repeat renews them until the resolution."""
 
@@ -49,38 +51,55 @@ class Delivery:
     def __init__(self, target: Target, context: DeliveryContext) -> None:
         self.integration = integration = target.integration
         self.attempts = target.attempts or Attempts()
-        self.breaker = context.breakers.breaker()
         self.destination = target.destination or Destination(integration.kind, b"%d" % id(self))
         self.logged_as = target.logged_as
-        self._channel = Channel(integration, self.destination, self.breaker, self.attempts)
+        self._channel = Channel(integration, self.destination, self.attempts)
         self._context = context
+        self.on_lost: OnLost | None = None
 
     async def deliver(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None = None
     ) -> frozenset[int]:
-        """Notify if that is due, and give the pending resolutions. Raises NotifyError when the attempts are given up.
+        """Notify if that is due, and give the pending resolutions. Raises NotifyError if something is left undelivered.
 
         A node that has waited for its peers waits ``stagger_s`` longer and takes the alerts anew, because its own may
         be older than what the peers have notified meanwhile.
         """
         context, key = self._context, self.key(flush)
+        if await self.take_over(flush):
+            flush, alerts = await renew(flush, alerts)
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
+            if due.entry is None or due.entry.timestamp_ns < flush.now_ns:
+                context.outbox.note(
+                    flush, due
+                )  # No peer has notified the group since these alerts were taken.
             await context.clock.sleep(stagger_s)
             flush, alerts = await renew(flush, alerts)
             due = self._deduplicate(key, flush, alerts)
-        while due is not None and not await self._notify(flush, due, renew, watch):
-            flush, alerts = await renew(flush, alerts)
-            due = self._deduplicate(key, flush, alerts)
-        self.attempts.settle(flush.group_key)
+        if due is not None:
+            due = await self._notify(flush, due, renew, watch)
+        self._settle(flush, key)
         context.nflog.partial.pop(key, None)
-        if context.queues.waiting:
-            context.queues.waiting.pop(key, None)
+        # The group is about to forget the resolved alerts, and a crash must not lose the entry too.
         if due is not None and due.resolved and (on_disk := context.nflog.settled()) is not None:
-            await (
-                on_disk
-            )  # The group is about to forget the resolved alerts, and a crash must not lose the entry too.
+            await on_disk
         return context.nflog.pending_resolved.of(key)
+
+    async def take_over(self, flush: Flush) -> bool:
+        """End what an earlier flush of the group still does to deliver here. False if there is nothing."""
+        outbox = self._context.outbox
+        if not outbox.sending or (key := self.key(flush)) not in outbox.sending:
+            return False
+        flush.group.begin_delivering(flush.number)
+        await outbox.take_over(key)
+        return True
+
+    def _settle(self, flush: Flush, key: Key) -> None:
+        """Note that the group has nothing left to send."""
+        self.attempts.settle(flush.group_key)
+        if self._context.outbox.waiting:
+            self._context.outbox.waiting.pop(key, None)
 
     def keep_pending(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """Remember the muted alerts that were notified as firing, and give all whose resolution is pending.
@@ -89,7 +108,8 @@ class Delivery:
         """
         nflog, key = self._context.nflog, self.key(flush)
         if not alerts:
-            self._context.queues.waiting.pop(key, None)
+            self._settle(flush, key)
+            nflog.unannounced.keep(key, _NOTHING, None)
         if self.integration.send_resolved and (flush.muted or key in nflog.pending_resolved):
             nflog.keep_pending(key, flush.muted, alerts.hashes, flush.next_us)
         return nflog.pending_resolved.of(key)
@@ -122,16 +142,13 @@ class Delivery:
     def notified(self, flush: Flush) -> frozenset[int]:
         """The alerts that the integration has got as firing, or that wait for its destination."""
         nflog, key = self._context.nflog, self.key(flush)
-        entry, waiting = nflog.peek(key), self._context.queues.waiting.get(key)
-        return nflog.omitted(key).union(
-            () if entry is None else entry.firing, () if waiting is None else waiting.due.firing
-        )
+        entry = nflog.peek(key)
+        return nflog.omitted(key).union(() if entry is None else entry.firing, nflog.unannounced.of(key))
 
-    def queue_of(self, key: Key) -> DestinationQueue | None:
-        """The queue in which a group's notification waits now; None if it does not."""
-        queues = self._context.queues
-        waiting = queues.waiting.get(key)
-        return None if waiting is None or waiting.place is None else queues.of(waiting.destination)
+    def outgoing(self, key: Key) -> Outgoing | None:
+        """The notification of a group that is on its way; None if there is none."""
+        sending = self._context.outbox.sending.get(key)
+        return sending if isinstance(sending, Outgoing) else None
 
     def key(self, flush: Flush) -> Key:
         """The key of a group's entry in the notification log."""
@@ -147,16 +164,7 @@ class Delivery:
             return None
         send_resolved = self.integration.send_resolved
         entry = nflog.query(key)
-        if (acknowledged := flush.acknowledged) is not None:
-            notified = (
-                *(() if entry is None else entry.firing),
-                *(nflog.omitted(key) if send_resolved else ()),
-            )
-            alerts = with_acknowledged(alerts, acknowledged, notified)
-        if restored.downtimes:
-            alerts = restored.trusted(alerts, entry, nflog.pending_resolved.of(key))
-        if flush.maybe_inhibited:
-            alerts = _without_new(alerts, flush.maybe_inhibited, entry)
+        alerts, acknowledged = self._choose_alerts(key, flush, alerts, entry), flush.acknowledged
         firing, resolved = alerts.firing, alerts.resolved
         if not firing and self._has_muted_resolution(flush):
             resolved += flush.muted_resolved
@@ -170,48 +178,70 @@ class Delivery:
             repeat_interval_ns=flush.repeat_interval_ns if acknowledged is None else repeat_after_ns(flush),
             age_ns=0 if entry is None else nflog.age_ns(key, entry, flush.now_ns),
         )
-        is_unsent = resolved and (reason is None or not (firing or send_resolved))
-        if is_unsent and (waited := self._context.queues.missed(key, entry, resolved)) is not None:
-            # An integration that takes no resolutions gets the notification as it would have without the wait.
-            missed = alerts if send_resolved else _without(waited.alerts.still_firing(), flush.muted)
-            why = ALL_RESOLVED if send_resolved and not firing else waited.reason
-            return Due(key, entry, alerts, firing, resolved, why, missed)
+        missed = self._missed(key, flush, alerts) if nflog.unannounced else _NOTHING
+        if reason is None and missed:
+            reason = SOME_RESOLVED if firing else ALL_RESOLVED
         if reason is None:
             nflog.forget_omitted(key)
         if reason is None or not restored.allows(reason, alerts):
             return None
-        return Due(key, entry, alerts, firing, resolved, reason)
+        sent_alerts = alerts
+        if resolved and not send_resolved:
+            sent_alerts = _without(alerts, frozenset(resolved) - missed) if missed else alerts.still_firing()
+        return Due(key, entry, alerts, firing, resolved, reason, sent_alerts, missed)
 
-    async def _notify(self, flush: Flush, due: Due, renew: Renew, watch: Watch | None) -> bool:
-        """Notify and write the log. False if nothing was delivered, and the log has to be asked again."""
+    def _choose_alerts(self, key: Key, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> Alerts:
+        """The alerts that a message may have, given those that have passed the stages."""
+        nflog, restored = self._context.nflog, self._context.restored
+        send_resolved = self.integration.send_resolved
+        if (acknowledged := flush.acknowledged) is not None:
+            notified = (
+                *(() if entry is None else entry.firing),
+                *(nflog.omitted(key) if send_resolved else ()),
+            )
+            alerts = with_acknowledged(alerts, acknowledged, notified)
+        if restored.downtimes:
+            alerts = restored.trusted(alerts, entry, nflog.pending_resolved.of(key))
+        if flush.maybe_inhibited:
+            alerts = _without_new(alerts, flush.maybe_inhibited, entry)
+        return alerts
+
+    def _missed(self, key: Key, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        """The alerts that have resolved before the integration was notified of them, and that it still has to get."""
+        if key not in self._context.nflog.unannounced:
+            return _NOTHING
+        missed = sort_out(self._context, key, flush, alerts)
+        if missed.lost and self.on_lost is not None:
+            self.on_lost(flush, missed)
+        return missed.to_send
+
+    async def _notify(self, flush: Flush, due: Due, renew: Renew, watch: Watch | None) -> Due | None:
+        """Notify and write the log. Gives what was due in the end, or None if a wait has left nothing."""
         context = self._context
         due_us = context.clock.monotonic_us()
         context.counts.of(self.integration.kind, flush.receiver).notifications += 1
         notification = self._notification(flush, due)
         if notification.alerts:
-            retries = Retries(self._channel, context, flush, due, notification)
+            outgoing = Outgoing(self._channel, context, flush, due, notification)
             if watch is not None:
-                watch(retries)
-            if not await self._attempt(retries, partial(self._refresh, renew)):
-                return False
-            flush, due, notification = retries.flush, retries.due, retries.notification
+                watch(outgoing)
+            if not await self._attempt(outgoing, partial(self._refresh, renew)):
+                return None
+            flush, due, notification = outgoing.flush, outgoing.due, outgoing.notification
         data, kept = _receiver_data(due), notification.kept
         at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us)
         if notification.alerts:
             self._record(flush, due, notification, at_ns)
-        return True
+        return due
 
     def _notification(self, flush: Flush, due: Due) -> Notification:
-        alerts = (
-            due.alerts if self.integration.send_resolved or not due.resolved else due.alerts.still_firing()
-        )
         data = _receiver_data(due)
         return Notification(
             flush.receiver,
             flush.group_key,
             flush.group_labels,
             flush.route_labels,
-            alerts if due.missed is None else due.missed,
+            due.sent_alerts,
             due.reason,
             self._context.external_url,
             flush.now_ns,
@@ -223,15 +253,16 @@ class Delivery:
     async def _refresh(
         self, renew: Renew, flush: Flush, before: Due
     ) -> tuple[Flush, Due, Notification] | None:
-        """See :data:`amfast.notify.retries.Refresh`."""
+        """See :data:`amfast.notify.outgoing.Refresh`."""
+        is_superseded = self._context.nflog.peek(before.key) is not before.entry
+        if is_superseded and self._deduplicate(before.key, flush, before.alerts) is None:
+            return None  # A peer has delivered it. What has changed since is left to the next flush.
         flush, alerts = await renew(flush, before.alerts)
         due = self._deduplicate(before.key, flush, alerts)
-        if due is None or not (notification := self._notification(flush, due)).alerts:
-            return None
-        return flush, due, notification
+        return None if due is None else (flush, due, self._notification(flush, due))
 
-    def _attempt(self, retries: Retries, refresh: Refresh) -> Awaitable[bool]:
-        return retries.run(refresh)
+    def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> Awaitable[bool]:
+        return outgoing.run(refresh)
 
     def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int) -> int:
         is_on_time = (self._context.clock.monotonic_us() - due_us) * 1000 < COLLISION_NS
@@ -267,11 +298,10 @@ class Delivery:
             reason = (
                 f"{due.reason}, as the fallback of {flush.fallback_for}" if self.logged_as else due.reason
             )
-            sent = due if due.missed is None else due.missed
-            resolved = sent.resolved if integration.send_resolved else ()
+            resolved = due.resolved if integration.send_resolved else tuple(sorted(due.missed))
             attempt = self.attempts.of(flush.group_key)
             whom, attempts = (integration.kind, integration.index), 1 if attempt is None else attempt.number
-            recording.keep(Delivered(group, *whom, reason, sent.firing, resolved, attempts, None, at_ns))
+            recording.keep(Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns))
 
 
 def _without_new(alerts: Alerts, hashes: frozenset[int], entry: EntryFields | None) -> Alerts:

@@ -8,12 +8,11 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
 from amfast.events import Recording
-from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.cold_start import ColdStart
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
+from amfast.notify.outbox import Outbox
 from amfast.notify.restored_alerts import NOTHING_RESTORED, RestoredAlerts
-from amfast.notify.waiting import Queues
 from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import Tracing
 
@@ -30,7 +29,6 @@ class DeliveryContext:
     cluster_wait_s: Callable[[], float]
     """This node's position among the peers times the peer timeout."""
     external_url: str
-    breakers: CircuitBreakers
     cluster_settled: Callable[[], Callable[[], Awaitable[object]] | None] = lambda: None
     """Gives a function that waits until the cluster has settled; None if it has."""
     last_peer_wait_s: Callable[[], float] = lambda: 0.0
@@ -40,9 +38,8 @@ class DeliveryContext:
     restored: RestoredAlerts = NOTHING_RESTORED
     cold_start: ColdStart | None = None
     """None if the node has started with saved alerts."""
-    queues: Queues = field(init=False)
+    outbox: Outbox = field(init=False)
     """Every context has its own, so that a dry run takes no turn from the node."""
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "queues", Queues(self.clock, self.log, self.cluster_wait_s))
-        self.nflog.peer_watchers.append(self.queues.on_peer_entry)
+        object.__setattr__(self, "outbox", Outbox(self.clock, self.nflog, self.random, self.cluster_wait_s))

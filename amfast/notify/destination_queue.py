@@ -1,245 +1,292 @@
-"""Decides when the next attempt to one destination may begin (docs/guarantees.md, Pace).
+"""The one place where notifications wait: it decides which attempt to a destination begins next, and when.
 
-All groups, flushes and receivers that notify a destination share its queue. The queue keeps the documented rates,
-pauses when the service asks for that, and gives way while a peer works off the same notifications.
+All groups and receivers that notify a destination share its queue. See the package's docstring for an example.
 """
 
 from __future__ import annotations
 
 import asyncio
-from bisect import bisect_right, insort
+from collections.abc import Callable
+from dataclasses import dataclass
 from heapq import heapify, heappop, heappush
 from itertools import count
-from typing import Final, Literal
+from typing import Final
 
-from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
+from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.model.notification import NotifyError
-from amfast.model.pace import Pace
-from amfast.model.severity import WORST_RANK
+from amfast.model.pace import Pace, Rate
+from amfast.notify.rate_window import RateWindow
 from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.gate import MANY
 
-PAUSE_MAX_S: Final = 600.0
-"""Whatever ``Retry-After`` says, one attempt is made after this time."""
 PAUSE_MIN_S: Final = 1.0
 """A 429 that names no time, or a shorter one, pauses the destination for this long."""
-ARRIVAL_US: Final = 500_000
-"""A request counts as arrived with its answer, or after this time. A service counts arrivals, not departures."""
-ARRIVAL_SHARE: Final = 0.1
-"""For a rate with a long period that time is this share of it, and a later success moves the arrival to its own time.
-
-A busy node may take many seconds to send what it has admitted, and DingTalk bans a robot for one message too many.
-"""
+PAUSE_MAX_S: Final = 600.0
+"""Whatever ``Retry-After`` says, an attempt is made after this time."""
 SUCCESSES_PER_STEP: Final = 10
-"""After a pause attempts are made one at a time, and one more at a time after each so many successes."""
+"""After a refusal, one more attempt may be under way for each so many successes."""
 HUNG_US: Final = 10_000_000
-"""An attempt without an answer gives up its share of ``at_once`` after this time, or a few would hold up all."""
-_IDLE_US: Final = 3_600_000_000
+"""An attempt without an answer no longer counts among those at once after this time, or a few would hold up all."""
+FREE: Final = 100
+"""After so many failures in a row a destination counts as dead. Any may have so many attempts under way."""
+SPACING_US: Final = 5_000
+"""The time between two attempts to dead destinations. Otherwise thousands of retries would occupy the node."""
+UNDER_WAY_MAX: Final = 2_000
+"""With this many attempts under way on the node, each with a connection, no destination gets more than ``FREE``."""
+URGENT_RUN_MAX: Final = 10
+"""After so many new critical alerts in a row, one turn goes to another notification that has waited long."""
+_ARRIVAL_US: Final = 500_000
+"""A service counts arrivals, not departures. Until its answer, a request is taken to arrive after this time."""
+_OWN_RUN_US: Final = 5_000_000
+"""A node that can send again this soon after its own success is the one that works on the destination."""
+_UNTIL_ANNOUNCED: Final = 2
+"""So many attempts may be under way while the first answer, which may name a rate, has not come."""
 
-Outcome = Literal["admitted", "superseded", "timeout"]
-"""Why a wait has ended: the attempt may begin, a peer has written the notification log, or the flush is over."""
-Place = asyncio.Future[Outcome]
+
+@dataclass(slots=True)
+class Traffic:
+    """What the queues of a node share."""
+
+    clock: Clock
+    peer_wait_s: Callable[[], float]
+    under_way: int = 0
+    next_probe_us: int = 0
+    """The time of the last attempt that was promised to a dead destination."""
 
 
-def resolve(place: Place, outcome: Outcome) -> None:
-    """End a wait, unless it has ended already."""
-    if not place.done():
-        place.set_result(outcome)
+@dataclass(slots=True, eq=False)
+class Ticket:
+    """Asks for one attempt. Times are monotonic."""
 
-
-def asks_to_pause(error: NotifyError) -> bool:
-    """Whether an error concerns the whole destination. The refusal of one message or one mailbox does not."""
-    return error.retry and (
-        error.reason == "rateLimited" or (error.reason == "serverError" and error.after_s > 0)
-    )
+    pace: Pace
+    order_us: int = 0
+    """The earliest goes first."""
+    is_urgent: bool = False
+    """Whether it is for a new critical alert."""
+    since_us: int = 0
+    """When the notification was first due."""
+    has_outlasted_outage: bool = False
+    """Whether its wait has ended because the destination works again, for the first time since ``since_us``."""
+    answer: asyncio.Future[bool] | None = None
+    """True gives the turn. False asks the notification to look at its alerts, and to come again."""
+    back_off: Timer | None = None
+    """Puts the ticket in line, if it may not stand there yet."""
+    began_us: int = 0
 
 
 class DestinationQueue:
-    """The attempts to one destination. Times are monotonic."""
+    """The attempts to one destination. Times are monotonic, and 0 means never."""
 
-    def __init__(self, pace: Pace, clock: Clock) -> None:
-        self._pace = pace
-        self._clock = clock
-        self._heap: list[tuple[int, int, int, Place]] = []
-        """The worst severity comes first, and within it the notification that has waited longest."""
+    def __init__(self, traffic: Traffic) -> None:
+        self._traffic = traffic
+        self._clock = traffic.clock
+        self.tickets: dict[Ticket, None] = {}
+        self.in_line = 0
+        """How many of the tickets wait for nothing but their turn."""
+        self._urgent: list[tuple[int, int, Ticket]] = []
+        self._ordinary: list[tuple[int, int, Ticket]] = []
         self._numbers = count()
+        self._urgent_run = 0
         self._timer: Timer | None = None
-        self._arrivals_us: list[int] = []
-        """When the latest requests of this node and of its peers have arrived, in order."""
-        self._arrivals_max = max((rate.messages for rate in pace.rates), default=0)
-        self._arrival_us = max([ARRIVAL_US, *(int(ARRIVAL_SHARE * rate.per_s * 1e6) for rate in pace.rates)])
-        self._admitted = 0
-        """How many attempts have left the queue and not begun yet."""
-        self._under_way = 0
-        self._busy_us: list[int] = []
-        """When the attempts began that count against a limit, in order."""
-        self._successes: int | None = None
-        """The successes since the last pause; None once the queue has been emptied after it."""
-        self._peer_until_us = 0
-        """Until then the turn is left to a peer."""
-        self._peer_sent = WORST_RANK, 0
-        """The rank and the time of the last notification that waited here and that a peer has delivered."""
-        self._used_us = clock.monotonic_us()
-        self.waiting = 0
+        self.under_way_us: list[int] = []
+        """When the attempts began that have not ended, in order."""
+        self.window = RateWindow()
+        self.announced: Rate | None = None
         self.paused_until_us = 0
-        self.is_limited = bool(pace.rates or pace.at_once)
-        """Whether attempts have to ask before they begin."""
-        self.unconfirmed_since_us: int | None = None
-        """When the first attempt since the last success began."""
+        self._tolerated = 0.0
+        """How many attempts may be under way since the service has refused one as too many; 0 if it has not."""
+        self.failures = 0
+        """How many attempts have failed since the destination last worked."""
         self.error = ""
-        """The error of the latest attempt since the last success."""
+        self._probe_us = 0
+        self.worked_us = 0
+        """When the service last took a message of any node, or refused one only as too many."""
+        self._delivered_us = 0
+        self.peer_busy_us = self.peer_urgent_us = 0
+        """When a peer last delivered something while it had more in line, and while it had something urgent."""
 
-    def is_idle(self, now_us: int) -> bool:
-        """Whether nothing is lost by forgetting this queue."""
-        return not (self.waiting or self._admitted or self._under_way) and now_us - self._used_us > _IDLE_US
+    @property
+    def is_dead(self) -> bool:
+        return self.failures >= FREE
+
+    @property
+    def has_urgent(self) -> bool:
+        return self._head(self._urgent) is not None
+
+    def is_down_since(self, time_us: int) -> bool:
+        """Whether attempts fail, and none has worked since a time."""
+        return self.failures > 0 and self.worked_us < time_us
+
+    def rates(self, pace: Pace) -> tuple[Rate, ...]:
+        """The rates that are kept in advance."""
+        return (self.announced,) if pace.is_announced and self.announced else pace.rates
 
     # Waiting
 
-    def admits_at_once(self, peer_wait_s: float) -> bool:
-        """Whether an attempt may begin now without waiting."""
-        if self.waiting:
-            return False
+    def begin_at_once(self, ticket: Ticket) -> bool:
+        """Give a ticket its turn if that needs neither a wait nor its rank."""
         now_us = self._clock.monotonic_us()
-        if peer_wait_s and self._pace.rates:
-            # A peer may be sending this very notification, as its own rate has held it back until now.
-            self._leave_to_peer(now_us, 2 * STAGGER * peer_wait_s)
-        return self._has_room() and self._ready_us(0, now_us) <= now_us
-
-    def enter(self, rank: int, since_us: int) -> Place:
-        """Queue an attempt. The caller awaits the place, and then calls :meth:`leave` in any case."""
-        if len(self._heap) > 2 * self.waiting:
-            self._heap = [one for one in self._heap if not one[-1].done()]
-            heapify(self._heap)
-        place: Place = asyncio.get_running_loop().create_future()
-        heappush(self._heap, (-rank, since_us, next(self._numbers), place))
-        self.waiting += 1
-        self._schedule()
-        return place
-
-    def leave(self, place: Place) -> None:
-        """Give up a place. One that was admitted keeps its turn only if :meth:`begin` follows without a pause."""
-        self.waiting -= 1
-        if place.done() and not place.cancelled() and place.result() == "admitted":
-            self._admitted -= 1
-        place.cancel()
-        self._schedule()
-
-    def _has_room(self) -> bool:
-        if self._admitted and self._pace.rates:
+        if self.in_line or self._ready_us(ticket.pace, now_us, is_urgent=False) > now_us:
             return False
-        del self._busy_us[: bisect_right(self._busy_us, self._clock.monotonic_us() - HUNG_US)]
-        busy = self._admitted + len(self._busy_us)
-        if self._successes is not None and busy > self._successes // SUCCESSES_PER_STEP:
-            return False
-        return not self._pace.at_once or busy < self._pace.at_once
+        self._begin(ticket, now_us)
+        return True
 
-    def _rates_allow_us(self) -> int:
-        arrivals, allowed_us = self._arrivals_us, 0
-        for messages, per_s in self._pace.rates:
-            if len(arrivals) >= messages:
-                allowed_us = max(allowed_us, arrivals[-messages] + int(per_s * 1e6))
-        return allowed_us
+    async def turn(self, ticket: Ticket, not_before_us: int) -> bool:
+        """Wait for a turn, which has to be followed by :meth:`end`. False if :meth:`wake` has come first."""
+        answer: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
+        ticket.answer = answer
+        self.tickets[ticket] = None
+        back_off_us = not_before_us - self._clock.monotonic_us()
+        if back_off_us > 0:
+            ticket.back_off = self._clock.call_later(back_off_us / 1e6, lambda: self._line_up(ticket))
+        else:
+            self._line_up(ticket)
+        try:
+            return await answer
+        except asyncio.CancelledError:
+            if ticket.began_us:
+                self.end(ticket, is_counted=False)
+            self.wake(ticket)
+            raise
 
-    def _ready_us(self, rank: int, since_us: int) -> int:
-        """The time from which a notification may be sent.
+    def wake(self, ticket: Ticket) -> None:
+        """End the wait of a ticket without a turn."""
+        if ticket in self.tickets:
+            self._take_out(ticket, has_turn=False)
+            self.reconsider()
 
-        A peer sends the worst first. So if it has sent a lower rank while this one waited, it does not have this one.
-        """
-        ready_us = max(self._rates_allow_us(), self.paused_until_us)
-        peer_rank, peer_us = self._peer_sent
-        return ready_us if rank > peer_rank and since_us < peer_us else max(ready_us, self._peer_until_us)
-
-    def _schedule(self, after_us: int = 0) -> None:
+    def reconsider(self, after_us: int = 0) -> None:
+        """Look at the line again, because something has changed that its first ticket may wait for."""
         if self._timer is not None:
             self._timer.cancel()
-        self._timer = self._clock.call_later(after_us / 1e6, self._admit) if self._heap else None
+        self._timer = self._clock.call_later(after_us / 1e6, self._give_turns) if self.in_line else None
 
-    def _admit(self) -> None:
-        self._timer = None
-        heap = self._heap
-        while heap and self._has_room():
-            minus_rank, since_us, _, place = heap[0]
-            if not place.done():
-                left_us = self._ready_us(-minus_rank, since_us) - self._clock.monotonic_us()
-                if left_us > 0:
-                    self._schedule(max(left_us, TIMER_RESOLUTION_US))
-                    return
-                self._admitted += 1
-                place.set_result("admitted")
-            heappop(heap)
-        if self._busy_us:  # The end of an attempt sets the timer sooner.
-            self._schedule(max(self._busy_us[0] + HUNG_US - self._clock.monotonic_us(), TIMER_RESOLUTION_US))
+    def _line_up(self, ticket: Ticket) -> None:
+        line = self._urgent if ticket.is_urgent else self._ordinary
+        if len(line) > 2 * self.in_line:
+            line[:] = [place for place in line if place[-1] in self.tickets]
+            heapify(line)
+        heappush(line, (ticket.order_us, next(self._numbers), ticket))
+        ticket.back_off = None
+        self.in_line += 1
+        if self._timer is None or line[0][-1] is ticket:
+            self.reconsider()
+
+    def _take_out(self, ticket: Ticket, *, has_turn: bool) -> None:
+        del self.tickets[ticket]
+        if ticket.back_off is None:
+            self.in_line -= 1
+        else:
+            ticket.back_off.cancel()
+        if ticket.answer is not None and not ticket.answer.done():
+            ticket.answer.set_result(has_turn)
+        ticket.answer = ticket.back_off = None
+
+    def _head(self, line: list[tuple[int, int, Ticket]]) -> Ticket | None:
+        while line and line[0][-1] not in self.tickets:
+            heappop(line)
+        return line[0][-1] if line else None
+
+    def _give_turns(self) -> None:
+        now_us, left_us = self._clock.monotonic_us(), 0
+        for _ in range(MANY):
+            ordinary = self._head(self._ordinary)
+            is_starving = bool(ordinary and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us)
+            ticket = ordinary if is_starving else self._head(self._urgent) or ordinary
+            if ticket is None:
+                break
+            left_us = self._ready_us(ticket.pace, now_us, is_urgent=ticket.is_urgent or is_starving) - now_us
+            if left_us > 0:
+                break
+            self._begin(ticket, now_us)
+            self._take_out(ticket, has_turn=True)
+        self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
+
+    def _ready_us(self, pace: Pace, now_us: int, *, is_urgent: bool) -> int:
+        """The time from which an attempt may begin."""
+        peer_us = self.peer_urgent_us if is_urgent else self.peer_busy_us
+        ready_us = max(self.paused_until_us, peer_us)
+        for rate in self.rates(pace):
+            ready_us = max(ready_us, self.window.free_us(rate, may_use_reserve=is_urgent))
+        if pace.after_refusal is not None:
+            free_us = self.window.free_us(pace.after_refusal)
+            ready_us = max(ready_us, free_us if self._tolerated else 0)
+        # All nodes are held back until the same moment. So that they do not then send together, a node does its peer
+        # wait again from there, unless it is the one that works on the destination.
+        is_own_run = peer_us < self._delivered_us and ready_us < self._delivered_us + _OWN_RUN_US
+        if ready_us and not is_own_run:
+            ready_us += int(self._traffic.peer_wait_s() * 1e6)
+        return max(ready_us, self._room_us(pace, now_us))
+
+    def _room_us(self, pace: Pace, now_us: int) -> int:
+        """The time from which there is room for a further attempt, unless one ends before."""
+        under_way_us = self.under_way_us
+        if len(under_way_us) >= FREE and self._traffic.under_way >= UNDER_WAY_MAX:
+            return now_us + HUNG_US
+        room_us = self._probe_us if self.is_dead else 0
+        until_announced = _UNTIL_ANNOUNCED if pace.is_announced and not self.worked_us else 0
+        # All nodes try during an outage. If each filled the rate, they would exceed it together when the service is back.
+        while_down = 1 if self.failures and self.rates(pace) else 0
+        for most in (pace.at_once, int(self._tolerated), until_announced, while_down):
+            if 0 < most <= len(under_way_us):
+                room_us = max(room_us, under_way_us[-most] + HUNG_US)
+        return room_us
 
     # Attempts
 
-    def begin(self, now_us: int) -> None:
-        """Count an attempt that begins."""
-        self._under_way += 1
-        self._used_us = now_us
-        if self.unconfirmed_since_us is None:
-            self.unconfirmed_since_us = now_us
-        if self.is_limited:
-            self._busy_us.append(now_us)
-        if self._arrivals_max:
-            self._count_arrival(now_us + self._arrival_us)
+    def _begin(self, ticket: Ticket, now_us: int) -> None:
+        traffic = self._traffic
+        ticket.began_us = now_us
+        traffic.under_way += 1
+        self.under_way_us.append(now_us)
+        self._urgent_run = self._urgent_run + 1 if ticket.is_urgent else 0
+        if self.window.period_us or ticket.pace.is_announced:
+            self.window.add(now_us + _ARRIVAL_US, now_us)
+        if self.is_dead:
+            self._probe_us = traffic.next_probe_us = max(traffic.next_probe_us, now_us) + SPACING_US
 
-    def end(self, began_us: int, now_us: int, *, is_delivered: bool) -> None:
-        """Count an attempt that has ended."""
-        self._under_way -= 1
-        if is_delivered:
-            self.unconfirmed_since_us, self.error = None, ""
-        if began_us in self._busy_us:
-            self._busy_us.remove(began_us)
-        if not self.is_limited:
-            return
-        latest_us = began_us + self._arrival_us
-        is_known = now_us < latest_us or (is_delivered and self._arrival_us > ARRIVAL_US)
-        if is_known and latest_us in self._arrivals_us:
-            self._arrivals_us.remove(latest_us)
-            self._count_arrival(now_us)
-        if is_delivered and self._successes is not None and began_us >= self.paused_until_us:
-            self._successes = self._successes + 1 if self.waiting else None
-            self.is_limited = bool(self.waiting or self._pace.rates or self._pace.at_once)
-        self._schedule()
+    def end(self, ticket: Ticket, *, is_counted: bool) -> None:
+        """End a turn. ``is_counted`` says whether the service may have counted a message against its rate."""
+        self._traffic.under_way -= 1
+        self.under_way_us.remove(ticket.began_us)
+        if not is_counted:
+            self.window.remove(ticket.began_us + _ARRIVAL_US)
+        self.reconsider()
 
-    def discount(self, began_us: int) -> None:
-        """Take an attempt that the service has not counted out of the rate. Call this before :meth:`end`."""
-        if began_us + self._arrival_us in self._arrivals_us:
-            self._arrivals_us.remove(began_us + self._arrival_us)
+    def on_delivered(self, ticket: Ticket) -> None:
+        """Take into account that the attempt of a ticket has succeeded."""
+        now_us = self._delivered_us = self._clock.monotonic_us()
+        assumed_us = ticket.began_us + _ARRIVAL_US
+        # One message too many can mean a ban, so a rate that is kept in advance allows for the latest possible arrival.
+        if self.window.own_us and (now_us < assumed_us or self.rates(ticket.pace)):
+            self.window.remove(assumed_us)
+            self.window.add(now_us, now_us)
+        if self._tolerated:
+            self._tolerated = self._tolerated + 1 / SUCCESSES_PER_STEP if self.tickets else 0.0
+        self.on_working()
 
-    def pause(self, asked_s: float, peer_wait_s: float) -> bool:
-        """Admit nothing for as long as the service asks. Returns whether this begins a pause.
+    def on_working(self) -> None:
+        """Take into account that some node has delivered. After an outage, all that have waited for its end go on."""
+        if self.failures:
+            for ticket in [ticket for ticket in self.tickets if self.is_down_since(ticket.since_us)]:
+                ticket.has_outlasted_outage = True
+                self._take_out(ticket, has_turn=False)
+            self.failures, self.error = 0, ""
+            self.reconsider()
+        self.worked_us = self._clock.monotonic_us()
 
-        A node adds its peer wait. The service names the same moment to all nodes, and they would all send then.
-        """
-        now_us = self._clock.monotonic_us()
-        is_new = now_us >= self.paused_until_us
-        pause_s = min(max(asked_s, PAUSE_MIN_S), PAUSE_MAX_S) + peer_wait_s
+    def on_failed(self, error: NotifyError) -> bool:
+        """Take into account that an attempt has failed, after its :meth:`end`. True if that begins a pause."""
+        if not error.is_too_many:
+            self.failures += 1
+            self.error = str(error)
+            return False
+        now_us = self.worked_us = self._clock.monotonic_us()
+        others = len(self.under_way_us)
+        self._tolerated = max(min(others, self._tolerated or others), 1)
+        if others and not error.after_s:
+            return False
+        was_paused = self.paused_until_us > now_us
+        pause_s = min(max(error.after_s, PAUSE_MIN_S), PAUSE_MAX_S)
         self.paused_until_us = max(self.paused_until_us, now_us + int(pause_s * 1e6))
-        self._successes, self.is_limited = 0, True
-        return is_new
-
-    def _count_arrival(self, at_us: int) -> None:
-        insort(self._arrivals_us, at_us)
-        # Each attempt under way may be discounted, and an older arrival then decides.
-        del self._arrivals_us[: -self._arrivals_max - self._under_way]
-
-    # Peers
-
-    def count_peer(self, at_us: int, peer_wait_s: float) -> None:
-        """Count a notification that a peer has delivered, and leave the next turn to the peer."""
-        self.unconfirmed_since_us, self.error = None, ""
-        if self._arrivals_max:
-            self._used_us = self._clock.monotonic_us()
-            self._count_arrival(at_us)
-            self._leave_to_peer(max(self._rates_allow_us(), at_us), STAGGER * peer_wait_s)
-
-    def give_way(self, rank: int, peer_wait_s: float) -> None:
-        """Do a peer wait again, because a peer has delivered a notification that waited here too."""
-        if peer_wait_s:
-            now_us = self._clock.monotonic_us()
-            self._leave_to_peer(max(self._rates_allow_us(), now_us), (1 + STAGGER) * peer_wait_s)
-            self._peer_sent = rank, now_us
-            self._schedule()
-
-    def _leave_to_peer(self, from_us: int, seconds: float) -> None:
-        self._peer_until_us = max(self._peer_until_us, from_us + int(seconds * 1e6))
+        return not was_paused

@@ -1,8 +1,9 @@
-"""Notifies another receiver when an integration keeps failing or refuses (docs/guarantees.md, Fallback)."""
+"""Notifies another receiver when a notification does not arrive (docs/guarantees.md, Fallback)."""
 
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Awaitable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
@@ -15,14 +16,18 @@ from amfast.model.timestamp import NS
 from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, Renew, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failure_log import failing_since_ns, forget_failure, record_failure
+from amfast.notify.missed import Missed
 from amfast.notify.nflog import COLLISION_NS
-from amfast.notify.retries import ANSWER_MIN_S, Failure, Retries
+from amfast.notify.outbox import Waiting
+from amfast.notify.outgoing import DeferredError, Failure, Outgoing
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""
 REASON_LABEL: Final = "amfast_fallback_reason"
 UNANSWERED_S: Final = 5.0
-"""An attempt counts as failing once it has had no answer for this long. Failures are looked for this often."""
+"""A notification counts as undelivered once it has waited or had no answer for this long.
+
+ Failures are looked for this often."""
 _FIRST_LOOK_S: Final = 0.5
 _ERROR_CHARS: Final = 200
 _OF: Final = " (fallback of "
@@ -48,42 +53,66 @@ def notified_and_owner(logged_as: str) -> tuple[str, str]:
 
 
 class _Watched:
-    """The delivery of one flush to one integration of the failing receiver."""
+    """The delivery of one flush to one integration."""
 
     def __init__(self, delivery: Delivery) -> None:
         self.delivery = delivery
-        self.retries: Retries | None = None
+        self.outgoing: Outgoing | None = None
 
-    def watch(self, retries: Retries) -> None:
-        self.retries = retries
+    def watch(self, outgoing: Outgoing) -> None:
+        self.outgoing = outgoing
 
 
 class Fallback:
-    """Runs a receiver's deliveries, and those of its fallback when they fail.
+    """Runs the ``first`` deliveries of a receiver, and those of its fallback when they fail.
 
     The fallback's integrations have entries of their own in the notification log, by which the nodes deduplicate.
     """
 
     def __init__(
-        self, settings: FallbackSettings, context: DeliveryContext, delivery: type[Delivery]
+        self,
+        settings: FallbackSettings,
+        first: Sequence[Delivery],
+        context: DeliveryContext,
+        delivery: type[Delivery],
     ) -> None:
         self.settings = settings
         self._context = context
+        self._first_deliveries = first
         self.deliveries = tuple(
-            delivery(one._replace(logged_as=f"{settings.receiver}{_OF}{settings.owner})"), context)
-            for one in settings.targets
+            delivery(target._replace(logged_as=f"{settings.receiver}{_OF}{settings.owner})"), context)
+            for target in settings.targets
         )
+        for first_delivery in first:
+            first_delivery.on_lost = partial(_owe_lost, context, self.deliveries, settings.after_ns)
 
-    async def deliver(
-        self, first: Sequence[Delivery], flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float
-    ) -> list[Outcome]:
-        """Deliver a flush to the ``first`` integrations, and to the fallback as far as that is due."""
-        watched = [_Watched(one) for one in first]
-        tasks = [asyncio.ensure_future(self._first(one, flush, alerts, renew, stagger_s)) for one in watched]
+    async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
+        """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
+        watched = [_Watched(delivery) for delivery in self._first_deliveries]
+        tasks = [
+            asyncio.ensure_future(self._first(each, flush, alerts, renew, stagger_s)) for each in watched
+        ]
         reason = asyncio.ensure_future(self._reason(flush, dict(zip(tasks, watched, strict=True))))
-        others = [self._other(one, flush, alerts, renew, stagger_s, reason) for one in self.deliveries]
-        outcomes = await asyncio.gather(*tasks, *others, reason, return_exceptions=True)
-        return [one for one in outcomes if isinstance(one, frozenset | BaseException)]
+        others = [self._resolve(delivery, flush, alerts, renew, stagger_s) for delivery in self.deliveries]
+        others += [
+            self._stand_in(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
+        ]
+        ends = await asyncio.gather(*tasks, *others, reason, return_exceptions=True)
+        outcomes = [end for end in ends if isinstance(end, frozenset | BaseException)]
+        is_first_well = not any(isinstance(end, BaseException) for end in ends[: len(tasks)])
+        for delivery in self.deliveries:
+            if is_first_well:
+                await self._withdraw(delivery, flush)
+            outcomes.append(self._context.nflog.unannounced.of(delivery.key(flush)))
+        return outcomes
+
+    async def _withdraw(self, delivery: Delivery, flush: Flush) -> None:
+        """Drop a notification that still waits for the fallback, now that the first integrations have it."""
+        nflog, key = self._context.nflog, delivery.key(flush)
+        await delivery.take_over(flush)
+        if key in nflog.unannounced:
+            arrived = [first.notified(flush) for first in self._first_deliveries]
+            nflog.unannounced.settle(key, arrived[0].intersection(*arrived[1:]))
 
     def forget(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> None:
         """Note that a first integration has nothing to send, so that a later failure is counted from its own start."""
@@ -94,7 +123,7 @@ class Fallback:
     ) -> frozenset[int]:
         await self._context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
         pending = await watched.delivery.deliver(flush, alerts, renew, stagger_s, watched.watch)
-        watched.retries = None
+        watched.outgoing = None
         self.forget(watched.delivery, flush, alerts)
         return pending
 
@@ -105,18 +134,18 @@ class Fallback:
         clock, look_s = self._context.clock, _FIRST_LOOK_S
         left_s = (flush.deadline_us - clock.monotonic_us()) / 1e6
         unanswered_us = int(min(UNANSWERED_S, left_s / 2, self.settings.after_ns / NS) * 1e6)
-        while (left_s := (flush.deadline_us - clock.monotonic_us()) / 1e6) > 0:
-            failing = [found for one in watched.values() if (found := self._failing(one, unanswered_us))]
-            due_in_s, reason = min(failing, default=(left_s, ""))
-            if reason and due_in_s <= 0:
-                # The fallback must get its answer, or the next flush would send a copy.
-                needed_s = STAGGER * self._context.cluster_wait_s() + ANSWER_MIN_S
-                return reason if flush.group.extend(clock.monotonic_us() + int(needed_s * 1e6)) else ""
+        while not any(task.done() and _is_deferred(task) for task in watched):
+            failing = [
+                failure for each in watched.values() if (failure := self._failing(each, unanswered_us))
+            ]
+            due_in_s, reason = min(failing, default=(math.inf, ""))
+            if due_in_s <= 0:
+                return reason
             if running := [task for task in watched if not task.done()]:
                 await asyncio.wait(
                     running, timeout=min(due_in_s, look_s), return_when=asyncio.FIRST_COMPLETED
                 )
-            elif due_in_s < left_s:
+            elif due_in_s < (flush.deadline_us - clock.monotonic_us()) / 1e6:
                 await clock.sleep(min(due_in_s, UNANSWERED_S))
             else:
                 break
@@ -125,27 +154,25 @@ class Fallback:
 
     def _failing(self, watched: _Watched, unanswered_us: int) -> tuple[float, str] | None:
         """In how many seconds an integration's failure makes the fallback due, and the reason; None without one."""
-        retries = watched.retries
-        if retries is None or not retries.due.firing or (failure := retries.failure(unanswered_us)) is None:
+        outgoing = watched.outgoing
+        if (
+            outgoing is None
+            or not outgoing.due.firing
+            or (failure := outgoing.failure(unanswered_us)) is None
+        ):
             return None
-        context, due = self._context, retries.due
+        context, due = self._context, outgoing.due
         now_ns = context.clock.now_ns()
         since_ns = failing_since_ns(context.nflog, due.key)
         if since_ns is None or since_ns > now_ns:
             since_ns = now_ns - (context.clock.monotonic_us() - failure.since_us) * 1000
-            new = frozenset(due.firing).difference(() if due.entry is None else due.entry.firing)
-            record_failure(context.nflog, due.key, since_ns, tuple(new) or due.firing)
+            record_failure(context.nflog, due.key, since_ns, tuple(due.newly_firing()) or due.firing)
         due_in_s = (self.due_ns(since_ns, is_final=failure.is_final) - now_ns) / NS
         return round(due_in_s, 3), self._text(watched.delivery, failure, now_ns - since_ns)
 
     def due_ns(self, since_ns: int, *, is_final: bool = False) -> int:
-        """When this node notifies the fallback. Every node has had its attempt by then, and the peers their turn."""
-        context = self._context
-        attempts_ns = int((1 + STAGGER) * context.last_peer_wait_s() * NS)
-        if attempts_ns:
-            attempts_ns += COLLISION_NS  # The entry of the last node's success has to arrive.
-        after_ns = max(0 if is_final else self.settings.after_ns, attempts_ns)
-        return since_ns + after_ns + int((1 + STAGGER) * context.cluster_wait_s() * NS)
+        """When this node notifies the fallback of a failure that began at a time."""
+        return _due_ns(self._context, since_ns, 0 if is_final else self.settings.after_ns)
 
     def _text(self, delivery: Delivery, failure: Failure, lasted_ns: int) -> str:
         name = f"{self.settings.owner}/{delivery.integration.kind}[{delivery.integration.index}]"
@@ -156,7 +183,7 @@ class Fallback:
 
     # What the fallback gets
 
-    async def _other(
+    async def _stand_in(
         self,
         delivery: Delivery,
         flush: Flush,
@@ -165,15 +192,14 @@ class Fallback:
         stagger_s: float,
         due: Awaitable[str],
     ) -> frozenset[int]:
-        """Notify one integration of the fallback: first of resolutions, and of the whole group once that is due."""
-        pending = await self._resolve(delivery, flush, alerts, renew, stagger_s)
+        """Notify one integration of the fallback of the whole group, once that is due."""
         if not (reason := await due):
-            return pending
+            return frozenset()
         renew_all = partial(self._renew_all, renew, reason)
         watched = _Watched(delivery)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
         pending = await delivery.deliver(*await renew_all(flush, alerts), renew_all, stagger_s, watched.watch)
-        if watched.retries is not None and watched.retries.is_delivered:
+        if watched.outgoing is not None and watched.outgoing.is_delivered:
             attrs = {"receiver": self.settings.owner, "fallback": self.settings.receiver, "err": reason}
             attrs["aggrGroup"] = flush.group_key
             self._context.log.warning("Notified the fallback", extra={"attrs": attrs})
@@ -182,7 +208,7 @@ class Fallback:
     async def _resolve(
         self, delivery: Delivery, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float
     ) -> frozenset[int]:
-        """Notify the resolution of the alerts that the fallback has got, whether or not the first is well again."""
+        """Notify the resolution of the alerts that the fallback has got or is owed, also if the first is well again."""
         is_resolved = alerts.resolved and not delivery.notified(flush).isdisjoint(alerts.resolved)
         if not (is_resolved or delivery.has_resolution(flush)):
             return delivery.keep_pending(flush, alerts)
@@ -220,3 +246,33 @@ class Fallback:
             group_info=info and info._replace(receiver=receiver),
             fallback_for=self.settings.owner,
         )
+
+
+def _is_deferred(task: asyncio.Task[frozenset[int]]) -> bool:
+    """Whether a later flush has taken over the delivery of a task that has ended."""
+    return task.cancelled() or isinstance(task.exception(), DeferredError)
+
+
+def _due_ns(context: DeliveryContext, since_ns: int, after_ns: int) -> int:
+    """When this node notifies a fallback. Every node has had its attempt by then, and the peers their turn."""
+    attempts_ns = int((1 + STAGGER) * context.last_peer_wait_s() * NS)
+    if attempts_ns:
+        attempts_ns += COLLISION_NS  # The entry of the last node's success has to arrive.
+    return since_ns + max(after_ns, attempts_ns) + int((1 + STAGGER) * context.cluster_wait_s() * NS)
+
+
+def _owe_lost(
+    context: DeliveryContext, deliveries: Sequence[Delivery], after_ns: int, flush: Flush, missed: Missed
+) -> None:
+    """Have the fallback get the alerts that never arrived, as resolved and at its usual time."""
+    nflog, now_us = context.nflog, context.clock.monotonic_us()
+    due_us = now_us + (_due_ns(context, missed.since_ns, after_ns) - context.clock.now_ns()) // 1000
+    for delivery in deliveries:
+        key = delivery.key(flush)
+        owed, entry = missed.lost - delivery.notified(flush), nflog.peek(key)
+        if entry is not None and entry.timestamp_ns >= missed.since_ns:
+            owed = owed.difference(entry.resolved)
+        if owed:
+            nflog.unannounced.keep(key, nflog.unannounced.of(key) | owed, flush.next_us)
+            context.outbox.waiting.setdefault(key, Waiting(entry, now_us, due_us))
+            flush.group.flush_by(now_us)

@@ -28,6 +28,8 @@ LOGGED_INTERVALS: Final = 2
 COLLISION_NS: Final = 2_000_000_000
 """Two nodes whose entries are this close have collided: neither could know of the other's notification in time."""
 _NOTHING: frozenset[int] = frozenset()
+_UNANNOUNCED: Final = " (unannounced)"
+"""In the file, unannounced alerts stand among the pending resolutions, with this after the name of their receiver."""
 
 
 class LogKey(NamedTuple):
@@ -67,6 +69,8 @@ class NotificationLog:
         self._writer, self._signature = "", b""
         self.persistence: Persistence = NoPersistence()
         self.pending_resolved = PendingResolved(clock)
+        self.unannounced = PendingResolved(clock)
+        """The alerts that have had to wait for their first notification (``missed.py``)."""
         self.partial: dict[Key, PartialNotification] = {}
         """Partial notifications are no entries: peers and files do not get them, and their groups count as
         not notified.
@@ -221,10 +225,17 @@ class NotificationLog:
             if key in self._ahead_since_us:
                 part._ahead_since_us[key] = self._ahead_since_us[key]
             part.pending_resolved.keep(key, self.pending_resolved.of(key), None)
+            part.unannounced.keep(key, self.unannounced.of(key), None)
         return part
 
+    def pending_rows(self) -> Iterator[list[object]]:
+        """What the file of alerts keeps of the log: the pending resolutions and the unannounced alerts."""
+        yield from self.pending_resolved.rows()
+        for group_key, receiver, *rest in self.unannounced.rows():
+            yield [group_key, f"{receiver}{_UNANNOUNCED}", *rest]
+
     def restore_pending(self, rows: Sequence[object]) -> None:
-        """Take the pending resolutions from the file of alerts, except those that peers have notified since.
+        """Take back what :meth:`pending_rows` gave, except the alerts that peers have notified since.
 
         Raises ValueError for rows that make no sense, once it has taken the others.
         """
@@ -232,8 +243,18 @@ class NotificationLog:
             self.pending_resolved.restore(rows)
         finally:
             for key in list(self.pending_resolved):
-                if (entry := self.peek(key)) is not None:
+                if key[1].endswith(_UNANNOUNCED):
+                    self._restore_unannounced(key)
+                elif (entry := self.peek(key)) is not None:
                     self.pending_resolved.settle(key, (*entry.firing, *entry.resolved))
+
+    def _restore_unannounced(self, saved_key: Key) -> None:
+        key = saved_key[0], saved_key[1].removesuffix(_UNANNOUNCED), *saved_key[2:]
+        hashes, entry = self.pending_resolved.of(saved_key), self.peek(key)
+        self.pending_resolved.keep(saved_key, _NOTHING, None)
+        self.unannounced.keep(
+            key, hashes.difference(() if entry is None else (*entry.firing, *entry.resolved)), None
+        )
 
     def _note_omitted(self, key: Key, old: LogRecord | None, new: EntryFields) -> None:
         """Note the firing alerts of the old entry that the new one does not have.
@@ -242,6 +263,8 @@ class NotificationLog:
         """
         if self.pending_resolved:
             self.pending_resolved.settle(key, (*new.firing, *new.resolved))
+        if self.unannounced:
+            self.unannounced.settle(key, (*new.firing, *new.resolved))
         was_firing = () if old is None else old.entry.firing
         if not self._omitted and (not was_firing or was_firing == new.firing):
             return
@@ -366,6 +389,7 @@ class NotificationLog:
         """Forget expired entries in steps, with the result of :meth:`collect_garbage`."""
         now_ns = self._clock.now_ns()
         yield from self.pending_resolved.collecting()
+        yield from self.unannounced.collecting()
         now_us = self._clock.monotonic_us()
         for keys in batches(list(self.partial)):
             for key in keys:

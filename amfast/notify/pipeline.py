@@ -12,8 +12,8 @@ from amfast.model.pace import Destination
 from amfast.notify.delivery import Delivery, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback import Fallback, FallbackSettings
+from amfast.notify.outbox import IntegrationKey
 from amfast.notify.stages import MinAge, Stage
-from amfast.notify.waiting import Sender
 
 Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
 
@@ -35,7 +35,7 @@ class Pipeline:
         self.deliveries = tuple(
             delivery(one if isinstance(one, Target) else Target(one), context) for one in integrations
         )
-        self.fallback = None if fallback is None else Fallback(fallback, context, delivery)
+        self.fallback = None if fallback is None else Fallback(fallback, self.deliveries, context, delivery)
         self._all = self.deliveries + (() if self.fallback is None else self.fallback.deliveries)
         self.has_receivers = bool(integrations)
         self.min_age_ns = max((one.min_age_ns for one in stages if isinstance(one, MinAge)), default=0)
@@ -49,27 +49,26 @@ class Pipeline:
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
         deliveries = self.deliveries
         if not deliveries or not (alerts or any(one.has_resolution(flush) for one in self._all)):
+            for delivery in self._all:
+                await delivery.take_over(flush)
             if self.fallback is not None:
                 for delivery in deliveries:
                     self.fallback.forget(delivery, flush, alerts)
             return frozenset[int]().union(*[delivery.keep_pending(flush, alerts) for delivery in self._all])
-        if (
-            wait_s := context.cluster_wait_s()
-        ):  # The peers that come before this node get their time to notify.
+        # The peers that come before this node get their time to notify.
+        if wait_s := context.cluster_wait_s():
             waited_s = (context.clock.monotonic_us() - flush.began_us) / 1e6 if flush.began_us else 0.0
             await context.clock.sleep(max(wait_s - waited_s, 0.0))
         if self.fallback is not None:
-            return _combined(
-                await self.fallback.deliver(deliveries, flush, alerts, self._renew, wait_s * STAGGER)
-            )
+            return _combined(await self.fallback.deliver(flush, alerts, self._renew, wait_s * STAGGER))
         if len(deliveries) == 1:
             return await deliveries[0].deliver(flush, alerts, self._renew, wait_s * STAGGER)
         # No integration waits for another, and a failure is raised only when all have ended.
         delivering = [self._deliver_in_task(one, flush, alerts, wait_s * STAGGER) for one in deliveries]
         return _combined(await asyncio.gather(*delivering, return_exceptions=True))
 
-    def senders(self, receiver: str) -> Iterator[tuple[Sender, tuple[Destination, bool]]]:
-        """See :attr:`amfast.notify.waiting.Queues.senders`."""
+    def destinations(self, receiver: str) -> Iterator[tuple[IntegrationKey, tuple[Destination, bool]]]:
+        """See :meth:`amfast.notify.outbox.Outbox.on_reload`."""
         for one in self._all:
             if isinstance(one.destination, Destination):
                 integration = one.integration

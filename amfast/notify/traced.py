@@ -15,9 +15,9 @@ from amfast.notify.dedup import Due
 from amfast.notify.delivery import Delivery, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback import FallbackSettings
+from amfast.notify.outgoing import Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline, Step
-from amfast.notify.retries import Refresh, Retries
 from amfast.notify.stages import Stage
 from amfast.runtime.tracing import Attribute, Tracing
 
@@ -78,16 +78,16 @@ class _TracedDelivery(Delivery):
                 span.event("notify.DedupStage.Exec nflog needs update")
             return due
 
-    async def _attempt(self, retries: Retries, refresh: Refresh) -> bool:
+    async def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> bool:
         attributes: dict[str, Attribute] = {
-            "alerting.group.name": retries.flush.receiver,
+            "alerting.group.name": outgoing.flush.receiver,
             "alerting.integration.name": self.integration.kind,
             "alerting.label.values": (self.integration.kind,),
-            "alerting.alerts.count": len(retries.notification.alerts),
+            "alerting.alerts.count": len(outgoing.notification.alerts),
         }
         with self._context.tracing.span("notify.RetryStage.Exec", attributes, stays=True) as span:
             try:
-                return await super()._attempt(retries, refresh)
+                return await super()._attempt(outgoing, refresh)
             except NotifyError as error:
                 span.fail(str(error))
                 raise

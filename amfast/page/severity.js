@@ -6,8 +6,8 @@ import { h } from "./dom.js";
 
 /** @type {[string, RegExp][]} */
 const KINDS = [
-  ["critical", /^(critical|crit|page|fatal|emergency|disaster)$/i],
-  ["error", /^(error|major|high|severe)$/i],
+  ["critical", /^(critical|crit|page|fatal|emergency|disaster|p0|p1|sev0|sev1)$/i],
+  ["error", /^(error|major|high|severe|p2|sev2)$/i],
   ["warning", /^(warning|warn|minor|medium|moderate)$/i],
   ["info", /^(info|information|informational|notice|low)$/i],
   ["least", /^(none|debug|ok)$/i],

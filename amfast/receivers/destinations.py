@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import partial
-
-from xxhash import xxh3_128_digest
+from typing import Final
 
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
@@ -14,11 +14,13 @@ from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.pace import Destination, DestinationOf, Pace
+from amfast.model.pace import UNPACED, Destination, DestinationOf, Pace
 from amfast.receivers.notifier import secrets_of, text_in_file
 from amfast.template import data as seen
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
+
+_DIGEST_BYTES: Final = 8
 
 
 def destination_of(config: IntegrationConfig, templates: Renderer, pace: Pace | None = None) -> DestinationOf:
@@ -26,9 +28,11 @@ def destination_of(config: IntegrationConfig, templates: Renderer, pace: Pace | 
 
     ``pace`` is what ``amfast.yml`` sets in place of the limits of the service.
     """
+    texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
     if pace is None:
         pace = config.pace()
-    texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
+    elif pace == UNPACED:
+        texts.append("off")  # It must not stand in line behind another receiver that keeps the pace.
     if any(TEMPLATE_MARK in text for text in texts):
         return partial(_rendered, config.kind, texts, pace, templates)
     return _destination(config.kind, texts, pace)
@@ -67,5 +71,5 @@ def _rendered(
 
 
 def _destination(kind: str, texts: Sequence[str], pace: Pace) -> Destination:
-    digest = xxh3_128_digest("\0".join(texts).encode("utf-8", "replace"))
+    digest = hashlib.sha256("\0".join([kind, *texts]).encode("utf-8", "replace")).digest()[:_DIGEST_BYTES]
     return Destination(kind, digest, pace)

@@ -15,6 +15,7 @@ from amfast.config.kinds import Secret
 from amfast.config.receivers.common import default
 from amfast.config.receivers.rocketchat import RocketchatConfig
 from amfast.model.notification import NotifyError
+from amfast.model.rate import Rate
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note, utf16_units
 from amfast.receivers.pager import Pager
@@ -30,6 +31,8 @@ _BAD_REQUEST: Final = 400
 _UNAUTHORIZED: Final = 401
 _TOO_LARGE: Final = 413
 _TOO_MANY: Final = 429
+_LIMIT: Final = re.compile(r"[1-9]\d{0,3}")
+_PERIOD_S: Final = 60
 _WAIT: Final = re.compile(rb"must wait (\d{1,9}) seconds")
 """Rocket.Chat sends no ``Retry-After``, but names the time in its error."""
 
@@ -45,6 +48,7 @@ class Rocketchat(Pager[RocketchatConfig]):
             whole["attachments"][0]["text"] = fallback.fitted(self.config.text, _MESSAGE)
             fallback.note(f"refused at first as too large, with status {answer.status}")
             answer = await self.ask(Request(url, json_body(whole), config=http))
+        fallback.texts.notification.announced_rate = _announced_rate(answer)
         check(answer)
 
     @cached_property
@@ -58,6 +62,12 @@ class Rocketchat(Pager[RocketchatConfig]):
         )
         http = replace(http, http_headers=(*(http.http_headers or ()), *credentials))
         return post_url(address(config.api_url)), http
+
+
+def _announced_rate(answer: Answer) -> Rate | None:
+    """The server names its limit in every answer to a user who has one. The period is taken to be its default."""
+    limit = _LIMIT.fullmatch(answer.headers.get("x-ratelimit-limit", ""))
+    return None if limit is None else Rate(int(limit[0]), _PERIOD_S)
 
 
 def _header(secret: Secret | None, file: str) -> Header:

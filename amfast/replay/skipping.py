@@ -71,7 +71,7 @@ class Skipping:
         until_us = NEVER_US if change_ns is None else self._to_monotonic_us(change_ns) - 2
         if group.due_us is not None and until_us > group.due_us:
             self._skipping[group.route, group.values] = group
-            group.skip_until(until_us)
+            group.timer.skip_until(until_us)
 
     def on_change(self, labels: Labels) -> None:
         """Flush the groups to which a change of this alert may matter, at their next regular time."""
@@ -92,4 +92,4 @@ class Skipping:
         self._changed_us = now_us = self._clock.monotonic_us()
         for key in keys:
             if (group := self._skipping.pop(key, None)) is not None and not group.is_flushing:
-                group.skip_until(now_us)
+                group.timer.skip_until(now_us)

@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 
 from amfast.config.receivers import BUILT
-from amfast.notify.circuit_breaker import FREE, SPACING_US, UNDER_WAY_MAX
+from amfast.notify.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX
 from tests.e2e.polling import eventually
 from tests.e2e.ports import free_port
 from tests.support.certificates import Authority

@@ -17,7 +17,6 @@ from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.coordinator import Coordinator, Parts
 from amfast.daemon.mutes import Mutes
 from amfast.mute.silences import Silences
-from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
@@ -125,7 +124,6 @@ class Life:
             counts=self.counts,
             cluster_wait_s=lambda: 0.0,
             external_url=self.external_url,
-            breakers=CircuitBreakers(self.clock),
             restored=RestoredAlerts(restored.pauses),
             cold_start=None if restored.saved_at_ns else self._cold_start(),
         )

@@ -18,7 +18,6 @@ from amfast.daemon.coordinator import Coordinator, Parts
 from amfast.daemon.mutes import Mutes
 from amfast.events import Kept
 from amfast.mute.silences import Silences
-from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
@@ -58,7 +57,7 @@ class Hook(Service):
 class Member:
     """The alerts, groups and notification log of one process. It is also its own HTTP client."""
 
-    def __init__(self, cluster: Cluster, position: int) -> None:
+    def __init__(self, cluster: Cluster, position: int, logged: bytes = b"") -> None:
         clock = cluster.clock
         self._cluster = cluster
         self.services = dict(cluster.services)
@@ -66,17 +65,18 @@ class Member:
         self.store = make_store(clock)
         silences = Silences(clock=clock, retention_ns=_DAYS_NS, new_id=lambda: "s", log=LOG)
         self.nflog = NotificationLog(clock=clock, retention_ns=_DAYS_NS)
+        self.nflog.load(logged)
+        self.nflog.sign_as(f"node{position}")
         self.nflog.on_change = lambda record: clock.call_later(GOSSIP_S, lambda: cluster.gossip(record))
         self.context = DeliveryContext(
             clock=clock,
-            random=random.Random(position),
+            random=random.Random(f"{position} {len(logged)}" if logged else position),
             log=LOG,
             nflog=self.nflog,
             counts=Counts(),
             cluster_wait_s=lambda: position * PEER_TIMEOUT_S,
             last_peer_wait_s=lambda: (cluster.size - 1) * PEER_TIMEOUT_S,
             external_url="http://am:9093",
-            breakers=CircuitBreakers(clock),
         )
         self.context.recording.keep = cluster.history.append
         self.coordinator = Coordinator(
@@ -157,10 +157,9 @@ class Cluster:
 
     async def restart(self, position: int) -> None:
         """Replace a process by one that has its notification log, and no alerts."""
-        old, new = self.nodes[position], Member(self, position)
+        old = self.nodes[position]
         await old.coordinator.stop()
-        new.nflog.load(old.nflog.marshal())
-        self.nodes[position] = new
+        new = self.nodes[position] = Member(self, position, old.nflog.marshal())
         await new.coordinator.apply(self.load())
 
     def gossip(self, record: bytes) -> None:

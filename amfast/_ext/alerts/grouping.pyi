@@ -67,6 +67,8 @@ class Members:
     """Whether the tail of the group's JSON never changes. Otherwise every listing makes it anew."""
     on_join: Callable[[], None] | None
     """This function is called when the next alerts join."""
+    on_fire_again: Callable[[], None] | None
+    """This function is called when a resolved member fires again."""
 
     def __new__(
         cls,

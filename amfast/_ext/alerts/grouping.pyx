@@ -164,6 +164,17 @@ cdef class Places(Router):
             self.unplaced.append(table.look_at(id))
         return 0
 
+    cdef int fire_again(self, uint32_t id) except -1:
+        """Tell the groups of a row that it fires again. It does not join those that still hold it as resolved."""
+        cdef uint32_t place = self.table.rows[id].place
+        cdef Members group
+        if place == NOTHING or not self.places[place].is_alive:
+            return 0
+        for group in <tuple>self.places[place].groups:
+            if group.on_fire_again is not None:
+                group.on_fire_again()
+        return 0
+
     cdef bint _join(self, uint32_t id, bint may_ask) except -1:
         """Put a row into the groups of its place, if one is known."""
         cdef Row* row = &self.table.rows[id]

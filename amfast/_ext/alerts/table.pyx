@@ -109,6 +109,9 @@ cdef class Router:
     cdef int take(self, Table table, uint32_t row) except -1:
         return 0
 
+    cdef int fire_again(self, uint32_t row) except -1:
+        return 0
+
     cdef void leave(self, uint32_t place) noexcept:
         pass
 
@@ -356,6 +359,8 @@ cdef class Table:
         self.watcher.reported(id, reported, &ended if is_stored else NULL, form != row.current_form, now)
         self._set_form(id, form)
         self.router.take(self, id)
+        if is_stored and not is_unset(&ended) and not is_before(now, &ended) and not has_ended(&self.rows[id], now):
+            self.router.fire_again(id)
         row = &self.rows[id]
         # This does not go by the clock, which may have been wrong: what relied on it needs the update again.
         was_known = (self.states[id] & KNOWN_TO_FIRE) != 0

@@ -33,4 +33,4 @@ class DiscordConfig(HttpIntegration):
         return "webhook_url", "webhook_url_file"
 
     def pace(self) -> Pace:
-        return Pace((Rate(5, 2), Rate(30, 60)))
+        return Pace((Rate(30, 60),), after_refusal=Rate(5, 2))

@@ -78,8 +78,8 @@ class EmailConfig(Integration):
         return ("smarthost",)
 
     def pace(self) -> Pace:
-        """This is the most connections that the pool opens to one server. Further mails wait by their severity."""
-        return Pace(at_once=40)
+        """Postfix serves this many connections by default. It refuses no further ones, but leaves them hanging."""
+        return Pace(at_once=100)
 
     def checked(self, place: Place) -> EmailConfig:
         common, config = global_of(place), self

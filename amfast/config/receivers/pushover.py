@@ -46,4 +46,5 @@ class PushoverConfig(HttpIntegration):
         return "token", "token_file", "http_config.proxy_url"
 
     def pace(self) -> Pace:
+        """Pushover blocks the address of a sender that opens more connections."""
         return Pace(at_once=2)

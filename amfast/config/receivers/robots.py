@@ -62,7 +62,7 @@ class DingtalkConfig(ProtectedRobotConfig):
     mention_mobiles: tuple[str, ...] = key(_TEMPLATES, (), _MOBILES)
 
     def pace(self) -> Pace:
-        """DingTalk allows 20, and bans for ten minutes. Two are left for what a peer has sent and not logged yet."""
+        """DingTalk allows 20, and bans for ten minutes. Two are left for what a peer has sent and not reported yet."""
         return Pace((Rate(18, 60),))
 
 
@@ -73,7 +73,7 @@ class FeishuConfig(ProtectedRobotConfig):
     kind: ClassVar[str] = "feishu"
 
     def pace(self) -> Pace:
-        return Pace((Rate(5, 1), Rate(100, 60)))
+        return Pace((Rate(100, 60),), after_refusal=Rate(5, 1))
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,8 +90,7 @@ class WecomConfig(RobotConfig):
     )
 
     def pace(self) -> Pace:
-        """WeCom also refuses many requests at once, and does not say how many."""
-        return Pace((Rate(20, 60),), at_once=2)
+        return Pace((Rate(20, 60),))
 
     def checked(self, place: Place) -> WecomConfig:
         if self.message_type == "text":

@@ -75,8 +75,8 @@ class RocketchatConfig(HttpIntegration):
     actions: tuple[RocketchatAction, ...] = key(ListOf(BlockOf(lambda: RocketchatAction)), (), "Buttons.")
 
     def pace(self) -> Pace:
-        """The rate is a setting of the server. With few requests at once, its first refusal pauses the others."""
-        return Pace(at_once=2)
+        """The rate is a setting of the server, and some roles have none. A refusal lasts up to a minute."""
+        return Pace(is_announced=True)
 
     def checked(self, place: Place) -> RocketchatConfig:
         config = replace(self, api_url=self.api_url or global_of(place).rocketchat_api_url)

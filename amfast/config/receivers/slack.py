@@ -123,12 +123,12 @@ class SlackConfig(HttpIntegration):
     )
 
     def destination_keys(self) -> tuple[str, ...]:
-        """A webhook has one rate, whatever ``channel`` says. An app has one for each channel."""
+        """Slack counts for each channel. One URL may serve many, as older webhooks follow ``channel``."""
         is_app = self.http_config is not None and self.http_config.authorization is not None
-        return ("api_url", "api_url_file", *(("http_config", "channel") if is_app else ()))
+        return ("api_url", "api_url_file", "channel", *(("http_config",) if is_app else ()))
 
     def pace(self) -> Pace:
-        return Pace((Rate(1, 1),))
+        return Pace(after_refusal=Rate(1, 1))
 
     def checked(self, place: Place) -> SlackConfig:
         for name in ("update_message", "post_updates_to_thread"):

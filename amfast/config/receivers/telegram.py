@@ -45,7 +45,7 @@ class TelegramConfig(HttpIntegration):
 
     def pace(self) -> Pace:
         """Groups and channels, whose numbers are negative, have a limit for each minute too."""
-        return Pace((Rate(1, 1),) if self.chat_id > 0 else (Rate(1, 1), Rate(20, 60)))
+        return Pace(() if self.chat_id > 0 else (Rate(20, 60),), after_refusal=Rate(1, 1))
 
     def checked(self, place: Place) -> TelegramConfig:
         config = replace(self, api_url=inherited(place, self.api_url, "telegram_api_url"))

@@ -1,11 +1,11 @@
-"""The mail client of a node: it reuses SMTP connections, and limits how many are open to a server."""
+"""The mail client of a node: it reuses SMTP connections. How many mails go at once is up to their queue."""
 
 from __future__ import annotations
 
 import asyncio
 import random
-from collections import deque
 from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import Final
 
 from amfast.client.answers import Answer
@@ -26,17 +26,6 @@ IDLE_MAX: Final = 100
 """The pool keeps at most this many idle connections, to all servers together."""
 AGE_MAX_S: Final = 300.0
 """An older connection takes no further mail, so that a new address of the server or a revoked login takes effect."""
-CONNECTIONS_MAX: Final = 20
-"""A server gets this many connections at once. Servers refuse more than 20 to 50 from one host."""
-SLOW_CONNECTIONS_MAX: Final = 40
-"""A slow server gets up to this many."""
-SLOW_S: Final = 1.0
-"""A server is slow if it takes longer than this for each mail."""
-CROWDED_S: Final = 15.0
-"""A server that has refused a connection as one too many gets no more than it had for this long."""
-
-_KNOWN_LIMITS: Final = {"smtp.office365.com": 3}
-"""These servers document a lower limit."""
 
 
 def tokens_through(http: HttpClient, clock: Clock, rng: random.Random) -> Tokens:
@@ -48,68 +37,15 @@ def tokens_through(http: HttpClient, clock: Clock, rng: random.Random) -> Tokens
     return Tokens(post, clock, rng)
 
 
+@dataclass(slots=True)
 class _Server:
-    """The connections to one server, and the mails that wait for one. Entering it takes a mail's turn."""
+    """The connections to one server."""
 
-    def __init__(self, host: str) -> None:
-        self.mails = 0
-        """This counts the mails that are being sent or wait."""
-        self.connections: set[SmtpConnection] = set()
-        """These are in use, idle or being ended."""
-        self.quitting: set[asyncio.Task[None]] = set()
-        self._most = _KNOWN_LIMITS.get(host, SLOW_CONNECTIONS_MAX)
-        self._wanted = CONNECTIONS_MAX
-        self._tolerated = self._most
-        self._tolerated_until_s = 0.0
-        self._sending = 0
-        self._waiting: deque[asyncio.Future[None]] = deque()
-        self._finished = 0
-        self._timer: asyncio.TimerHandle | None = None
-
-    @property
-    def limit(self) -> int:
-        """How many connections may be open now."""
-        is_crowded = asyncio.get_running_loop().time() < self._tolerated_until_s
-        return min(self._wanted, self._tolerated if is_crowded else self._most)
-
-    def tolerates(self, count: int) -> None:
-        """Keep to ``count`` connections for a while, because the server has refused one more."""
-        self._tolerated = min(self.limit, count)
-        self._tolerated_until_s = asyncio.get_running_loop().time() + CROWDED_S
-
-    async def __aenter__(self) -> None:
-        turn = asyncio.get_running_loop().create_future()
-        self._waiting.append(turn)
-        self._admit()
-        try:
-            await turn
-        except asyncio.CancelledError:
-            if not turn.cancelled():
-                await self.__aexit__()
-            raise
-
-    async def __aexit__(self, *_error: object) -> None:
-        self._sending -= 1
-        self._finished += 1
-        if not self._waiting:
-            self._wanted = max(self._sending, CONNECTIONS_MAX)
-        self._admit()
-
-    def _admit(self) -> None:
-        """Give the free turns to waiting mails, and measure the server's pace if some are left."""
-        while self._waiting and self._sending < self.limit:
-            if not (turn := self._waiting.popleft()).cancelled():
-                self._sending += 1
-                turn.set_result(None)
-        if self._waiting and self._timer is None:
-            self._finished = 0
-            self._timer = asyncio.get_running_loop().call_later(SLOW_S, self._grow_if_slow)
-
-    def _grow_if_slow(self) -> None:
-        self._timer = None
-        if self._waiting and self._finished < self.limit:
-            self._wanted = SLOW_CONNECTIONS_MAX
-        self._admit()
+    mails: int = 0
+    """This counts the mails that are being sent."""
+    connections: set[SmtpConnection] = field(default_factory=set)
+    """These are in use, idle or being ended."""
+    quitting: set[asyncio.Task[None]] = field(default_factory=set)
 
 
 class SmtpPool:
@@ -133,17 +69,18 @@ class SmtpPool:
         name = _server_name(config)
         server = self._servers.get(name)
         if server is None:
-            server = self._servers[name] = _Server(name[0])
+            server = self._servers[name] = _Server()
         server.mails += 1
         try:
             while True:
-                async with server:
-                    try:
-                        return await self._send(server, config, mail)
-                    except CrowdedError:
-                        if len(server.connections) == 1:
-                            raise  # The refused connection is this node's only one.
-                        server.tolerates(max(1, len(server.connections) - len(server.quitting)))
+                try:
+                    return await self._send(server, config, mail)
+                except CrowdedError as error:
+                    if await self._made_room(server):
+                        continue
+                    if server.mails > 1:
+                        error.reason, error.after_s = "rateLimited", 0.0
+                    raise
         finally:
             server.mails -= 1
             self._forget_if_unused(name)
@@ -160,7 +97,6 @@ class SmtpPool:
                 pass  # Servers limit what one connection may do, and refuse the rest with any code.
             finally:
                 self._release(connection)
-        await self._make_room(server)
         connection = SmtpConnection(config, settings)
         server.connections.add(connection)
         try:
@@ -176,14 +112,14 @@ class SmtpPool:
                 return connection
         return None
 
-    async def _make_room(self, server: _Server) -> None:
-        """End idle connections until the server may get another one."""
-        while len(server.connections) >= server.limit:
-            if idle := next((one for one in self._idle if one in server.connections), None):
-                self._evict(idle)
-            if not server.quitting:
-                return  # The limit was lowered after this mail had got its turn.
-            await asyncio.wait(server.quitting, return_when=asyncio.FIRST_COMPLETED)
+    async def _made_room(self, server: _Server) -> bool:
+        """After a refusal as one connection too many: end those that carry no mail. False if there were none."""
+        idle = [connection for connection in self._idle if connection in server.connections]
+        for connection in idle:
+            self._evict(connection)
+        if idle:
+            await asyncio.wait(server.quitting)
+        return bool(idle)
 
     def _release(self, connection: SmtpConnection) -> None:
         loop = asyncio.get_running_loop()

@@ -29,7 +29,6 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.model.timestamp import NS
 from amfast.mute.silences import Silences
-from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
@@ -123,7 +122,6 @@ class Node:
             counts=self.counts,
             cluster_wait_s=lambda: 0.0,
             external_url="http://am:9093",
-            breakers=CircuitBreakers(clock),
         )
         self.running = Coordinator(
             Parts(

@@ -381,7 +381,7 @@ def test_a_flush_has_its_interval_but_ten_seconds_at_least_from_its_turn_on(
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock, group_interval_ns=interval_s * SECOND_NS)
-        dispatcher._context = replace(dispatcher._context, cluster_wait_s=lambda: float(turn_s))
+        in_cluster(dispatcher, cluster_wait_s=lambda: float(turn_s))
         recorder.takes_s = lasts_s - 0.1
         put(alert(team="t", i="1"))
         await clock.sleep(5 + lasts_s)
@@ -516,14 +516,17 @@ def test_a_flush_that_is_under_way_is_made_again_by_the_next_process_in_the_same
     run_virtual(main)
 
 
+def in_cluster(dispatcher: Dispatcher, **timing: object) -> None:
+    """Tell a dispatcher without groups what it would learn from its cluster."""
+    dispatcher._context = replace(dispatcher._context, timing=replace(dispatcher._context.timing, **timing))
+
+
 def test_a_group_that_collides_with_another_node_moves_to_another_phase() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         met: set[str] = {'{}:{team="t"}'}
         take_collision = partial(_taken_from, met)
-        dispatcher._context = replace(
-            dispatcher._context, cluster_wait_s=lambda: 3.0, take_collision=take_collision
-        )
+        in_cluster(dispatcher, cluster_wait_s=lambda: 3.0, take_collision=take_collision)
         put(alert(team="t", i="1"))
         await clock.sleep(6)
         assert met == set(), "what a group of the same name did before is forgotten"
@@ -539,9 +542,7 @@ def test_groups_in_phase_with_one_that_has_collided_move_with_it() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         collided_us = [0]
-        dispatcher._context = replace(
-            dispatcher._context, cluster_wait_s=lambda: 3.0, collided_us=lambda: collided_us[0]
-        )
+        in_cluster(dispatcher, cluster_wait_s=lambda: 3.0, collided_us=lambda: collided_us[0])
         put(alert(team="a", i="1"), alert(team="b", i="1"))
         await clock.sleep(8)
         put(alert(team="c", i="1"))

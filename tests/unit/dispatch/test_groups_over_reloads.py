@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Coroutine
-from dataclasses import replace
 from typing import Any
 
 from amfast.config.types import Route as RouteConfig
@@ -15,7 +14,7 @@ from amfast.runtime.slices import STEP_ITEMS
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.dispatch.test_dispatch import SECOND_NS, Recorder, build, route
+from tests.unit.dispatch.test_dispatch import SECOND_NS, Recorder, build, in_cluster, route
 
 
 async def rounds(work: Coroutine[Any, Any, None]) -> int:
@@ -132,7 +131,7 @@ def test_a_flush_in_its_peer_wait_is_left_to_the_new_configuration_at_once() -> 
         node = Reloaded(clock)
         await node.load()
         assert node.dispatcher is not None
-        node.dispatcher._context = replace(node.dispatcher._context, cluster_wait_s=lambda: 10.0)
+        in_cluster(node.dispatcher, cluster_wait_s=lambda: 10.0)
         node.recorder.takes_s = 12
         post(node.store, alert(team="t", i="1"))
         await clock.sleep(6)

@@ -13,7 +13,6 @@ from amfast.daemon.status import StatusQueries
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import Time
 from amfast.notify.attempts import FAILING_MAX, Attempt, Attempts
-from amfast.notify.circuit_breaker import FREE, UNDER_WAY_MAX
 from amfast.web.ports import IntegrationStatus
 from tests.support.alert_side import post
 from tests.support.alerts import alert
@@ -159,12 +158,10 @@ def test_a_retry_after_beyond_the_end_of_a_flush_is_left_to_the_next_flush() -> 
     run_virtual(main)
 
 
-def test_a_notification_queued_at_a_circuit_breaker_shows_no_attempt() -> None:
+def test_a_notification_queued_for_a_dead_destination_shows_no_attempt() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Pipeline(clock, FakeIntegration(clock))
-        for _ in range(FREE):
-            node.pipeline.deliveries[0].breaker.begin()
-        node.context.breakers.under_way = UNDER_WAY_MAX
+        node.jam()
         with pytest.raises(TimeoutError):
             await node.flush(alert(i="1"))
         assert node.pipeline.deliveries[0].attempts.shown(clock.monotonic_us()) is None

@@ -21,7 +21,7 @@ from amfast.dispatch.flush import Flush
 from amfast.events import Delivered
 from amfast.model.errors import ConfigError
 from amfast.model.notification import NotifyError
-from amfast.notify.retries import Retries
+from amfast.notify.outgoing import Outgoing
 from amfast.receivers.mail.client import Format, Mail
 from amfast.receivers.mail.errors import refusal
 from tests.support.every_kind import ACCEPTED, entry
@@ -130,7 +130,7 @@ def test_an_integration_that_hangs_or_asks_for_a_long_pause_fails_too(trouble: s
     run_virtual(main)
 
 
-def test_waiting_for_a_destination_that_works_is_no_failure() -> None:
+def test_what_has_waited_for_its_turn_as_long_as_fallback_after_goes_to_the_fallback_too() -> None:
     class Slow(Hook):
         rates = (Rate(1, 1.0),)
 
@@ -149,7 +149,10 @@ def test_waiting_for_a_destination_that_works_is_no_failure() -> None:
                 node.services["pager"] = slack
             site.post(*[{"i": "a", "g": str(number)} for number in range(130)])
             await clock.sleep(160)
-            assert (len(slack.arrived), site.sms.texts) == (130, [])
+            late = [arrival for arrival in slack.arrived if arrival.at_s > 120.1]
+            assert len(slack.arrived) == 130
+            assert 0 < len(late) == len(site.sms.arrived)
+            assert site.reason.endswith("for 2m: it waits for the rate limit of the service")
 
     run_virtual(main)
 
@@ -220,7 +223,7 @@ def test_failing_and_waiting_leave_no_cycles_of_references() -> None:
                 await clock.sleep(90)
             gc.set_debug(gc.DEBUG_SAVEALL)
             gc.collect()
-            assert [one for one in gc.garbage if isinstance(one, Retries | Flush | NotifyError)] == []
+            assert [one for one in gc.garbage if isinstance(one, Outgoing | Flush | NotifyError)] == []
 
     gc.disable()
     try:
@@ -283,7 +286,7 @@ def test_a_later_failure_is_counted_from_its_own_start(ends_by: str) -> None:
             site.pager.outage = DOWN
             site.post(B)
             await clock.sleep(200)
-            (arrival,) = site.sms.arrived
+            (arrival,) = (arrival for arrival in site.sms.arrived if arrival.text.startswith("firing"))
             assert 715 <= arrival.at_s < 721
 
     run_virtual(main)

@@ -17,9 +17,10 @@ from amfast.model.alert import Alert
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
+from amfast.model.pace import UNPACED
 from amfast.mute.intervals import NamedIntervals
-from amfast.notify.circuit_breaker import FREE, SPACING_US, UNDER_WAY_MAX, CircuitBreakers
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX, Ticket
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
@@ -97,7 +98,6 @@ class Node:
             counts=self.counts,
             cluster_wait_s=lambda: wait_s,
             external_url="http://am:9093",
-            breakers=CircuitBreakers(clock),
             cluster_settled=lambda: None if self.settled.is_set() else self.settled.wait,
         )
         self.muted: set[str] = set()
@@ -116,11 +116,11 @@ class Node:
         *alerts: Alert,
         timeout_s: float = 60.0,
         repeat_ns: int = HOUR_NS,
-        later: tuple[Alert, ...] | None = None,
+        later: tuple[Alert, ...] | None = (),
     ) -> None:
-        """Flush these alerts; ``later`` are those of the group if it is asked again."""
+        """Flush these alerts; ``later`` are those of the group if it is asked again, and None forbids that."""
         flush = Flush(
-            Renewing(self.clock, later),
+            Renewing(self.clock, alerts if later == () else later),
             receiver="team",
             group_key="{}:{}",
             group_labels={},
@@ -131,6 +131,15 @@ class Node:
         )
         async with asyncio.timeout(timeout_s):
             await self.pipeline(flush, PlainAlerts(alerts, flush.now_ns))
+
+    def jam(self) -> None:
+        """Have the first integration's destination be dead, with no room for a further attempt."""
+        queue = self.context.outbox.queue(self.pipeline.deliveries[0].destination)
+        for _ in range(FREE):
+            queue.begin_at_once(Ticket(UNPACED))
+        for _ in range(FREE):
+            queue.on_failed(NotifyError("down", retry=True))
+        self.context.outbox.traffic.under_way = UNDER_WAY_MAX
 
     def count(self, metric: str, *labels: str) -> float:
         for family in self.counts.metrics():
@@ -295,7 +304,7 @@ def test_a_node_notifies_the_state_at_the_end_of_its_peer_wait() -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook, wait_s=15)
         await node.flush(alert(i="1"), later=(alert(i="1", ends=5),))
-        assert webhook.sent == [], "it is over, and nobody was notified that it fired"
+        assert webhook.sent.pop() == (16.5, "all alerts resolved", ["1"]), "it is not announced as firing"
         await node.flush(alert(i="1"), later=(alert(i="1"), alert(i="2")))
         node.muted = {"1"}
         await node.flush(alert(i="1"), alert(i="3"), later=(alert(i="1"), alert(i="3")))
@@ -436,7 +445,7 @@ def test_a_receiver_that_answers_is_notified_at_once_however_often() -> None:
         for number in range(2 * FREE):
             await node.flush(alert(i=str(number)))
         assert [at for at, _, _ in webhook.sent] == [0] * 2 * FREE
-        assert node.context.breakers.under_way == 0
+        assert node.context.outbox.traffic.under_way == 0
 
     run_virtual(main)
 
@@ -460,9 +469,7 @@ def test_what_waits_for_a_dead_receiver_is_cut_off_by_the_deadline_and_counted()
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook)
-        for _ in range(FREE):
-            node.pipeline.deliveries[0].breaker.begin()
-        node.context.breakers.under_way = UNDER_WAY_MAX
+        node.jam()
         with pytest.raises(TimeoutError):
             await node.flush(alert(i="1"))
         assert webhook.attempts == []
@@ -476,15 +483,11 @@ def test_a_notification_queued_for_a_dead_receiver_is_dropped_once_a_peer_has_de
     async def main(clock: VirtualClock) -> None:
         webhook, other = FakeIntegration(clock), FakeIntegration(clock)
         node, peer = Node(clock, webhook), Node(clock, other)
-        breaker = node.pipeline.deliveries[0].breaker
-        for _ in range(FREE):
-            breaker.begin()
-        node.context.breakers.under_way = UNDER_WAY_MAX
+        node.jam()
         waiting = asyncio.ensure_future(node.flush(alert(i="1"), later=(alert(i="1"),)))
         await clock.sleep(1)
         await peer.flush(alert(i="1"))
         node.nflog.merge(peer.nflog.marshal())
-        breaker.end(is_delivered=True)
         await waiting
         assert (len(other.sent), webhook.attempts) == (1, [])
 

@@ -29,7 +29,6 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
-from amfast.notify.circuit_breaker import CircuitBreakers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
@@ -109,7 +108,6 @@ class Node:
             counts=Counts(),
             cluster_wait_s=lambda: self.wait_s,
             external_url="",
-            breakers=CircuitBreakers(self.clock),
             recording=self.recording,
         )
         stages = build_stages(muters(self.inhibitor, self.silences, self.clock, self.recording))

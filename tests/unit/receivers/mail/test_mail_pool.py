@@ -121,25 +121,24 @@ def test_receivers_share_a_connection_only_with_the_same_login() -> None:
         served(work, users=True)
 
 
-def test_connections_to_one_server_are_limited_across_receivers_and_reloads(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr(pool, "CONNECTIONS_MAX", 4)
-
+def test_an_idle_connection_of_another_receiver_makes_room_when_the_server_is_crowded() -> None:
     async def work(there: MailServer) -> None:
         shared = SmtpPool()
-        for _reload in range(2):
-            await send(*(sharing(shared, there, hello=name) for name in "abcde" * 4))
+        for name in "abcde":
+            await send(sharing(shared, there, hello=name))
 
-    there = served(work)
-    assert (len(there.mails), there.most_open) == (40, 4)
+    assert len(served(work, connections_max=3).mails) == 5
 
 
-def test_a_server_that_allows_fewer_connections_gets_every_mail_in_the_first_attempt() -> None:
+def test_a_connection_that_is_refused_as_one_too_many_asks_the_queue_to_slow_down() -> None:
     async def work(there: MailServer) -> None:
-        await send(*[email(there, html="")] * 30)
+        receiver = email(there, html="")
+        ends = await asyncio.gather(*[send(receiver) for _ in range(30)], return_exceptions=True)
+        refusals = [end for end in ends if end is not None]
+        assert len(refusals) + len(there.mails) == 30
+        assert sum(refusal.is_too_many for refusal in refusals) >= len(refusals) - 1 > 0
 
-    assert len(served(work, connections_max=3).mails) == 30
+    served(work, connections_max=3)
 
 
 def token(text: str) -> Answer:

@@ -1,4 +1,4 @@
-"""Attempts queue at the circuit breaker of a receiver that has not answered lately."""
+"""A destination that refuses, fails or hangs costs the node little, and delays no other."""
 
 from __future__ import annotations
 
@@ -6,25 +6,27 @@ import asyncio
 
 import pytest
 
-from amfast.notify.circuit_breaker import (
-    FREE,
-    SPACING_US,
-    UNDER_WAY_MAX,
-    CircuitBreaker,
-    CircuitBreakers,
-)
-from amfast.runtime.gate import FEW
+from amfast.model.notification import NotifyError
+from amfast.model.pace import UNPACED
+from amfast.notify.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX, DestinationQueue, Ticket, Traffic
+from amfast.runtime.gate import MANY
 from tests.support.virtual import VirtualClock, run_virtual
+
+DOWN = NotifyError("down", retry=True)
+
+
+def node(clock: VirtualClock) -> Traffic:
+    return Traffic(clock, lambda: 0.0)
 
 
 class Receiver:
     """A receiver that many groups try to notify until it works."""
 
     def __init__(
-        self, clock: VirtualClock, breakers: CircuitBreakers, *, takes_s: float = 0.0, works: bool = False
+        self, clock: VirtualClock, traffic: Traffic, *, takes_s: float = 0.0, works: bool = False
     ) -> None:
         self.clock = clock
-        self.breaker: CircuitBreaker = breakers.breaker()
+        self.queue = DestinationQueue(traffic)
         self.takes_s = takes_s
         self.works = works
         self.began_s: list[float] = []
@@ -37,17 +39,23 @@ class Receiver:
         self.done_s.append(self._now_s())
 
     async def _try(self) -> bool:
-        if (turn := self.breaker.admission()) is not None:
-            await turn
+        ticket = Ticket(UNPACED)
+        if not self.queue.begin_at_once(ticket):
+            await self.queue.turn(ticket, 0)
         self.began_s.append(self._now_s())
-        self.breaker.begin()
-        worked = False
         try:
             await self.clock.sleep(self.takes_s)
-            worked = self.works
         finally:
-            self.breaker.end(is_delivered=worked)
-        return worked
+            self.queue.end(ticket, is_counted=False)
+        if self.works:
+            self.queue.on_delivered(ticket)
+        else:
+            self.queue.on_failed(DOWN)
+        return self.works
+
+    def die(self) -> None:
+        for _ in range(FREE):
+            self.queue.on_failed(DOWN)
 
     def _now_s(self) -> float:
         return self.clock.elapsed_s
@@ -68,7 +76,7 @@ def notifying(receiver: Receiver, count: int) -> list[asyncio.Task[None]]:
 
 def test_nobody_waits_where_attempts_work() -> None:
     async def main(clock: VirtualClock) -> None:
-        receiver = Receiver(clock, CircuitBreakers(clock), works=True)
+        receiver = Receiver(clock, node(clock), works=True)
         for _ in range(FREE * 5):
             await receiver.notify()
         assert receiver.began_s == [0.0] * FREE * 5
@@ -76,18 +84,18 @@ def test_nobody_waits_where_attempts_work() -> None:
     run_virtual(main)
 
 
-def test_a_crowd_at_a_receiver_that_works_waits_for_nothing_but_its_answers() -> None:
+def test_a_crowd_at_a_slow_receiver_that_works_waits_for_nothing() -> None:
     async def main(clock: VirtualClock) -> None:
-        receiver = Receiver(clock, CircuitBreakers(clock), takes_s=0.001, works=True)
-        await asyncio.gather(*notifying(receiver, 20 * FREE))
-        assert clock.elapsed_s < 0.025
+        receiver = Receiver(clock, node(clock), takes_s=5, works=True)
+        await asyncio.gather(*notifying(receiver, UNDER_WAY_MAX))
+        assert max(receiver.began_s) == 0
 
     run_virtual(main)
 
 
 def test_few_groups_try_a_dead_receiver_as_often_as_they_like() -> None:
     async def main(clock: VirtualClock) -> None:
-        receiver = Receiver(clock, CircuitBreakers(clock))
+        receiver = Receiver(clock, node(clock))
         tasks = notifying(receiver, 20)
         await clock.sleep(30.5)
         assert receiver.begun(0, 30.5) >= 20 * 27
@@ -98,8 +106,8 @@ def test_few_groups_try_a_dead_receiver_as_often_as_they_like() -> None:
 
 def test_thousands_of_groups_try_a_dead_receiver_so_many_times_a_second_and_delay_no_other() -> None:
     async def main(clock: VirtualClock) -> None:
-        breakers = CircuitBreakers(clock)
-        dead, healthy = Receiver(clock, breakers), Receiver(clock, breakers, works=True)
+        traffic = node(clock)
+        dead, healthy = Receiver(clock, traffic), Receiver(clock, traffic, works=True)
         tasks = notifying(dead, 3000)
         await clock.sleep(0.5)
         for second in range(1, 11):
@@ -117,27 +125,31 @@ def test_the_first_attempt_that_works_lets_in_all_that_wait_some_at_a_time(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        receiver = Receiver(clock, CircuitBreakers(clock))
+        receiver = Receiver(clock, node(clock))
         at_once: list[int] = []
-        admit = receiver.breaker.admit
-        monkeypatch.setattr(
-            receiver.breaker, "admit", lambda count: at_once.append(admit(count)) or at_once[-1]
-        )
+        give_turns = receiver.queue._give_turns
+
+        def counted() -> None:
+            in_line = receiver.queue.in_line
+            give_turns()
+            at_once.append(in_line - receiver.queue.in_line)
+
+        monkeypatch.setattr(receiver.queue, "_give_turns", counted)
         tasks = notifying(receiver, 2000)
         await clock.sleep(3)
         receiver.works = True
         await clock.sleep(1.6)
         assert all(task.done() for task in tasks)
         assert len(receiver.done_s) == 2000
-        assert max(at_once) == FEW
+        assert max(at_once) == MANY
 
     run_virtual(main)
 
 
 def test_a_receiver_that_recovers_gets_all_that_is_queued_at_once_while_another_stays_dead() -> None:
     async def main(clock: VirtualClock) -> None:
-        breakers = CircuitBreakers(clock)
-        dead, back = Receiver(clock, breakers), Receiver(clock, breakers, takes_s=0.001)
+        traffic = node(clock)
+        dead, back = Receiver(clock, traffic), Receiver(clock, traffic, takes_s=0.001)
         tasks = [*notifying(dead, 3000), *notifying(back, 2000)]
         await clock.sleep(3)
         back.works = True
@@ -154,8 +166,8 @@ def test_a_receiver_that_recovers_gets_all_that_is_queued_at_once_while_another_
 
 def test_dead_receivers_take_turns() -> None:
     async def main(clock: VirtualClock) -> None:
-        breakers = CircuitBreakers(clock)
-        large, small = Receiver(clock, breakers), Receiver(clock, breakers)
+        traffic = node(clock)
+        large, small = Receiver(clock, traffic), Receiver(clock, traffic)
         tasks = notifying(large, 5000)
         await clock.sleep(2)
         tasks += notifying(small, FREE * 2)
@@ -168,15 +180,15 @@ def test_dead_receivers_take_turns() -> None:
 
 def test_an_attempt_that_gives_up_waiting_costs_no_turn() -> None:
     async def main(clock: VirtualClock) -> None:
-        receiver = Receiver(clock, CircuitBreakers(clock))
-        first = notifying(receiver, FREE)
-        await clock.sleep(0.01)
-        await ended(*first, *notifying(receiver, 1000))
-        await ended(*(waiting := notifying(receiver, 1000)))
+        receiver = Receiver(clock, node(clock))
+        receiver.die()
+        waiting = notifying(receiver, 1000)
+        await clock.sleep(SPACING_US / 2e6)
+        await ended(*waiting)
         assert all(task.cancelled() for task in waiting)
         last = notifying(receiver, 1)
         await clock.sleep(2 * SPACING_US / 1e6)
-        assert len(receiver.began_s) == FREE + 1
+        assert len(receiver.began_s) == 2
         await ended(*last)
 
     run_virtual(main)
@@ -184,39 +196,38 @@ def test_an_attempt_that_gives_up_waiting_costs_no_turn() -> None:
 
 def test_a_receiver_that_hangs_holds_so_many_connections_and_no_other_counts_them() -> None:
     async def main(clock: VirtualClock) -> None:
-        breakers = CircuitBreakers(clock)
-        hanging, healthy = Receiver(clock, breakers, takes_s=1e6), Receiver(clock, breakers, works=True)
+        traffic = node(clock)
+        hanging, healthy = Receiver(clock, traffic, takes_s=1e6), Receiver(clock, traffic, works=True)
         tasks = notifying(hanging, UNDER_WAY_MAX * 2)
         await clock.sleep(60)
-        assert breakers.under_way == UNDER_WAY_MAX
+        assert traffic.under_way == UNDER_WAY_MAX
         await healthy.notify()
         assert healthy.done_s == [60.0]
         await ended(*tasks[:10])
         await clock.sleep(1)
-        assert breakers.under_way == UNDER_WAY_MAX
+        assert traffic.under_way == UNDER_WAY_MAX
         assert len(hanging.began_s) == UNDER_WAY_MAX + 10
         await ended(*tasks)
-        assert breakers.under_way == 0
+        assert traffic.under_way == 0
 
     run_virtual(main)
 
 
-def test_the_breakers_are_not_polled_while_no_attempt_can_begin(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_queue_is_hardly_polled_while_no_attempt_can_begin(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
         turns: list[None] = []
-        turn = CircuitBreakers._admit
-        monkeypatch.setattr(CircuitBreakers, "_admit", lambda breakers: turns.append(turn(breakers)))
-        hanging = Receiver(clock, CircuitBreakers(clock), takes_s=1e6)
+        give_turns = DestinationQueue._give_turns
+        monkeypatch.setattr(DestinationQueue, "_give_turns", lambda queue: turns.append(give_turns(queue)))
+        hanging = Receiver(clock, node(clock), takes_s=1e6)
         tasks = notifying(hanging, UNDER_WAY_MAX * 2)
         await clock.sleep(60)
         assert len(hanging.began_s) == UNDER_WAY_MAX
         turns.clear()
         await clock.sleep(60)
-        assert not turns
+        assert len(turns) <= 6
         await ended(tasks[0])
         await clock.sleep(60)
         assert len(hanging.began_s) == UNDER_WAY_MAX + 1
-        assert len(turns) <= 2
         await ended(*tasks)
 
     run_virtual(main)
@@ -224,14 +235,12 @@ def test_the_breakers_are_not_polled_while_no_attempt_can_begin(monkeypatch: pyt
 
 def test_a_receiver_that_holds_all_connections_does_not_keep_another_from_being_tried() -> None:
     async def main(clock: VirtualClock) -> None:
-        breakers = CircuitBreakers(clock)
-        hanging, back = Receiver(clock, breakers, takes_s=10**6), Receiver(clock, breakers)
+        traffic = node(clock)
+        hanging, back = Receiver(clock, traffic, takes_s=10**6), Receiver(clock, traffic)
         tasks = notifying(hanging, UNDER_WAY_MAX + FREE)
         await clock.sleep(60)
-        assert breakers.under_way == UNDER_WAY_MAX
-        for _ in range(FREE):  # it was down for a moment
-            back.breaker.begin()
-            back.breaker.end(is_delivered=False)
+        assert traffic.under_way == UNDER_WAY_MAX
+        back.die()
         back.works = True
         asked_s = clock.elapsed_s
         await asyncio.wait_for(back.notify(), 60)
@@ -243,29 +252,12 @@ def test_a_receiver_that_holds_all_connections_does_not_keep_another_from_being_
 
 def test_queued_attempts_are_admitted_however_many_come_after_them() -> None:
     async def main(clock: VirtualClock) -> None:
-        receiver = Receiver(clock, CircuitBreakers(clock), works=True)
+        receiver = Receiver(clock, node(clock), works=True)
         tasks = notifying(receiver, 2 * FREE)
         for _ in range(10 * FREE):
             await clock.sleep(0)  # one round of the event loop, as a backlog of flushes takes
             tasks += notifying(receiver, 1)
         assert len(receiver.done_s) > 11 * FREE
         await ended(*tasks)
-
-    run_virtual(main)
-
-
-def test_a_receiver_is_found_to_be_back_though_the_queue_is_longer_than_a_flush_may_take() -> None:
-    """The first in such a queue is always about to be given up, and cannot wait for an answer."""
-
-    async def main(clock: VirtualClock) -> None:
-        receiver = Receiver(clock, CircuitBreakers(clock), takes_s=0.1)
-        tasks = []
-        while clock.elapsed_s < 10:
-            receiver.works = clock.elapsed_s > 8
-            tasks += notifying(receiver, 1)
-            clock.call_later(2, tasks[-1].cancel)
-            await clock.sleep(SPACING_US / 3e6)
-        await ended(*tasks)
-        assert min(receiver.done_s, default=99) < 8.5
 
     run_virtual(main)

@@ -1,0 +1,151 @@
+"""Says when a group is flushed: after ``group_wait``, and from then on at each ``group_interval``.
+
+The regular times are a whole number of intervals after the group's *phase*. Neither a restart nor a late flush changes
+the phase, so that the nodes of a cluster stay in step. With a phase of 30 s and an interval of 300 s, a flush that is
+asked for at 100 s, or one that begins only at 350 s, is followed by those at 330 s and 630 s all the same.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Final, Protocol
+
+from amfast.dispatch.flush_timers import FlushTimers
+from amfast.runtime.clock import Clock
+
+_IN_STEP_BEFORE_US: Final = 500_000
+_IN_STEP_AFTER_US: Final = 2_000_000
+"""A group is in step with a collision that came at most so long before and after the end of its own peer wait."""
+
+
+@dataclass(frozen=True, slots=True)
+class Timing:
+    """What the timers of all groups of one dispatcher share."""
+
+    clock: Clock
+    on_time: FlushTimers
+    """Starts flushes on time. A first notification waits for these."""
+    together: FlushTimers
+    """Starts the flushes that follow at each ``group_interval``, several together."""
+    cluster_wait_s: Callable[[], float]
+    take_collision: Callable[[str], bool]
+    """Says once whether a peer has notified the group with this key at the same moment as this node."""
+    collided_us: Callable[[], int]
+    """Gives the monotonic time of the last collision of any group; 0 if there was none."""
+    not_before_us: int
+    """No group flushes before this monotonic time."""
+
+
+class Timed(Protocol):
+    """The group that a timer belongs to."""
+
+    @property
+    def key(self) -> str: ...
+
+    @property
+    def has_flushed(self) -> bool: ...
+
+    def on_due(self, due_us: int, /) -> None: ...
+
+
+class GroupTimer:
+    """The time of a group's next flush, and its phase. All times are monotonic."""
+
+    __slots__ = ("_asked_us", "_group", "_interval_us", "_phase_us", "_timing", "due_us")
+
+    def __init__(self, timing: Timing, interval_us: int) -> None:
+        self._timing = timing
+        self._interval_us = interval_us
+        self._group: Timed | None = None
+        """This is set only while the timer runs."""
+        self._phase_us = 0
+        self._asked_us: int | None = None
+        """The earliest time that was given to :meth:`ask_for` since the last flush began."""
+        self.due_us: int | None = None
+        """The time of the next flush, once it is set."""
+
+    def succeed(self, old: GroupTimer, due_us: int, *, keeps_asked: bool) -> None:
+        """Before the start: take over the phase of another timer, and be due at a time."""
+        self._phase_us = old._phase_us
+        if keeps_asked:
+            self._asked_us = old._asked_us
+        self.due_us = max(due_us, self._timing.not_before_us)
+
+    def set_phase(self, phase_us: int) -> None:
+        """Be due at a time, and from there at each interval."""
+        self._phase_us = phase_us
+        self._put(max(phase_us, self._timing.not_before_us))
+
+    def start(self, group: Timed) -> None:
+        """Call the group from now on. The phase has to be set."""
+        self._group = group
+        self._put(min(time_us for time_us in (self.due_us, self._asked_us) if time_us is not None))
+
+    def stop(self) -> None:
+        """Call the group no more. The time stays known for a successor."""
+        self._group = None
+
+    def _put(self, due_us: int) -> None:
+        if self._group is None:
+            self.due_us = due_us
+        else:
+            self._timing.on_time.put(due_us, self)
+
+    def ask_for(self, time_us: int) -> None:
+        """Be due at a time, unless the next flush comes sooner. The phase stays."""
+        time_us = max(time_us, self._timing.not_before_us)
+        self._asked_us = time_us if self._asked_us is None else min(self._asked_us, time_us)
+        if self._group is not None and self.due_us is not None and time_us < self.due_us:
+            self._put(time_us)
+
+    def forget_asked(self) -> None:
+        """Note that a flush begins, which asks anew for what it needs."""
+        self._asked_us = None
+
+    def skip_until(self, time_us: int) -> None:
+        """Be due next at the first regular time from a time on. Replay uses this to skip idle flushes."""
+        if self.due_us is not None:
+            due_us = self.due_after(time_us - 1)
+            self._put(min(due_us, self._asked_us or due_us))
+
+    def due_after(self, time_us: int) -> int:
+        """The first regular time after a time."""
+        return time_us + self._interval_us - (time_us - self._phase_us) % self._interval_us
+
+    def tick(self) -> None:
+        """Set the time of the next flush, and call the group."""
+        group, due_us, timing = self._group, self.due_us, self._timing
+        if group is None or due_us is None:
+            return
+        now_us = timing.clock.monotonic_us()
+        if postponement_s := self.postponement_s(timing.take_collision):
+            self.set_phase(now_us + int(postponement_s * 1e6))
+        else:
+            timing.together.put(self.due_after(max(now_us, due_us)), self)
+            group.on_due(due_us)
+
+    def postponement_s(self, has_collided: Callable[[str], bool]) -> float:
+        """By how much the next flush is put off, because a peer has notified at the same moment as this node.
+
+        Nodes that are out of step by the difference of their peer waits would otherwise collide again each time. The
+        groups that are in step with the one that has collided move with it.
+        """
+        group = self._group
+        if group is not None and (has_collided(group.key) or self._is_in_step()) and group.has_flushed:
+            return self._timing.cluster_wait_s()
+        return 0.0
+
+    def _is_in_step(self) -> bool:
+        """Whether this group would have notified at the time of the last collision too, within the last interval.
+
+        Say the group is due at 600 s, with an interval of 300 s and a peer wait of 15 s. It had its turn at 315 s, so
+        it is in step with a collision between 314.5 s and 317 s.
+        """
+        timing, collided_us = self._timing, self._timing.collided_us()
+        if not collided_us or self.due_us is None:
+            return False
+        if timing.clock.monotonic_us() - collided_us > self._interval_us:
+            return False
+        after_turn_us = (collided_us - self.due_us - int(timing.cluster_wait_s() * 1e6)) % self._interval_us
+        return after_turn_us < _IN_STEP_AFTER_US or self._interval_us - after_turn_us < _IN_STEP_BEFORE_US

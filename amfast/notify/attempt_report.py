@@ -1,0 +1,148 @@
+"""Tells the log, the metrics, the history and the API how the attempts of a notification go. It decides nothing."""
+
+from __future__ import annotations
+
+import logging
+from typing import Final
+
+from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
+from amfast.events import NotNotified
+from amfast.model.notification import FailureReason, Integration, Notification, NotifyError
+from amfast.notify.attempts import Attempt, Attempts
+from amfast.notify.dedup import Due
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.destination_queue import PAUSE_MAX_S
+
+_SHORT_PAUSE_S: Final = 10.0
+"""The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
+
+
+class AttemptReport:
+    """Reports on what one flush does to deliver to one integration."""
+
+    def __init__(
+        self, integration: Integration, attempts: Attempts, context: DeliveryContext, flush: Flush
+    ) -> None:
+        self._integration = integration
+        self._attempts = attempts
+        self._context = context
+        self._flush = flush
+        self._counts = context.counts.of(integration.kind, flush.receiver)
+        self.attempt = Attempt()
+        self._logged_error = ""
+        self.is_failing = False
+        self.is_unanswered = False
+        """Whether an attempt is under way, or was cut off."""
+
+    def begin(self, notification: Notification) -> None:
+        """Report that an attempt begins."""
+        self._counts.requests += 1
+        self.is_unanswered = True
+        now_us = self._context.clock.monotonic_us()
+        self._attempts.begin(self._flush.group_key, self.attempt, now_us, notification.alerts)
+
+    def end(self, error: NotifyError | None, *, is_delivered: bool) -> None:
+        """Report that an attempt has ended, in whatever way."""
+        attempt = self.attempt
+        attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
+        self._counts.latency.observe(attempt.took_us / 1e6)
+        self._counts.failed_requests += not is_delivered
+        self.is_unanswered = error is None and not is_delivered
+
+    def delivered(self, notification: Notification) -> None:
+        """Report a success."""
+        self.attempt.error = ""
+        log = self._context.log
+        if notification.trouble:
+            attrs = {**self._log_fields(), "err": notification.trouble}
+            log.warning("Notified, but not all of it worked", extra={"attrs": attrs})
+        # After a warning about a failed attempt, the log must also show the success.
+        level = logging.INFO if self.is_failing else logging.DEBUG
+        if log.isEnabledFor(level):
+            self._log(level, "Notified", reason=notification.reason)
+
+    def failed(self, due: Due, error: NotifyError, retry_us: int) -> None:
+        """Report an error that is followed by another attempt. It is logged if it differs from the last one."""
+        why = str(error)
+        if error.is_too_many and error.after_s <= _SHORT_PAUSE_S and self.attempt.number == 1:
+            self._log(logging.DEBUG, "The destination takes no more, waiting in line", err=why)
+            self._attempts.settle(self._flush.group_key)
+            self.attempt.error = why
+            return
+        self.is_failing = True
+        if why != self._logged_error:
+            self._logged_error = why
+            self._log(logging.WARNING, "Sending failed, trying again", err=why)
+            self._record(due, why, is_retried=True)
+        self._show(why, retry_us)
+
+    def paused(self, error: NotifyError) -> None:
+        """Report that an error has paused the whole destination."""
+        asked = f"{error.after_s:.0f}s"
+        if error.after_s > PAUSE_MAX_S:
+            text = f"The destination asks for too long a pause, trying again in {PAUSE_MAX_S:g} s"
+            self._log(logging.ERROR, text, asked=asked, err=str(error))
+        elif error.after_s > _SHORT_PAUSE_S:
+            text = "The destination asks for a pause, all its notifications wait"
+            self._log(logging.WARNING, text, asked=asked, err=str(error))
+
+    def refused(self, due: Due, error: NotifyError) -> NotifyError:
+        """Report an error that no retry can mend, and return the error of the flush."""
+        self.given_up(due, error)
+        self._log(logging.ERROR, "Sending failed, trying again at the next interval", err=str(error))
+        text = f"{self._flush.receiver}/{self._name}: {error}"
+        return NotifyError(text, retry=False, reason=error.reason)
+
+    def cut_off(self, due: Due, error: NotifyError | None, *, is_dead: bool) -> None:
+        """Report that the flush has ended without a success. ``is_dead`` says that the destination fails for all."""
+        if not (self.is_failing or self.is_unanswered or is_dead):
+            self._log(logging.DEBUG, "Waiting for the destination goes on in the next flush")
+            return
+        now_us = self._context.clock.monotonic_us()
+        is_late = now_us + TIMER_RESOLUTION_US >= self._flush.deadline_us
+        reason: FailureReason = "contextDeadlineExceeded" if is_late else "contextCanceled"
+        if error is None or not self.is_failing:
+            error = NotifyError("no answer", retry=True, reason=reason)
+        self.given_up(due, error)
+        # Thousands may have waited for a dead destination without any attempt, and would flood the log.
+        self._log(
+            logging.WARNING if self.attempt.number else logging.DEBUG, "Sending was cut off", err=str(error)
+        )
+
+    def given_up(self, due: Due, error: NotifyError) -> None:
+        """Count a notification as failed."""
+        self.is_failing = True
+        self._counts.failures[error.reason] += 1
+        self._show(str(error), None)
+        self._record(due, str(error), is_retried=False)
+
+    def _record(self, due: Due, why: str, *, is_retried: bool) -> None:
+        keep, group = self._context.recording.keep, self._flush.group_info
+        if keep is not None and group is not None:
+            whom = self._integration.kind, self._integration.index
+            keep(NotNotified(group, *whom, due.firing, due.resolved, why, self.attempt.number, is_retried))
+
+    def _show(self, why: str, retry_us: int | None) -> None:
+        """Have the API show the error and the time of the next attempt, which may be one of the next flush."""
+        flush = self._flush
+        if self.attempt.began_us is None:
+            return
+        next_us = retry_us
+        if retry_us is None or retry_us >= flush.deadline_us:
+            next_us = flush.next_us and flush.next_us + int(self._context.cluster_wait_s() * 1e6)
+        self._attempts.fail(flush.group_key, self.attempt, why, next_us, is_given_up=retry_us is None)
+
+    def _log(self, level: int, text: str, **more: str) -> None:
+        attrs = {**self._log_fields(), "attempts": self.attempt.number, **more}
+        self._context.log.log(level, text, extra={"attrs": attrs}, stacklevel=2)
+
+    def _log_fields(self) -> dict[str, object]:
+        return {
+            "receiver": self._flush.receiver,
+            "integration": self._name,
+            "aggrGroup": self._flush.group_key,
+        }
+
+    @property
+    def _name(self) -> str:
+        return f"{self._integration.kind}[{self._integration.index}]"

@@ -1,0 +1,227 @@
+"""All that a node has yet to deliver, and the queues of its destinations. Both outlive flushes and reloads."""
+
+from __future__ import annotations
+
+import random
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+from typing import Final, Protocol
+
+from amfast._ext.codec.pb import EntryFields
+from amfast.dispatch.flush import Flush
+from amfast.model.metric import Family
+from amfast.model.notification import NotifyError
+from amfast.model.pace import Destination
+from amfast.notify import rate_log
+from amfast.notify.dedup import Due
+from amfast.notify.destination_queue import DestinationQueue, Traffic
+from amfast.notify.metrics import INTEGRATIONS
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.pending_resolved import Key
+from amfast.notify.writer import writer_of
+from amfast.runtime.clock import Clock, Timer
+
+DAY_US: Final = 86_400 * 1_000_000
+_SWEPT_FROM: Final = 1000
+_REPORT_SPACING_S: Final = 0.1
+"""A burst of attempts is reported to the peers with its first one, and then once in this time."""
+
+IntegrationKey = tuple[str, str, int]
+"""Receiver, integration and its number, as the notification log has them."""
+
+
+@dataclass(slots=True, eq=False)
+class Waiting:
+    """What is remembered from flush to flush of a notification that could not be delivered at once."""
+
+    entry: EntryFields | None
+    """The entry of the log that it is to replace."""
+    since_us: int
+    not_before_us: int = 0
+    """Neither a later flush nor its place in line brings it forward, but a new firing alert or a reload does."""
+    outage: NotifyError | None = None
+    """This is set while the notification has had no chance to arrive, because its destination is down."""
+
+
+class Sending(Protocol):
+    """What the outbox needs of :class:`amfast.notify.outgoing.Outgoing`."""
+
+    def look_again(self) -> None: ...
+
+    async def give_way(self) -> None: ...
+
+
+@dataclass(slots=True)
+class _Known:
+    """A destination, with what this process has told its peers about it."""
+
+    kind: str
+    queue: DestinationQueue
+    used_us: int = 0
+    busy_us: int = 0
+    urgent_us: int = 0
+    next_report: Timer | None = None
+    is_reported: bool = True
+
+
+class Outbox:
+    """The outgoing notifications of a node."""
+
+    def __init__(
+        self, clock: Clock, nflog: NotificationLog, rng: random.Random, peer_wait_s: Callable[[], float]
+    ) -> None:
+        self._clock = clock
+        self._nflog = nflog
+        self._random = rng
+        self._process = 0
+        """This number tells the entries of this process in ``rate_log`` from those of others."""
+        self.traffic = Traffic(clock, peer_wait_s)
+        self._known: dict[bytes, _Known] = {}
+        self._swept_from = _SWEPT_FROM
+        self.sending: dict[Key, Sending] = {}
+        self.waiting: dict[Key, Waiting] = {}
+        self._integrations: Mapping[IntegrationKey, tuple[Destination, bool]] = {}
+        for entry in nflog.entries():
+            if entry.receiver == rate_log.RECEIVER:
+                self._take_rate_use(entry)
+        nflog.peer_watchers.append(self._on_peer_entry)
+
+    def on_reload(self, integrations: Mapping[IntegrationKey, tuple[Destination, bool]]) -> None:
+        """Take the destination and ``send_resolved`` of the integrations in force. A reload may have mended them."""
+        self._integrations = integrations
+        for waiting in self.waiting.values():
+            waiting.not_before_us = 0
+
+    def queue(self, destination: Destination) -> DestinationQueue:
+        """The queue of a destination. It must be asked for anew after a wait, as idle queues are forgotten."""
+        return self._known_as(destination.kind, destination.digest).queue
+
+    def _known_as(self, kind: str, digest: bytes) -> _Known:
+        known = self._known.get(digest)
+        if known is None:
+            self._sweep()
+            known = self._known[digest] = _Known(kind, DestinationQueue(self.traffic))
+        known.used_us = self._clock.monotonic_us()
+        return known
+
+    # Notifications
+
+    def note(self, flush: Flush, due: Due) -> Waiting:
+        """Remember that a notification has to wait, and which alerts its receiver does not know of."""
+        waiting = self.waiting.get(due.key)
+        if waiting is None or waiting.entry is not due.entry:
+            self._sweep()
+            waiting = self.waiting[due.key] = Waiting(due.entry, flush.began_us or self._clock.monotonic_us())
+        unannounced = self._nflog.unannounced.of(due.key)
+        if newly_firing := due.newly_firing() - unannounced:
+            self._nflog.unannounced.keep(due.key, unannounced | newly_firing, flush.next_us)
+            waiting.not_before_us = 0
+        return waiting
+
+    async def take_over(self, key: Key) -> None:
+        """End what an earlier flush still does for a key. An attempt that is under way gets its answer first."""
+        while (earlier := self.sending.get(key)) is not None:
+            await earlier.give_way()
+
+    def _sweep(self) -> None:
+        """Forget idle queues and the notifications of groups that are gone, whenever their number has doubled."""
+        if len(self._known) + len(self.waiting) < self._swept_from:
+            return
+        now_us = self._clock.monotonic_us()
+        self._known = {
+            digest: known
+            for digest, known in self._known.items()
+            if known.queue.tickets
+            or known.queue.under_way_us
+            or now_us - known.used_us < max(known.queue.window.period_us, DAY_US // 24)
+        }
+        self.waiting = {
+            key: waiting
+            for key, waiting in self.waiting.items()
+            if key in self.sending or now_us - waiting.since_us < 2 * DAY_US
+        }
+        self._swept_from = max(2 * (len(self._known) + len(self.waiting)), _SWEPT_FROM)
+
+    # Peers
+
+    def report_use(self, destination: Destination, *, is_delivered: bool = False) -> None:
+        """Tell the peers of an attempt that has begun or ended, if they have to leave room for it."""
+        known = self._known[destination.digest]
+        queue = known.queue
+        if is_delivered and queue.in_line:
+            known.busy_us = self._clock.monotonic_us()
+            if queue.has_urgent:
+                known.urgent_us = known.busy_us
+        elif not queue.rates(destination.pace):
+            return
+        known.is_reported = False
+        if known.next_report is None:
+            self._report(destination, known)
+
+    def _report(self, destination: Destination, known: _Known) -> None:
+        known.next_report = None
+        if known.is_reported:
+            return
+        known.is_reported, queue = True, known.queue
+        self._process = self._process or self._random.getrandbits(30) + 1
+        use = rate_log.RateUse(queue.window.own_us, known.busy_us, known.urgent_us, queue.announced)
+        rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.window.period_us)
+        known.next_report = self._clock.call_later(
+            _REPORT_SPACING_S, partial(self._report, destination, known)
+        )
+
+    def _on_peer_entry(self, entry: EntryFields) -> None:
+        if entry.receiver == rate_log.RECEIVER:
+            self._take_rate_use(entry)
+            return
+        if self.waiting:
+            self.waiting.pop(entry[:4], None)
+        if self.sending and (sending := self.sending.get(entry[:4])) is not None:
+            sending.look_again()
+        destination, send_resolved = self._integrations.get(entry[1:4], (None, False))
+        if destination is not None and (entry.firing or send_resolved):
+            self._count_delivery(destination, entry)
+
+    def _count_delivery(self, destination: Destination, entry: EntryFields) -> None:
+        """Take into account that a peer has delivered. Alertmanager and older versions report no use of a rate."""
+        queue = self.queue(destination)
+        queue.on_working()
+        if not destination.pace.rates:
+            return
+        name, window = writer_of(entry).name, queue.window
+        if not any(peer == name and process for peer, process in window.peers_us):
+            now_us = self._clock.monotonic_us()
+            arrival_us = now_us - max(self._clock.now_ns() - entry.timestamp_ns, 0) // 1000
+            most = max(rate.messages for rate in destination.pace.rates)
+            arrivals_us = sorted([*window.peers_us.get((name, 0), ()), arrival_us])[-most:]
+            window.set_peer((name, 0), arrivals_us, now_us - DAY_US)
+
+    def _take_rate_use(self, entry: EntryFields) -> None:
+        with suppress(ValueError):  # No version writes a key that is not hexadecimal.
+            queue = self._known_as(entry.integration, bytes.fromhex(entry.group_key.decode())).queue
+            use, name = rate_log.read_use(entry, self._clock), writer_of(entry).name
+            queue.window.peers_us.pop((name, 0), None)
+            queue.window.set_peer((name, entry.idx), use.arrivals_us, self._clock.monotonic_us() - DAY_US)
+            queue.peer_busy_us = max(queue.peer_busy_us, use.busy_us)
+            queue.peer_urgent_us = max(queue.peer_urgent_us, use.urgent_us)
+            queue.announced = queue.announced or use.announced
+            queue.reconsider()
+
+    def metrics(self) -> Iterator[Family]:
+        now_us = self._clock.monotonic_us()
+        waiting: Counter[str] = Counter(dict.fromkeys(INTEGRATIONS, 0))
+        paused = waiting.copy()
+        for known in self._known.values():
+            if known.queue.in_line:
+                waiting[known.kind] += known.queue.in_line
+            if known.queue.paused_until_us > now_us:
+                paused[known.kind] += 1
+        for name, text, counts in (
+            ("notifications_waiting", "Notifications that wait for the pace of their destination.", waiting),
+            ("destinations_paused", "Destinations that have asked for a pause which is not over.", paused),
+        ):
+            samples = [((kind,), float(number)) for kind, number in counts.items()]
+            yield Family(f"amfast_{name}", "gauge", text, samples, ("integration",))

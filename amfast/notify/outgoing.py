@@ -1,0 +1,330 @@
+"""One notification on its way: it waits for its turn, looks at its alerts again, and makes an attempt."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import Final, NamedTuple
+
+from amfast.dispatch.flush import STAGGER, Flush
+from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
+from amfast.model.pace import Destination, DestinationOf
+from amfast.notify.attempt_report import AttemptReport
+from amfast.notify.attempts import Attempts
+from amfast.notify.dedup import Due
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.destination_queue import PAUSE_MAX_S, DestinationQueue, Ticket
+from amfast.notify.urgency import AGEING_US, NEW_AND_CRITICAL, ranking
+from amfast.runtime.slices import in_steps
+
+FIRST_BACKOFF_S: Final = 0.5
+BACKOFF_GROWTH: Final = 1.5
+BACKOFF_JITTER: Final = 0.5
+BACKOFF_MAX_S: Final = 60.0
+_GROWTHS_MAX: Final = 20
+"""After this many attempts the back-off has reached its maximum, and the power need not grow further."""
+ANSWER_MIN_S: Final = 10.0
+"""Every server gets this long to answer, unless the configuration sets a timeout."""
+_AUTH_FAILURES: Final = 3
+"""After this many attempts, wrong credentials are not those of a file that is being replaced."""
+_FRESH_US: Final = 100_000
+"""After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
+
+
+class DeferredError(NotifyError):
+    """The notification is left to a later flush, which goes on where this one has stopped."""
+
+
+class Channel(NamedTuple):
+    """An integration with the state that all its notifications share."""
+
+    integration: Integration
+    destination: DestinationOf
+    attempts: Attempts
+
+
+class Failure(NamedTuple):
+    """Why a notification is not delivered yet."""
+
+    since_us: int
+    error: str
+    is_final: bool = False
+    """Whether a retry cannot help."""
+
+
+Refresh = Callable[[Flush, Due], Awaitable[tuple[Flush, Due, Notification] | None]]
+"""Gives the notification that is due now, or None if there is none."""
+
+
+class Outgoing:
+    """What one flush does to deliver to one integration. ``flush``, ``due`` and ``notification`` change with a wait."""
+
+    def __init__(
+        self, channel: Channel, context: DeliveryContext, flush: Flush, due: Due, notification: Notification
+    ) -> None:
+        self._integration, destination, attempts = channel
+        self._destination = destination if isinstance(destination, Destination) else destination(notification)
+        self._context = context
+        self.flush = flush
+        self.due = due
+        self.notification = notification
+        self._report = AttemptReport(self._integration, attempts, context, flush)
+        self._error: NotifyError | None = None
+        """The error of the last attempt that has ended."""
+        self._ticket = Ticket(self._destination.pace)
+        self._began_us = self._looked_us = context.clock.monotonic_us()
+        self._not_before_us = 0
+        self._limit: asyncio.Timeout | None = None
+        self._ended: asyncio.Event | None = None
+        """This is made when a later flush waits to take over."""
+        self.is_delivered = False
+
+    @property
+    def queue(self) -> DestinationQueue:
+        return self._context.outbox.queue(self._destination)
+
+    @property
+    def is_in_line(self) -> bool:
+        """Whether it waits for nothing but its turn."""
+        return self._ticket.answer is not None and self._ticket.back_off is None
+
+    def failure(self, patience_us: int) -> Failure | None:
+        """Why the notification is not delivered; None if a peer has delivered it, or it is too early to say.
+
+        Without an error of its own, it has to have been on its way for ``patience_us``.
+        """
+        context, error = self._context, self._error
+        if self.is_delivered or context.nflog.peek(self.due.key) is not self.due.entry:
+            return None
+        if error is not None and self._report.is_failing:
+            return Failure(self._began_us, str(error), self._is_final(error))
+        if context.clock.monotonic_us() - self._began_us < patience_us:
+            return None
+        if self._report.is_unanswered:
+            return Failure(self._began_us, "no answer")
+        return Failure(self._began_us, self.queue.error or "it waits for the rate limit of the service")
+
+    def _is_final(self, error: NotifyError) -> bool:
+        """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""
+        if not error.retry or (error.after_s > 0 and error.reason not in ("rateLimited", "serverError")):
+            return True
+        return error.reason == "authError" and self._report.attempt.number >= _AUTH_FAILURES
+
+    def look_again(self) -> None:
+        """End the present wait, because a peer has delivered a notification of the same group."""
+        self.queue.wake(self._ticket)
+
+    async def give_way(self) -> None:
+        """End, so that a later flush can take over. An attempt that is under way may take until its flush's limit."""
+        ended = self._ended or asyncio.Event()
+        if self._ended is None and self._limit is not None:
+            self._ended = ended
+            now_us = self._context.clock.monotonic_us()
+            began_us = self._ticket.began_us if self._report.is_unanswered else now_us
+            left_s = max(self.flush.deadline_us, began_us + ANSWER_MIN_S * 1e6) / 1e6 - now_us / 1e6
+            self._limit.reschedule(asyncio.get_running_loop().time() + left_s)
+            self.look_again()
+        await ended.wait()
+
+    async def run(self, refresh: Refresh) -> bool:
+        """Deliver the notification. True if the log has to get an entry, and False if nothing is due any more.
+
+        Raises NotifyError for an error that a retry cannot mend, and DeferredError if a later flush has to go on.
+        """
+        context, key = self._context, self.due.key
+        self.flush.group.begin_delivering(self.flush.number)
+        if key in context.outbox.sending:
+            await context.outbox.take_over(key)
+        self._recall_partial()
+        context.outbox.sending[key] = self
+        try:
+            async with asyncio.timeout(None) as self._limit:
+                return await self._attempt_until_done(refresh)
+        except (DeferredError, TimeoutError):
+            self._leave()
+            raise DeferredError("the notification is not delivered yet", retry=True) from None
+        except asyncio.CancelledError:
+            self._leave()
+            raise
+        except NotifyError:
+            raise
+        except Exception as defect:  # The group logs it.
+            why = f"a defect of amfast ({type(defect).__name__}), see the log"
+            self._report.given_up(self.due, NotifyError(why, retry=False))
+            raise
+        finally:
+            del context.outbox.sending[key]
+            self._limit = None  # It refers to the task, whose error would refer to this object.
+            if self._ended is not None:
+                self._ended.set()
+
+    async def _attempt_until_done(self, refresh: Refresh) -> bool:
+        while await self._get_turn(refresh):
+            if not self.notification.alerts:
+                return True  # Without send_resolved, the end of a group is only logged.
+            error = self._error = await self._attempt()
+            if error is None:
+                self.is_delivered = True
+                self._report.delivered(self.notification)
+                return True
+            if not error.retry:
+                self._context.outbox.note(self.flush, self.due).outage = error
+                self._keep_partial()
+                raise self._report.refused(self.due, error)
+            self._back_off(error)
+        return False
+
+    async def _get_turn(self, refresh: Refresh) -> bool:
+        """Wait until an attempt may begin, with the notification that is due then. False if there is none.
+
+        If it has no alerts to send, it has taken no turn.
+        """
+        context = self._context
+        is_first_try = self._error is None and self.due.key not in context.outbox.waiting
+        if is_first_try and not self._is_stale() and self.queue.begin_at_once(self._ticket):
+            return True
+        rank = await in_steps(ranking(self.due), context.clock.pause)
+        while True:
+            self._defer_if_replaced()
+            has_turn, keeps_turn, rank_before = await self._wait(rank), False, rank
+            try:
+                self._defer_if_replaced()
+                if self._is_stale():
+                    if not await self._take_anew(refresh):
+                        return False
+                    if not self.notification.alerts:
+                        return True
+                    rank = await in_steps(ranking(self.due), context.clock.pause)
+                # If its news has become less urgent meanwhile, the turn belongs to another notification.
+                keeps_turn = has_turn and rank <= rank_before
+                if keeps_turn:
+                    return True
+            finally:
+                if has_turn and not keeps_turn:
+                    self.queue.end(self._ticket, is_counted=False)
+
+    async def _wait(self, rank: int) -> bool:
+        """Stand in the destination's queue. False if the wait has ended without a turn."""
+        context, queue = self._context, self.queue
+        if context.nflog.peek(self.due.key) is self.due.entry:
+            waiting = context.outbox.note(self.flush, self.due)
+            order_us, since_us = waiting.since_us + rank * AGEING_US, waiting.since_us
+            ticket = self._ticket = Ticket(
+                self._destination.pace, order_us, rank == NEW_AND_CRITICAL, since_us
+            )
+            waiting.outage = self._outage(is_down=queue.is_down_since(since_us))
+            has_turn = await queue.turn(ticket, max(self._not_before_us, waiting.not_before_us))
+            waiting.outage = self._outage(
+                is_down=ticket.has_outlasted_outage or queue.is_down_since(since_us)
+            )
+            if has_turn:
+                return True
+            if ticket.has_outlasted_outage:
+                waiting.not_before_us = 0  # The service is back sooner than it has estimated.
+        # A peer has delivered, or an outage is over. All nodes learn that together, so they take turns again.
+        peer_wait_s = (1 + STAGGER) * context.cluster_wait_s()
+        self._not_before_us = context.clock.monotonic_us() + int(peer_wait_s * 1e6)
+        return False
+
+    def _outage(self, *, is_down: bool) -> NotifyError | None:
+        """See :attr:`amfast.notify.outbox.Waiting.outage`."""
+        if not is_down:
+            return None
+        return self._error or NotifyError(self.queue.error or "the service was down", retry=True)
+
+    def _defer_if_replaced(self) -> None:
+        if self._ended is not None or self.flush.group.is_halted:
+            raise DeferredError("a later flush goes on", retry=True)
+
+    def _is_stale(self) -> bool:
+        context = self._context
+        is_old = context.clock.monotonic_us() - self._looked_us >= _FRESH_US
+        return is_old or context.nflog.peek(self.due.key) is not self.due.entry
+
+    async def _take_anew(self, refresh: Refresh) -> bool:
+        await self._context.clock.pause()  # Thousands may have been woken together.
+        self._keep_partial()
+        fresh = await refresh(self.flush, self.due)
+        self._looked_us = self._context.clock.monotonic_us()
+        if fresh is None:
+            return False
+        before, sent = self.due, self.notification
+        self.flush, self.due, self.notification = fresh
+        if self.due.entry is before.entry:
+            self.notification.kept = sent.kept
+            if (self.due.firing, self.due.resolved) == (before.firing, before.resolved):
+                # It is the same message, so those who have it get no copy, and a mail keeps its Message-ID.
+                self.notification.done, self.notification.now_ns = sent.done, sent.now_ns
+        self._recall_partial()
+        return True
+
+    async def _attempt(self) -> NotifyError | None:
+        """Use the turn for one attempt, and give its error."""
+        outbox, notification, queue = self._context.outbox, self.notification, self.queue
+        # An answer may take half of the time that is left, so that another attempt is possible.
+        left_us = self.flush.deadline_us - self._context.clock.monotonic_us()
+        ANSWER_S.set(max(float(left_us // 2_000_000), ANSWER_MIN_S))
+        outbox.report_use(self._destination)
+        self._report.begin(notification)
+        failure, is_delivered = None, False
+        try:
+            await self._integration.notify(notification)
+            is_delivered = True
+        except NotifyError as error:
+            # The traceback and the causes may refer to the error, and only the cycle collector would free them.
+            error.__cause__ = error.__context__ = None
+            failure = error.with_traceback(None)
+        finally:
+            queue.announced = notification.announced_rate or queue.announced
+            queue.end(self._ticket, is_counted=failure is None or failure.counts_against_rate)
+            self._report.end(failure, is_delivered=is_delivered)
+        if failure is None:
+            queue.on_delivered(self._ticket)
+        elif queue.on_failed(failure):
+            self._report.paused(failure)
+        outbox.report_use(self._destination, is_delivered=is_delivered)
+        return failure
+
+    def _back_off(self, error: NotifyError) -> None:
+        """Set the time before which the next attempt does not line up."""
+        context, number = self._context, self._report.attempt.number
+        now_us, paused_until_us = context.clock.monotonic_us(), self.queue.paused_until_us
+        jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * context.random.random()
+        wait_s = (
+            min(FIRST_BACKOFF_S * BACKOFF_GROWTH ** min(number - 1, _GROWTHS_MAX), BACKOFF_MAX_S) * jitter
+        )
+        if not error.is_too_many:
+            self._not_before_us = now_us + int(max(wait_s, min(error.after_s, PAUSE_MAX_S)) * 1e6)
+            if error.reason == "serverError" and error.after_s:
+                context.outbox.note(self.flush, self.due).not_before_us = self._not_before_us
+        elif number > 1:
+            # The service may refuse only this message, so after the pause another one gets the first turn.
+            self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
+        self._report.failed(self.due, error, max(self._not_before_us, paused_until_us, now_us))
+
+    def _leave(self) -> None:
+        """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""
+        if self._context.nflog.peek(self.due.key) is self.due.entry:
+            self._context.outbox.note(self.flush, self.due)
+            self._keep_partial()
+            self._report.cut_off(self.due, self._error, is_dead=self.queue.is_dead)
+
+    def _recall_partial(self) -> None:
+        """Leave out the recipients who have got all that the notification has to say."""
+        nflog = self._context.nflog
+        if nflog.partial and (
+            earlier := nflog.partial_of(self.due.key, self.flush, self.notification.alerts)
+        ):
+            self.notification.done.update(earlier.recipients)
+
+    def _keep_partial(self) -> None:
+        """Remember the recipients who have the notification, or each flush would send them another copy."""
+        due, notification, nflog = self.due, self.notification, self._context.nflog
+        if notification.done and nflog.peek(due.key) is due.entry:
+            flush, send_resolved = (
+                self.flush._replace(now_ns=notification.now_ns),
+                self._integration.send_resolved,
+            )
+            nflog.record_partial(
+                due.key, flush, notification.alerts, notification.done, send_resolved=send_resolved
+            )

@@ -1,0 +1,92 @@
+"""Tells peers, and the next process, how much of a destination's rate this process has used.
+
+The entries of notifications are not enough for that. They are written after the answer, so a slow answer or a crash
+hides a message that the service has counted, and the next entry of a group replaces the last. So each process keeps
+one more entry in the notification log for a destination that it has to pace, and writes it when attempts *begin*.
+Alertmanager carries such entries along without looking at them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from amfast._ext.codec.pb import EntryFields
+from amfast.model.pace import Destination, Rate
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.runtime.clock import Clock
+
+RECEIVER: Final = "(rate)"
+"""The entries have this in place of a receiver, the destination in place of a group, and the process as their index."""
+_KEPT_MIN_NS: Final = 60 * 10**9
+_EXACT_ARRIVALS: Final = 50
+"""So many arrivals are listed one by one. Older ones are listed in as many batches, which keeps an entry small."""
+_COUNT_BITS: Final = 10
+"""A listed number is a wall time in milliseconds, followed by this many bits for its count of arrivals."""
+_LISTED_MAX: Final = 3 * _EXACT_ARRIVALS
+_DIGITS_MAX: Final = 15
+
+
+class RateUse(NamedTuple):
+    """What one process says about one destination. Times are monotonic, and 0 means never."""
+
+    arrivals_us: Sequence[int]
+    busy_us: int
+    """When it last delivered a notification while others waited."""
+    urgent_us: int
+    """When it last did so while a new critical alert waited."""
+    announced: Rate | None
+
+
+def record_use(
+    nflog: NotificationLog, clock: Clock, destination: Destination, process: int, use: RateUse, period_us: int
+) -> None:
+    """Write the entry of a process. It is kept for as long as its arrivals count."""
+    shift_us = _shift_us(clock)
+    numbers = {
+        "busy": use.busy_us and use.busy_us + shift_us,
+        "urgent": use.urgent_us and use.urgent_us + shift_us,
+    }
+    texts = {name: str(time_us // 1000) for name, time_us in numbers.items() if time_us}
+    if use.announced is not None:
+        texts |= {"messages": str(use.announced.messages), "seconds": str(round(use.announced.per_s))}
+    listed: list[int] = []
+    end = len(use.arrivals_us)
+    batch_size = end // _EXACT_ARRIVALS + 1
+    while end > 0:
+        count = 1 if len(listed) < _EXACT_ARRIVALS else min(batch_size, end)
+        latest_ms = (use.arrivals_us[end - 1] + shift_us) // 1000 + 1
+        listed.append(max(latest_ms, 0) << _COUNT_BITS | count)
+        end -= count
+    key = destination.digest.hex().encode(), RECEIVER, destination.kind, process
+    nflog.record(key, (), listed, max(period_us * 1000, _KEPT_MIN_NS), with_texts(b"", texts))
+
+
+def read_use(entry: EntryFields, clock: Clock) -> RateUse:
+    """Read an entry, whatever a peer has put into it. No time in it counts as later than the entry has come."""
+    texts = texts_in(entry.receiver_data)
+    numbers = {
+        name: int(text) for name, text in texts.items() if text.isdecimal() and len(text) <= _DIGITS_MAX
+    }
+    shift_us = _shift_us(clock) + max(entry.timestamp_ns - clock.now_ns(), 0) // 1000
+    latest_ms = entry.timestamp_ns // 1_000_000 + 1000
+
+    def monotonic_us(wall_ms: int) -> int:
+        return wall_ms and min(wall_ms, latest_ms) * 1000 - shift_us
+
+    arrivals_us: list[int] = []
+    for number in sorted(entry.resolved)[-_LISTED_MAX:]:
+        wall_ms, count = divmod(number, 1 << _COUNT_BITS)
+        arrivals_us += [monotonic_us(wall_ms)] * count
+    announced = None
+    if numbers.get("messages") and numbers.get("seconds"):
+        announced = Rate(numbers["messages"], numbers["seconds"])
+    return RateUse(
+        arrivals_us, monotonic_us(numbers.get("busy", 0)), monotonic_us(numbers.get("urgent", 0)), announced
+    )
+
+
+def _shift_us(clock: Clock) -> int:
+    """What has to be added to a monotonic time to get the wall time."""
+    return clock.now_ns() // 1000 - clock.monotonic_us()

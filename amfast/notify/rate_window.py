@@ -1,0 +1,54 @@
+"""Remembers when messages have arrived at one destination, from this node and from its peers."""
+
+from __future__ import annotations
+
+from bisect import bisect_left, insort
+from collections.abc import Sequence
+from typing import Final
+
+from amfast.model.rate import Rate
+
+RESERVED_PART: Final = 5
+"""One in so many messages of a rate is reserved for new critical alerts."""
+
+Process = tuple[str, int]
+"""The name of a peer, and the number of its process. That is 0 for a peer that does not report its use of rates."""
+
+
+class RateWindow:
+    """The arrivals that count against the rates of a destination. Times are monotonic, and lists are in order."""
+
+    def __init__(self) -> None:
+        self.own_us: list[int] = []
+        self.peers_us: dict[Process, Sequence[int]] = {}
+        self.period_us = 0
+        """The longest period of any rate that was asked about. Older arrivals are forgotten."""
+
+    def free_us(self, rate: Rate, *, may_use_reserve: bool = True) -> int:
+        """The time from which the rate has room for another message; 0 if it has not been used up."""
+        period_us = int(rate.per_s * 1e6)
+        self.period_us = max(self.period_us, period_us)
+        room = rate.messages if may_use_reserve else rate.messages - rate.messages // RESERVED_PART
+        latest_us = self.own_us[-room:]
+        for arrivals_us in self.peers_us.values():
+            latest_us += arrivals_us[-room:]
+        if len(latest_us) < room:
+            return 0
+        return sorted(latest_us)[-room] + period_us
+
+    def add(self, arrival_us: int, now_us: int) -> None:
+        """Count a message of this node."""
+        del self.own_us[: bisect_left(self.own_us, now_us - self.period_us)]
+        insort(self.own_us, arrival_us)
+
+    def remove(self, arrival_us: int) -> None:
+        """Take back what :meth:`add` has counted."""
+        if arrival_us in self.own_us:
+            self.own_us.remove(arrival_us)
+
+    def set_peer(self, peer: Process, arrivals_us: Sequence[int], since_us: int) -> None:
+        """Replace what is known of a peer, and forget all peers that have sent nothing since a time."""
+        self.peers_us[peer] = arrivals_us
+        self.peers_us = {
+            name: times for name, times in self.peers_us.items() if times and times[-1] >= since_us
+        }

@@ -1,0 +1,52 @@
+"""Ranks the notifications that wait for one destination. A lower rank goes first."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Generator
+from enum import IntEnum
+from typing import Final
+
+from amfast.model.severity import URGENCIES, urgency_of
+from amfast.notify.dedup import REPEAT, Due
+from amfast.runtime.slices import STEP_ITEMS
+
+NEW_AND_CRITICAL: Final = 0
+"""Part of every rate is reserved for notifications of this rank."""
+AGEING_US: Final = 60_000_000
+"""A notification that has waited this long goes before a new one of the next better rank, so that none starves."""
+
+
+class News(IntEnum):
+    """What a notification tells its receiver. Each kind has one rank for each severity."""
+
+    FIRING = 0
+    RESOLVED = 1
+    REPEATED = 2
+    MISSED = 3
+    """Alerts have ended before the receiver was notified of them."""
+
+
+def ranking(due: Due) -> Generator[None, None, int]:
+    """Work out the rank of a notification, in steps. Only the alerts for which it is sent count."""
+    news, hashes = _news_of(due)
+    alerts, urgency = due.alerts, URGENCIES - 1
+    for position, alert_hash in enumerate(alerts.hashes):
+        if position % STEP_ITEMS == STEP_ITEMS - 1:
+            yield
+        if alert_hash in hashes:
+            urgency = min(urgency, urgency_of(alerts.labels_at(position).get("severity", "")))
+            if urgency == 0:
+                break
+    return news * URGENCIES + urgency
+
+
+def _news_of(due: Due) -> tuple[News, Collection[int]]:
+    if newly_firing := due.newly_firing():
+        return News.FIRING, newly_firing
+    if due.reason == REPEAT:
+        return News.REPEATED, frozenset(due.firing)
+    known_resolved = () if due.entry is None else due.entry.resolved
+    newly_resolved = frozenset(due.sent_alerts.resolved).difference(known_resolved, due.missed)
+    if due.missed and not newly_resolved:
+        return News.MISSED, due.missed
+    return News.RESOLVED, newly_resolved

@@ -1,0 +1,432 @@
+"""What waits for a destination goes out in the right order, is true when it is sent, and holds up nothing else."""
+
+from __future__ import annotations
+
+import logging
+import random
+
+import pytest
+
+from amfast._ext.codec.pb import EntryFields
+from amfast.events import Delivered, NotNotified
+from amfast.model.notification import NotifyError
+from amfast.model.pace import Destination
+from amfast.notify import rate_log
+from amfast.notify.missed import NEVER_ARRIVED
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.receiver_data import with_texts
+from tests.support.services.base import Rate, as_text
+from tests.support.services.teams import WorkflowService
+from tests.support.small_cluster import Cluster, Hook
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.test_pace import (
+    SLACK,
+    SLACK_RESOLVED,
+    TEAMS,
+    WEBHOOK,
+    Chat,
+    StrictSlack,
+    alerts,
+    config,
+    groups,
+)
+
+DINGTALK = "receivers: {one: {dingtalk_configs: [{url: 'http://chat/'}]}}"
+NOTHING_ELSE = "webhook_configs: []"
+ONE_IN_TEN_SECONDS = "receivers: {one: {pace: 1/10s}}"
+DOWN = as_text(503, "maintenance")
+
+
+def never_arrived(cluster: Cluster) -> list[str]:
+    """The groups of which the history says that their notification never arrived."""
+    lost = [event for event in cluster.history if isinstance(event, NotNotified)]
+    return sorted(event.group.labels["i"] for event in lost if event.error.startswith(NEVER_ARRIVED))
+
+
+def test_a_service_that_only_refuses_gets_everything_at_once_for_as_long_as_it_does_not() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack()
+        async with Cluster(clock, config(SLACK), {"chat": slack}) as cluster:
+            cluster.post(*alerts(200))
+            await clock.sleep(0.2)
+            assert len(slack.arrived) == 200
+
+    run_virtual(main)
+
+
+def test_the_rate_that_a_refusal_has_brought_is_kept_only_until_nothing_waits() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(SLACK), {"chat": slack}) as cluster:
+            cluster.post(*alerts(10))
+            await clock.sleep(30)
+            slack.rates = ()
+            cluster.post(*alerts(10, 10))
+            await clock.sleep(0.2)
+            assert (len(slack.refused), len(slack.arrived)) == (9, 20)
+
+    run_virtual(main)
+
+
+def test_a_storm_in_one_channel_holds_up_no_other_channel_of_the_same_url() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack()
+        web, db = (SLACK.replace("}]", f", channel: '#{name}'}}]") for name in ("web", "db"))
+        async with Cluster(clock, config(web, other=db), {"chat": slack}) as cluster:
+            slack.outage = as_text(429, "", {"Retry-After": "60"})
+            cluster.post(*alerts(40))
+            await clock.sleep(1)
+            slack.outage = None
+            cluster.post(*alerts(1, 40, to="two"))
+            await clock.sleep(0.2)
+            assert groups(slack) == [40]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("severity", ["critical", "P1"])
+def test_a_new_critical_alert_finds_room_however_long_warnings_have_waited(nodes: int, severity: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
+            cluster.post(*alerts(100, severity="warning"))
+            for number, after_s in enumerate((5, 400, 500), 100):
+                await clock.sleep(after_s)
+                cluster.post(*alerts(1, number, severity=severity))
+                await clock.sleep(0.2)
+                assert groups(teams)[-1] == number
+            await clock.sleep(1000)
+            assert (sorted(groups(teams)), teams.refused) == (list(range(103)), [])
+
+    run_virtual(main)
+
+
+def test_the_order_is_newly_firing_then_resolved_then_repeated_and_within_each_by_severity() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        text = config(WEBHOOK, "100s").replace("group_wait", "repeat_interval: 90s, group_wait")
+        repeated = [{"i": "repeats", "severity": "critical"}]
+        resolving = [{"i": "minor", "severity": "info"}, {"i": "major", "severity": "critical"}]
+        new = [{"i": name, "severity": name} for name in ("info", "warning", "unheard-of", "critical")]
+        async with Cluster(clock, text, {"chat": hook}) as cluster:
+            cluster.post(*repeated, *resolving)
+            await clock.sleep(99)
+            cluster.post(*resolving, is_resolved=True)
+            hook.outage = as_text(429, "", {"Retry-After": "5"})
+            await clock.sleep(2)
+            cluster.post(*new)
+            hook.outage = None
+            await clock.sleep(10)
+            assert hook.texts[3:] == [
+                "firing critical",
+                "firing warning",
+                "firing unheard-of",
+                "firing info",
+                "resolved major",
+                "resolved minor",
+                "firing repeats",
+            ]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("severity", ["warning", "critical"])
+def test_a_resolution_does_not_starve_behind_new_alerts_that_come_faster_than_the_rate(severity: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        extra = "receivers: {one: {pace: 10/1m}}"
+        async with Cluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, extra=extra) as cluster:
+            cluster.post({"i": "old"})
+            await clock.sleep(1)
+            cluster.post({"i": "old"}, is_resolved=True)
+            for number in range(200):
+                cluster.post(*alerts(1, number, severity=severity))
+                await clock.sleep(4)
+            assert "resolved old" in hook.texts
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("interval", ["10s", "5m"])
+@pytest.mark.parametrize("integration", [SLACK, SLACK_RESOLVED], ids=["without", "send_resolved"])
+@pytest.mark.parametrize("outage_s", [25, 60])
+def test_what_fires_and_ends_within_an_outage_is_not_sent_and_the_history_says_so(
+    nodes: int, interval: str, integration: str, outage_s: int, caplog
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(integration, interval), {"chat": slack}, nodes) as cluster:
+            slack.outage = DOWN
+            cluster.post(*alerts(20, severity="critical"), *alerts(1, 20))
+            await clock.sleep(5)
+            cluster.post(*alerts(20, severity="critical"), is_resolved=True)
+            await clock.sleep(outage_s - 5)
+            slack.outage = None
+            await clock.sleep(700)
+            assert groups(slack) == [20]
+            assert never_arrived(cluster) == sorted(f"g{number}g" for number in range(20))
+            for node in cluster.nodes:
+                assert node.metric("alertmanager_dispatcher_aggregation_groups") == 1
+
+    run_virtual(main)
+    assert (
+        sum("never arrived" in record.msg for record in caplog.records if record.levelno == logging.ERROR)
+        == 20
+    )
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("interval", ["10s", "5m"])
+def test_what_never_arrived_reaches_the_fallback_as_resolved_at_its_usual_time(
+    nodes: int, interval: str
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        pager, sms = Hook(lambda: clock.elapsed_s), Hook(lambda: clock.elapsed_s)
+        text = config(WEBHOOK, interval, "webhook_configs: [{url: 'http://sms/', send_resolved: false}]")
+        extra = "receivers: {one: {fallback: two, fallback_after: 2m}}"
+        async with Cluster(clock, text, {"chat": pager, "sms": sms}, nodes, extra) as cluster:
+            pager.outage = DOWN
+            cluster.post({"i": "a"})
+            await clock.sleep(40)
+            cluster.post({"i": "a"}, is_resolved=True)
+            await clock.sleep(700)
+            assert [(arrival.text, round(arrival.at_s)) for arrival in sms.arrived] == [("resolved a", 120)]
+            for node in cluster.nodes:
+                assert node.metric("alertmanager_dispatcher_aggregation_groups") == 0
+
+    run_virtual(main)
+
+
+def test_what_ends_in_the_backlog_after_an_outage_has_waited_for_its_turn() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, extra=ONE_IN_TEN_SECONDS) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(10))
+            await clock.sleep(20)
+            hook.outage = None
+            await clock.sleep(40)
+            cluster.post(*alerts(10), is_resolved=True)
+            await clock.sleep(500)
+            assert {f"resolved g{number}g" for number in range(10)} <= set(hook.texts)
+            assert never_arrived(cluster) == []
+
+    run_virtual(main)
+
+
+def test_the_history_shows_an_alert_that_was_sent_as_resolved_without_send_resolved() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack()
+        async with Cluster(clock, config(SLACK), {"chat": slack}, extra=ONE_IN_TEN_SECONDS) as cluster:
+            cluster.post(*alerts(2))
+            await clock.sleep(1)
+            cluster.post(*alerts(2), is_resolved=True)
+            await clock.sleep(700)
+            delivered = [event for event in cluster.history if isinstance(event, Delivered)]
+            assert [(len(event.firing), len(event.resolved)) for event in delivered] == [(1, 0), (0, 1)]
+
+    run_virtual(main)
+
+
+def test_an_alert_that_resolves_or_is_muted_between_two_retries_is_left_out_of_the_next() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        text = config(WEBHOOK).replace("[i]", "[]")
+        text += "inhibit_rules: [{source_matchers: [i=source], target_matchers: [i=muted]}]"
+        async with Cluster(clock, text, {"chat": hook}) as cluster:
+            hook.outage = DOWN
+            cluster.post({"i": "ends"}, {"i": "muted"}, {"i": "stays"})
+            await clock.sleep(10)
+            cluster.post({"i": "ends"}, is_resolved=True)
+            cluster.post({"i": "source", "to": "two"})
+            hook.outage = None
+            await clock.sleep(30)
+            sent = hook.arrived[-1].message["alerts"]
+            assert {alert["labels"]["i"]: alert["status"] for alert in sent} == {
+                "ends": "resolved",
+                "stays": "firing",
+            }
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("reason", ["a new alert", "a reload", "nothing"])
+def test_retry_after_on_a_503_is_an_estimate(reason: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(WEBHOOK, "10s"), {"chat": hook}) as cluster:
+            hook.outage = as_text(503, "", {"Retry-After": "300"})
+            cluster.post(*alerts(1))
+            await clock.sleep(3)
+            hook.outage = None
+            await clock.sleep(30)
+            if reason == "a new alert":
+                cluster.post(*alerts(1, 1))
+            elif reason == "a reload":
+                await cluster.nodes[0].coordinator.reload()
+            await clock.sleep(2)
+            assert groups(hook) == {"a new alert": [1, 0], "a reload": [0], "nothing": []}[reason]
+            await clock.sleep(270)
+            assert groups(hook).count(0) == 1
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("chat", ["waits", "hangs", "is down"])
+@pytest.mark.parametrize("again", ["a", "b"])
+def test_an_alert_that_fires_again_reaches_the_pager_after_group_wait_whatever_the_chat_does(
+    chat: str, again: str
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        pager, other = Hook(lambda: clock.elapsed_s), Hook()
+        text = config("webhook_configs: [{url: 'http://pager/'}, {url: 'http://chat/'}]").replace("[i]", "[]")
+        async with Cluster(clock, text, {"pager": pager, "chat": other}) as cluster:
+            cluster.post({"i": "a"})
+            await clock.sleep(1)
+            other.outage = {"waits": as_text(429, "", {"Retry-After": "500"}), "is down": DOWN}.get(chat)
+            cluster.latency_s[other] = 100 if chat == "hangs" else 0.1
+            cluster.post({"i": "a"}, is_resolved=True)
+            await clock.sleep(310)
+            cluster.post({"i": again})
+            await clock.sleep(0.2)
+            assert [text.split()[0] for text in pager.texts] == ["firing", "resolved", "firing"]
+
+    run_virtual(main)
+
+
+def test_a_slow_answer_delays_no_later_flush_and_resolved_alerts_still_leave_the_group() -> None:
+    async def main(clock: VirtualClock) -> None:
+        pager, slow = Hook(lambda: clock.elapsed_s), Hook()
+        text = config("webhook_configs: [{url: 'http://pager/'}, {url: 'http://chat/'}]", "2s").replace(
+            "[i]", "[]"
+        )
+        async with Cluster(clock, text, {"pager": pager, "chat": slow}) as cluster:
+            cluster.latency_s[slow] = 7
+            cluster.post({"i": "stays"})
+            await clock.sleep(1)
+            for number in range(100):
+                cluster.post(*alerts(1, number))
+                await clock.sleep(2)
+                assert f"g{number}g" in pager.texts[-1]
+                cluster.post(*alerts(1, number), is_resolved=True)
+            assert len(pager.arrived[-1].message["alerts"]) < 20
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("latency_s", [0.2, 2, 9])
+@pytest.mark.parametrize("trouble", ["none", "the first node ends", "the first node restarts", "an outage"])
+@pytest.mark.parametrize("seed", range(2))
+def test_a_cluster_keeps_a_rate_as_one_node_would(latency_s: float, trouble: str, seed: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        rng, robot = random.Random(seed), Chat(clock, Rate(20, 60))
+        storm = [
+            {"i": f"g{number}g", "severity": rng.choice(("critical", "warning"))} for number in range(50)
+        ]
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
+            for node in cluster.nodes:
+                node.request = answering_late(clock, node.request, latency_s)
+            robot.outage = DOWN if trouble == "an outage" else None
+            cluster.post(*storm)
+            await clock.sleep(50 if trouble == "an outage" else 0.5)
+            robot.outage = None
+            if trouble == "the first node ends":
+                await cluster.nodes[0].coordinator.halt()
+            elif trouble == "the first node restarts":
+                await cluster.restart(0)
+                cluster.nodes[0].post(*storm)
+            await clock.sleep(600)
+            assert (set(groups(robot)), robot.causes["rate"]) == (set(range(50)), 0)
+            assert trouble != "none" or len(robot.arrived) == 50
+
+    run_virtual(main)
+
+
+def answering_late(clock: VirtualClock, request, latency_s: float):
+    """The service gets a request at once, and its answer takes long."""
+
+    async def late(*what: str, **more: object):
+        answer = await request(*what, **more)
+        await clock.sleep(latency_s)
+        return answer
+
+    return late
+
+
+def test_a_restart_remembers_a_firing_and_a_resolved_message_of_one_group_as_two() -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        async with Cluster(clock, config(NOTHING_ELSE, "2s"), {"chat": robot}, extra=DINGTALK) as cluster:
+            cluster.post(*alerts(7))
+            await clock.sleep(1)
+            cluster.post(*alerts(7), is_resolved=True)
+            await clock.sleep(3)
+            await cluster.restart(0)
+            cluster.post(*alerts(20, 7, severity="critical"))
+            await clock.sleep(50)
+            assert (len(robot.arrived), robot.refused) == (18, [])
+
+    run_virtual(main)
+
+
+def test_a_mail_server_with_three_connections_gets_a_critical_mail_next_and_nothing_that_was_muted() -> None:
+    class Server:
+        def __init__(self, clock: VirtualClock) -> None:
+            self.clock, self.open, self.sent = clock, 0, []
+
+        async def send(self, _config: object, mail) -> dict:
+            if self.open == 3:
+                await self.clock.sleep(0.01)
+                raise NotifyError("432 too many connections", retry=True, reason="rateLimited")
+            self.open += 1
+            self.sent.append((self.clock.elapsed_s, *mail.recipients))
+            await self.clock.sleep(2)
+            self.open -= 1
+            return {}
+
+    async def main(clock: VirtualClock) -> None:
+        mail = "email_configs: [{to: '{{ .CommonLabels.severity }}@x.example', from: a@x.example, smarthost: 'm:25'}]"
+        rules = "inhibit_rules: [{source_matchers: [severity=critical], target_matchers: [severity=warning]}]"
+        cluster = Cluster(clock, config(mail) + rules, {})
+        server = cluster.mail = Server(clock)
+        async with cluster:
+            cluster.post(*alerts(60, severity="warning"))
+            await clock.sleep(15)
+            assert len(server.sent) == 24
+            cluster.post(*alerts(1, 60, severity="critical"))
+            await clock.sleep(100)
+            assert [(round(at_s), to) for at_s, to in server.sent[24:]] == [(16, "critical@x.example")]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("count", [0, 1, 50, 51, 1000, 10_000])
+def test_a_report_of_any_number_of_arrivals_is_small_and_makes_none_older(count: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        await clock.sleep(3600)
+        rng, nflog = random.Random(count), NotificationLog(clock=clock, retention_ns=10**15)
+        arrivals_us = sorted(clock.us_at(rng.uniform(0, 3600)) for _ in range(count))
+        use = rate_log.RateUse(arrivals_us, clock.us_at(3000), 0, None)
+        rate_log.record_use(nflog, clock, Destination("wechat", b"digest"), 7, use, 3600 * 10**6)
+        read = rate_log.read_use(next(nflog.entries()), clock)
+        assert len(nflog.marshal()) < 1100
+        assert all(later >= true for later, true in zip(read.arrivals_us, arrivals_us, strict=True))
+        assert (read.busy_us, read.urgent_us) == (pytest.approx(use.busy_us, abs=1000), 0)
+
+    run_virtual(main)
+
+
+def test_a_report_from_a_wrong_clock_or_with_odd_content_blocks_no_destination_for_long() -> None:
+    async def main(clock: VirtualClock) -> None:
+        ahead_ns = clock.now_ns() + 10**17
+        texts = with_texts(b"", {"busy": "9" * 15, "urgent": "soon", "messages": "0", "seconds": "9" * 99})
+        entry = EntryFields(
+            b"00", rate_log.RECEIVER, "slack", 1, ahead_ns, (), (2**64 - 1,) * 999, texts, b"", 0
+        )
+        use = rate_log.read_use(entry, clock)
+        assert max(*use.arrivals_us, use.busy_us) <= clock.us_at(1.001)
+        assert (use.urgent_us, use.announced) == (0, None)
+
+    run_virtual(main)
