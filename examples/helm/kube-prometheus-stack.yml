@@ -6,11 +6,14 @@ alertmanager:
     # pass on the image's tag, which the operator refuses.
     version: v0.34.0
     replicas: 3
-    # Prometheus repeats its alerts to a new pod in this time, before the next pod is replaced. The operator also passes
-    # it as --dispatch.start-delay, so remove it if you have only one replica.
+    # Prometheus repeats its alerts to a new pod in this time, before the next pod is replaced. Kubernetes before 1.34
+    # does not wait for it.
     minReadySeconds: 150
     additionalArgs:
     - {name: config.extra, value: /etc/alertmanager/config/amfast.yml}
+    # Without this, the operator makes minReadySeconds the start delay. After a rollout that does not wait, all pods
+    # would be in that delay together, and nobody would be notified.
+    - {name: dispatch.start-delay, value: 0s}
   # These files go into the Secret of the configuration, whose changes the operator's sidecar reloads.
   templateFiles:
     amfast.yml: |

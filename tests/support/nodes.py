@@ -138,6 +138,17 @@ class Nodes:
         self.loop.at(self.loop.now_us, node.stop, lambda: self.loop.after(0, node.start))
         self.pass_s(1)
 
+    def replace(self, index: int) -> None:
+        """Stop a node in an orderly way, and start another with an empty disk in its place."""
+        node = self.nodes[index]
+
+        def start_anew() -> None:
+            node.machine.lose("everything")
+            self.loop.after(0, node.start)
+
+        self.loop.at(self.loop.now_us, node.stop, start_anew)
+        self.pass_s(1)
+
     def post(
         self,
         *alerts: Mapping[str, str],

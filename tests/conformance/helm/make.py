@@ -49,7 +49,8 @@ def operator_pod(chart: Path, *options: str) -> dict:
     objects = render(chart, *templates, *options)
     resource, files = of_kind(objects, "Alertmanager"), of_kind(objects, "Secret")["data"]
     name, spec = resource["metadata"]["name"], resource["spec"]
-    delays = [spec["minReadySeconds"]] if int(spec.get("minReadySeconds", 0)) else []
+    has_own_delay = any(arg["name"] == "dispatch.start-delay" for arg in spec.get("additionalArgs", ()))
+    delays = [spec["minReadySeconds"]] if "minReadySeconds" in spec and not has_own_delay else []
     peers = [f"alertmanager-{name}-{n}.alertmanager-operated:9094" for n in range(int(spec["replicas"]))]
     return {
         "image": spec["image"],
