@@ -181,14 +181,16 @@ def test_a_notification_in_its_peer_wait_is_delivered_once_after_the_restart(
 def test_an_alert_that_came_just_before_a_crash_is_notified_once_when_it_is_posted_again(
     programs: Programs, sink: Sink
 ) -> None:
-    node = lone_node(programs, sink, group_wait_s=5)
+    # The first process must not notify the new alert: a notification in the moment of a kill may be sent again.
+    node = lone_node(programs, sink, group_wait_s=3600)
     start(node)
-    new, ending = firing("new"), firing("ending")
+    new, ending = firing("new"), firing("ending") | {"startsAt": in_seconds(-7200)}
     node.api.post_alerts(ending)
     sink.wait_for("ending")
     node.wait_next_flush()
     node.api.post_alerts(new)
     node.kill()
+    node.config_file.write_text(config_text(sink.url()))
     start(node)
     assert node.api.alerts() == [], "the file is written every minute"
     node.api.post_alerts(new, ending | {"endsAt": in_seconds(0)})
