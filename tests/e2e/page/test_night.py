@@ -11,6 +11,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.e2e.api import alert, call, matcher, silence
+from tests.e2e.polling import eventually
 from tests.e2e.sink import Answer
 
 from .conftest import Visitor
@@ -65,6 +66,8 @@ def test_one_tap_acknowledges_for_all_three_nodes_and_another_takes_it_back(
     one.keyboard.press("Enter")
     expect(other.locator(".row")).to_contain_text(re.compile(r"Acknowledged by ada since \d\d:\d\d"))
     expect(other).to_have_title(re.compile("^Alerts"))
+    history_url = f"{nodes[0].api.base_url}/api/v2/history?filter=case%3Dtaken&event=silenced"
+    eventually(lambda: '"ada"' in call("GET", history_url)[1], "a flush finds the alert acknowledged")
     other.evaluate("localStorage.setItem('defaultCreator', 'cy')")
     other.get_by_role("button", name="Take back").click()
     expect(one.get_by_role("button", name="Acknowledge")).to_be_visible()
