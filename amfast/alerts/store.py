@@ -17,6 +17,7 @@ from amfast.alerts.alertname_limit import AlertnameLimit
 from amfast.model.alert import Alert, make_alert
 from amfast.model.metric import Family, Summary, single
 from amfast.model.timestamp import NS
+from amfast.runtime.arrivals import OWN_WORK_S, Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, batches, exhaust
 
@@ -105,6 +106,10 @@ class AlertStore:
         self._on_posted: OnPosted | None = None
         self._on_freed: Callable[[Sequence[int]], None] = _ignore
         self._behind: deque[Iterator[None]] = deque()
+        self.arrivals = Arrivals(clock)
+        """Flushes wait for these requests, whose alerts are not all stored and routed yet."""
+        self.bodies_in_parts = Arrivals(clock)
+        """Peers wait for these among them. Waiting for copies too would make two nodes wait for each other."""
 
     def close(self) -> None:
         """Release the other parts of the node, as Python does not collect cycles through the table.
@@ -144,7 +149,9 @@ class AlertStore:
         """
         posted = self._post_whole(body, resolve_timeout_ns)
         while self._behind:
-            exhaust(self._behind.popleft())
+            steps = self._behind.popleft()
+            self.arrivals.end(steps)
+            exhaust(steps)
         return posted
 
     def try_post(
@@ -167,7 +174,7 @@ class AlertStore:
         if posted.needs_follow_up:
             steps = self._follow_up(posted)
             if self._behind or next(steps, _IS_OVER) is not _IS_OVER:
-                self._behind.append(steps)
+                self._put_off(steps)
         self._stored += posted.stored
         self._storing_ns += self._stopwatch_ns() - started_ns
         return posted
@@ -181,8 +188,12 @@ class AlertStore:
         now_ns = self._clock.now_ns()
         posted = self._copy_parser.post(memoryview(body), now_ns, self._local_offset_s(now_ns), 0)
         if posted.needs_follow_up:
-            self._behind.append(self._follow_up(posted))
+            self._put_off(self._follow_up(posted))
         return len(posted.complaints or ())
+
+    def _put_off(self, steps: Iterator[None]) -> None:
+        self._behind.append(steps)
+        self.arrivals.begin(steps, OWN_WORK_S)
 
     def _post_whole(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
         return cast("PostedAlerts", self.try_post(body, resolve_timeout_ns, _UNLIMITED))
@@ -192,14 +203,19 @@ class AlertStore:
         try:
             starts = await self._check_parts(body)
         except ValueError:
-            return [
-                self.post(body, resolve_timeout_ns)
-            ]  # This raises the error that the whole body would get.
-        posted = []
-        for start, following in pairwise(starts):
-            posted.append(self._post_whole(part_of(body, start, following), resolve_timeout_ns))
-            await self.catch_up()
-            await self._clock.pause()
+            # This raises the error that the whole body would get.
+            return [self.post(body, resolve_timeout_ns)]
+        posted, request = [], object()
+        self.arrivals.begin(request, OWN_WORK_S)
+        self.bodies_in_parts.begin(request, OWN_WORK_S)
+        try:
+            for start, following in pairwise(starts):
+                posted.append(self._post_whole(part_of(body, start, following), resolve_timeout_ns))
+                await self.catch_up()
+                await self._clock.pause()
+        finally:
+            self.arrivals.end(request)
+            self.bodies_in_parts.end(request)
         return posted
 
     async def _check_parts(self, body: bytes) -> list[int]:
@@ -224,7 +240,7 @@ class AlertStore:
         last = self._behind[-1] if self._behind else None
         while last in self._behind:
             if next(self._behind[0], _IS_OVER) is _IS_OVER:
-                self._behind.popleft()
+                self.arrivals.end(self._behind.popleft())
             else:
                 await self._clock.pause()
 

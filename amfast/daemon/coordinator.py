@@ -265,6 +265,7 @@ class Coordinator:
             take_collision=parts.context.nflog.take_collision,
             collided_us=parts.context.nflog.collided_us,
             destinations=new.destinations,
+            arrivals=parts.store.arrivals,
             on_flushed=parts.on_flushed,
         )
         await parts.record(new.config.event_recorder)

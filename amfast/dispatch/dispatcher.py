@@ -28,6 +28,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
+from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
 from amfast.runtime.slices import completed, emptying, in_steps, portions
@@ -35,6 +36,8 @@ from amfast.runtime.work_queue import WorkQueue
 
 ANSWER_S = 1.0
 """At a reload or a stop, attempts that are under way get this long to be answered."""
+_LATE_ROUTING = "late routing"
+"""All alerts that wait for a long search count as one arrival, so that a stream of them does not delay every flush."""
 
 
 class Dispatcher:
@@ -62,6 +65,7 @@ class Dispatcher:
         flush_clock: Clock | None = None,
         spacing_us: int = SPACING_US,
         destinations: Destinations | None = None,
+        arrivals: Arrivals | None = None,
     ) -> None:
         self._root = root
         self._destinations = destinations or Destinations(root)
@@ -73,6 +77,7 @@ class Dispatcher:
         """The cancelled timers, kept until there is time to free them."""
         self._group_routes: dict[Route, GroupRoute] = {}
         flush_clock = flush_clock or clock
+        self._arrivals = arrivals or Arrivals(clock)
         timing = Timing(
             flush_clock,
             FlushTimers(flush_clock, MANY),
@@ -90,9 +95,10 @@ class Dispatcher:
             self._groups.forget,
             render_labels,
             recording or Recording(),
+            self._arrivals,
             on_flushed,
         )
-        self._late = WorkQueue(clock)
+        self._late = WorkQueue(clock, on_done=partial(self._arrivals.end, _LATE_ROUTING))
         """Finds the groups of alerts for which that takes long."""
         self._thread = SearchThread(clock)
         self._is_running = False
@@ -138,6 +144,7 @@ class Dispatcher:
             try:
                 to = self._destinations.of(labels, Budget())
             except OverBudgetError:
+                self._arrivals.begin(_LATE_ROUTING, OTHERS_S)
                 self._late.add(partial(self._place_late, stored))
             else:
                 self._put(stored, labels, to)

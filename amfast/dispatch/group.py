@@ -33,12 +33,13 @@ from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import GroupTimer, Timing
 from amfast.dispatch.route import Route
-from amfast.dispatch.snapshots import take_snapshot
+from amfast.dispatch.snapshots import snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.labels import Labels, labels_order
 from amfast.model.notification import NotifyError
+from amfast.runtime.arrivals import Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, in_steps
 
@@ -80,6 +81,7 @@ class GroupContext:
     on_empty: Callable[[Group], None]
     render_labels: RenderLabels
     recording: Recording
+    arrivals: Arrivals
     on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
     """Is awaited after each flush that has succeeded, while the group still holds all its alerts."""
     flushing: dict[asyncio.Task[None], Group] = field(default_factory=dict)
@@ -458,8 +460,8 @@ class Group:
         recording = context.recording
         info = self._info_with_route if recording.record else self.info if recording.keep else None
         with_texts = has_receivers or recording.record is not None
-        snapshot = await in_steps(
-            take_snapshot(self.members, now_ns, with_texts=with_texts), context.clock.pause
+        snapshot = await snapshot_between_requests(
+            self.members, context.arrivals, context.clock, with_texts=with_texts
         )
         flush = self.flush_at(now_ns, deadline_us, self, info, began_us, number)
         if has_receivers and self.route.options.labels_are_templates:

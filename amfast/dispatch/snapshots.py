@@ -9,10 +9,34 @@ from amfast._ext.alerts.grouping import Members
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
 from amfast.model.alert import make_alert
-from amfast.runtime.slices import STEP_ITEMS
+from amfast.runtime.arrivals import OTHERS_S, Arrivals
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_ITEMS, in_steps
 
 _COMPARISONS: Final = 20
 """Sorting takes at most this many comparisons for each alert, in a group of up to a million."""
+
+
+async def snapshot_between_requests(
+    members: Members, arrivals: Arrivals, clock: Clock, *, with_texts: bool
+) -> Snapshot:
+    """Take a snapshot at a moment when no request is half stored, so that none is split over two flushes.
+
+    It judges the alerts by the time of that moment. By an earlier one, those that a request has resolved would fire.
+    """
+    first_waited_us = None
+    while True:
+        if not members.sort(STEP_ITEMS * _COMPARISONS):
+            await clock.pause()
+            continue
+        if not arrivals.is_under_way:
+            break
+        if first_waited_us is None:
+            first_waited_us = clock.monotonic_us()
+        elif clock.monotonic_us() - first_waited_us >= OTHERS_S * 1e6:
+            break
+        await arrivals.wait()
+    return await in_steps(take_snapshot(members, clock.now_ns(), with_texts=with_texts), clock.pause)
 
 
 def take_snapshot(

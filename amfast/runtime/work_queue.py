@@ -11,9 +11,10 @@ from amfast.runtime.tasks import Tasks, report_failure
 
 
 class WorkQueue:
-    """A queue whose task exists only while there is work."""
+    """A queue whose task exists only while there is work. ``on_done`` is called whenever it becomes empty."""
 
-    def __init__(self, clock: Clock) -> None:
+    def __init__(self, clock: Clock, on_done: Callable[[], None] = lambda: None) -> None:
+        self._on_done = on_done
         self._clock = clock
         self._tasks = Tasks(clock)
         self._waiting: deque[Callable[[], Awaitable[object]]] = deque()
@@ -40,6 +41,7 @@ class WorkQueue:
         await self._tasks.cancel()
         self._waiting.clear()
         self._is_done.set()
+        self._on_done()
 
     async def _do_all(self) -> None:
         while self._waiting:
@@ -50,3 +52,4 @@ class WorkQueue:
                 report_failure(error)
             self._waiting.popleft()
         self._is_done.set()
+        self._on_done()

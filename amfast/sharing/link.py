@@ -17,6 +17,7 @@ from amfast._ext.sharing.records import MessageError, pack, unpack
 from amfast._ext.sharing.reports import Reports
 from amfast.alerts.store import AlertStore
 from amfast.cluster.requests import RequestError
+from amfast.runtime.arrivals import OTHERS_S
 from amfast.runtime.clock import Clock
 from amfast.sharing.messages import ANNOUNCE, FETCH, NO_SCAN, PULL, RENEW, Leftover, Page, Position, read
 
@@ -147,15 +148,21 @@ class Link:
                 await self._has_work.wait()
 
     async def _work(self) -> None:
-        while self._renewals or self._must_pull or self._is_announced:
-            if self._renewals:
-                await self._renew_some()
-            if self._must_pull:
-                await self._pull()
-            elif self._is_announced and not self._renewals:
-                await self._pull_announced()
-            if self.error:
-                self._note_recovery()
+        arrivals = self._context.store.arrivals
+        try:
+            while self._renewals or self._must_pull or self._is_announced:
+                if self._renewals:
+                    await self._renew_some()
+                if self._must_pull:
+                    await self._pull()
+                elif self._is_announced and not self._renewals:
+                    await self._pull_announced()
+                if not self._must_pull:
+                    arrivals.end(self)
+                if self.error:
+                    self._note_recovery()
+        finally:
+            arrivals.end(self)
 
     def _note_failure(self, error: Exception) -> None:
         """Count and log a failure. Questions about ends go stale meanwhile, so a scan replaces them."""
@@ -250,8 +257,11 @@ class Link:
     async def _store(self, records: bytes, asked_us: int) -> bytes:
         if not records:
             return b""
-        context = self._context
+        context, taken = self._context, self._context.copies.taken
         keys = context.copies.merge(records, asked_us, context.clock.monotonic_us(), context.clock.now_ns())
+        if context.copies.taken > taken:
+            # The rest of the request that the member has received may be in the next answers.
+            context.store.arrivals.begin(self, OTHERS_S)
         await context.store.catch_up()
         await context.clock.pause()
         return keys

@@ -262,6 +262,8 @@ class Sharing:
         if not self._begun.is_set():
             await self._begun.wait()
         await self._clock.pause()
+        if self._store.bodies_in_parts.is_under_way:
+            await self._store.bodies_in_parts.wait()
         await self.watch_clock()
         running = self._running.get(member.name)
         if running is None or self._objection(member):

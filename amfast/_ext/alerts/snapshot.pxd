@@ -24,6 +24,7 @@ cdef class Snapshot:
     cpdef bint read(self, uint32_t count, bint with_texts) except -1
     cpdef SnapshotAlerts alerts(self)
     cpdef uint32_t forget_resolved(self, pending=*) except? 0xFFFFFFFF
+    cdef int _note_states(self, bint with_texts) except -1
     cdef int _see(self, uint32_t id, Seen* seen) except -1
     cdef int _hold(self, const uint32_t* pairs, uint32_t size) except -1
     cdef uint32_t _next_resolved(self, uint32_t at) except? 0xFFFFFFFF

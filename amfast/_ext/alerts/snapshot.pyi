@@ -18,7 +18,10 @@ class Snapshot:
     @property
     def has_texts(self) -> bool: ...
     def read(self, count: int, with_texts: bool) -> bool:
-        """Copy the state of up to ``count`` more alerts; True when all are read. The group must still hold them."""
+        """Copy the texts of up to ``count`` more alerts; True when all are read. The group must still hold them.
+
+        The first call copies the times of all alerts, and decides whether the snapshot has texts.
+        """
 
     def alerts(self) -> SnapshotAlerts:
         """All alerts. Raises ValueError before all were read."""

@@ -57,11 +57,10 @@ cdef class Snapshot:
 
     cpdef bint read(self, uint32_t count, bint with_texts) except -1:
         cdef uint32_t end = min(self.size, self.noted + min(count, self.size))
-        if with_texts and self.seen == NULL:
-            self.seen = <Seen*>memory(self.size * sizeof(Seen))
+        if self.noted == 0:
+            self._note_states(with_texts)
         while self.noted < end:
-            self.changes[self.noted] = self.table.rows[self.rows[self.noted]].changes
-            if with_texts:
+            if self.seen != NULL:
                 self._see(self.rows[self.noted], &self.seen[self.noted])
             self.noted += 1
         return self.noted == self.size
@@ -70,15 +69,29 @@ cdef class Snapshot:
     def has_texts(self):
         return self.seen != NULL
 
+    cdef int _note_states(self, bint with_texts) except -1:
+        """Copy the times of all alerts in one step, so that a request between two steps changes none of them."""
+        cdef uint32_t i
+        cdef Row* row
+        cdef Seen* seen
+        if with_texts and self.seen == NULL:
+            self.seen = <Seen*>memory(self.size * sizeof(Seen))
+        for i in range(self.size):
+            row = &self.table.rows[self.rows[i]]
+            self.changes[i] = row.changes
+            if with_texts:
+                seen = &self.seen[i]
+                seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated
+                seen.has_ended = not is_unset(&row.ends) and not is_before(&self.now, &row.ends)
+                seen.is_timeout = self.table.states[self.rows[i]] & TIMEOUT
+                seen.is_restored = self.table.states[self.rows[i]] & RESTORED
+        return 0
+
     cdef int _see(self, uint32_t id, Seen* seen) except -1:
         cdef Row* row = &self.table.rows[id]
         cdef Form* form = &self.table.forms[row.current_form]
         seen.fingerprint = row.fingerprint
         seen.hash = hash_of(self.table.pool, row.labels, row.labels_size)
-        seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated
-        seen.has_ended = not is_unset(&row.ends) and not is_before(&self.now, &row.ends)
-        seen.is_timeout = self.table.states[id] & TIMEOUT
-        seen.is_restored = self.table.states[id] & RESTORED
         seen.first = self.pairs_size
         seen.labels_size, seen.notes_size, seen.url = row.labels_size, form.notes_size, form.url
         self._hold(row.labels, row.labels_size)
