@@ -512,7 +512,7 @@ class Group:
             self._running = tuple([other for other in self._running if other is not running])
             is_latest = running.number == self._flushes
             # A cancelled task keeps this frame, which must not refer to it.
-            del context.flushing[running.task], running, task
+            del context.flushing[running.task], running.task, task
         self._go_on(is_latest=is_latest)
 
     def _go_on(self, *, is_latest: bool) -> None:

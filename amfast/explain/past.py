@@ -13,6 +13,7 @@ from amfast.matching.matcher import Matcher
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
 from amfast.model.timestamp import parse_rfc3339
+from amfast.notify.missed import NEVER_ARRIVED
 
 AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
 
@@ -79,7 +80,7 @@ def _note(past: Past, entry: Any, alert: Any) -> None:  # noqa: ANN401 - JSON
         receiver, integration = entry["group"]["receiver"]["name"], entry["integration"]
         key = receiver, f"{integration['name']}[{integration['index']}]"
         if kind == "failed":
-            past.errors.setdefault(key, entry["error"])
+            past.errors.setdefault(key, entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
         else:
             past.notified[key] = LastNotification(fires=True, at_ns=_ns(entry["at"]))
 

@@ -225,7 +225,7 @@ class DestinationQueue:
             return now_us + HUNG_US
         room_us = self._probe_us if self.is_dead else 0
         until_announced = _UNTIL_ANNOUNCED if pace.is_announced and not self.worked_us else 0
-        # All nodes try during an outage. If each filled the rate, they would exceed it together when the service is back.
+        # All nodes try during an outage. If each filled the rate, they would exceed it together at its end.
         while_down = 1 if self.failures and self.rates(pace) else 0
         for most in (pace.at_once, int(self._tolerated), until_announced, while_down):
             if 0 < most <= len(under_way_us):

@@ -21,6 +21,8 @@ class Account:
     """The alerts that were notified as firing, and not as resolved since."""
     waiting: set[str] = field(default_factory=set)
     """The alerts notified as firing whose resolution some group still has to notify."""
+    tried: frozenset[str] = frozenset()
+    """The alerts that were sent as firing, but not delivered."""
 
 
 class Accounts:
@@ -34,14 +36,21 @@ class Accounts:
         before = self._accounts[group]
         if not before.firing.issuperset(firing):
             return True
+        if not before.tried.isdisjoint(resolved):
+            return True
         if not firing:
             return not before.burning.isdisjoint(resolved)
         return not before.resolved.issuperset(resolved)
+
+    def note_attempt(self, group: Group, firing: Collection[str]) -> None:
+        """Note a notification that may not be delivered. If its alerts end, the receiver may be told so."""
+        self._accounts[group].tried |= frozenset(firing)
 
     def record(self, group: Group, firing: Collection[str], resolved: Collection[str]) -> None:
         """Note a notification that was delivered."""
         account = self._accounts[group]
         account.firing, account.resolved = frozenset(firing), frozenset(resolved)
+        account.tried = account.tried.difference(firing, resolved)
         account.burning = account.burning.difference(resolved).union(firing)
         account.waiting = account.waiting.difference(resolved).union(firing)
 

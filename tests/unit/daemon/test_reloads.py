@@ -123,6 +123,7 @@ class Receivers(People):
             self.wrong.append(f"{what} by a configuration that is over")
         if group not in self.twins and not self.accounts.has_reason(group, firing, resolved):
             self.wrong.append(f"{what} without a reason")
+        self.accounts.note_attempt(group, firing)
         match self.moods[receiver]:
             case "hangs":
                 await self._clock.sleep(10**6)

@@ -32,14 +32,12 @@ def test_a_fallback_is_announced_and_then_reported_by_every_node():
 
 
 def test_a_notification_that_waits_for_the_rate_of_its_destination_is_explained():
-    config = CONFIG.replace("webhook_configs: [{url: http://page/", "slack_configs: [{api_url: http://page/")
-    with Nodes(config, 1, "page log") as nodes:
-        nodes.receivers["page"].mode = "hangs"
+    with Nodes(CONFIG, 1, "page log", "receivers: {pager: {pace: 1/1m}}") as nodes:
         nodes.post(*[{**HOST_A, "instance": str(number), "severity": "critical"} for number in range(5)])
         nodes.pass_s(1)
         nodes.post(HOST_A)
         nodes.pass_s(31)
         (sentence,) = explained(nodes)
         assert sentence.startswith(
-            "pager/slack[0] has not been notified yet: it waits in line, as its destination"
+            "pager/webhook[0] has not been notified yet: it waits in line, as its destination"
         )

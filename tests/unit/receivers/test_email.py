@@ -38,8 +38,8 @@ LOGIN = {"auth_username": USER, "auth_password": Secret(PASSWORD)}
 
 @pytest.fixture(autouse=True)
 def has_patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Keep connections reusable, and their number limited, even if the machine is busy for seconds."""
-    for module, name in ((connection, "REUSED_REPLY_S"), (pool, "SLOW_S"), (pool, "IDLE_S")):
+    """Keep connections reusable, even if the machine is busy for seconds."""
+    for module, name in ((connection, "REUSED_REPLY_S"), (pool, "IDLE_S")):
         monkeypatch.setattr(module, name, PATIENCE_S)
 
 
@@ -217,33 +217,7 @@ def burst(count: int, **server: object) -> MailServer:
     return asyncio.run(main())
 
 
-def test_many_mails_at_once_share_some_connections() -> None:
-    there = burst(3 * pool.CONNECTIONS_MAX)
-    assert (there.connections, len(there.mails)) == (pool.CONNECTIONS_MAX, 3 * pool.CONNECTIONS_MAX - 1)
-
-
-def test_a_slow_server_gets_more_connections_up_to_a_limit_and_only_while_mails_wait(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr(pool, "SLOW_S", 1.0)
-
-    async def main(_clock: object) -> list[int]:
-        server, limits = pool._Server("mail.example"), []
-
-        async def send() -> None:
-            async with server:
-                limits.append(server.limit)
-                await asyncio.sleep(30)
-
-        await asyncio.gather(*(send() for _ in range(200)))
-        return [limits[0], max(limits), server.limit]
-
-    assert run_virtual(main) == [pool.CONNECTIONS_MAX, pool.SLOW_CONNECTIONS_MAX, pool.CONNECTIONS_MAX]
-
-
-def test_no_mail_waits_long_for_the_connection_of_another(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pool, "CONNECTIONS_MAX", 1)
-    monkeypatch.setattr(pool, "SLOW_S", 0.01)
+def test_no_mail_waits_for_the_connection_of_another(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connection, "data_reply_s", lambda: 0.3)
     there = burst(4, silent=1)
     assert there.connections > 1

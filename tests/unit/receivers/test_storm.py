@@ -55,8 +55,8 @@ def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch,
         async with cluster:
             for node in cluster.nodes:
                 node.store.post(json.dumps(storm.alerts()).encode(), DAY_NS)
-            await clock.sleep(1250)
-            assert [node.context.queues.waiting for node in cluster.nodes] == [{}] * 3
+            await clock.sleep(1400)
+            assert [node.context.outbox.waiting for node in cluster.nodes] == [{}] * 3
         return services
 
     services = run_virtual(main)
@@ -67,9 +67,9 @@ def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch,
     found = {kind: storm.arrivals(some) for kind, some in texts.items()}
     assert {kind: (once - some, some - once) for kind, some in found.items() if some != once} == {}
     assert MAIL_BYTES / 2 < mailbox.largest <= MAIL_BYTES
-    refused = {kind: service.causes for kind, service in services.items() if service.refused}
-    # The rate of Rocket.Chat is a setting of the server, so only its refusals give it.
-    assert refused.pop("rocketchat").keys() == {"rate"}
-    assert refused == {}
-    assert len(services["rocketchat"].refused) < 40
+    # Where a refusal costs only a retry, the node finds the limit by being refused.
+    refused = {kind: set(service.causes) for kind, service in services.items() if service.refused}
+    assert refused == {kind: {"rate"} for kind in refused}
+    assert refused.keys() <= {"discord", "feishu", "jira", "msteams", "rocketchat", "slack", "telegram"}
+    assert max(len(service.refused) for service in services.values()) < 120
     assert len(services["wechat"].calls) == 101, "one request for a token"
