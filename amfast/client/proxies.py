@@ -15,9 +15,9 @@ from urllib.parse import urlsplit
 
 from amfast.client.errors import HttpError
 from amfast.client.tunnels import SOCKS
-from amfast.client.urls import ascii_host
 from amfast.config.http import HttpConfig
 from amfast.config.url import proxy_problem
+from amfast.runtime.host_names import ascii_host
 
 _PORTS: Final = {"http": "80", "https": "443"}
 _REMEMBERED: Final = 100

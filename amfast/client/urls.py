@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-import unicodedata
 from functools import lru_cache
 from typing import Final, NamedTuple
 from urllib.parse import quote, unquote
 
 from amfast.config.url import URL_CHARS_MAX, proxy_problem, url_problem
+from amfast.runtime.host_names import ascii_host
 
 _PORTS: Final = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
 _PORT_MAX: Final = 65535
@@ -93,14 +93,3 @@ def _host_and_port(place: str) -> tuple[str, str]:
     if not host or ":" in host:
         raise ValueError
     return ascii_host(unquote(host)), port
-
-
-def ascii_host(host: str) -> str:
-    """Return a host name in lower case, and in Punycode if it is international (IDNA 2008)."""
-    if host.isascii():
-        return host.lower()
-
-    named = unicodedata.normalize("NFKC", unicodedata.normalize("NFKC", host).lower()).replace("。", ".")
-    return ".".join(
-        label if label.isascii() else f"xn--{label.encode('punycode').decode()}" for label in named.split(".")
-    )

@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
+from amfast.runtime.host_names import ascii_host
+
 _COMMENT: Final = r"\((?:[^()\\]|\\.|\((?:[^()\\]|\\.)*+\))*+\)"
 """A comment may contain one more level of comments."""
 _BLANK: Final = rf"(?:[ \t\r\n]|{_COMMENT})*+"
@@ -74,7 +76,7 @@ def ascii_address(address: str) -> str:
     if address.isascii():
         return address
     local, _, domain = address.rpartition("@")
-    return f"{local.encode('ascii').decode()}@{domain.encode('idna').decode()}"
+    return f"{local.encode('ascii').decode()}@{ascii_host(domain)}"
 
 
 def _skip(pattern: re.Pattern[str], text: str, at: int) -> int:

@@ -13,6 +13,8 @@ from contextlib import suppress
 from threading import Thread
 from typing import Any, Final, TypeAlias
 
+from amfast.runtime.host_names import ascii_if_international
+
 _NAMES_MAX: Final = 200
 """At most this many lookups run at a time, because templates can produce any number of names."""
 
@@ -30,6 +32,7 @@ async def look_up(host: str) -> Found:
 
     Raises OSError, and ValueError for an invalid name.
     """
+    host = ascii_if_international(host)
     with suppress(socket.gaierror):
         return _ask(host, socket.AI_NUMERICHOST)
     loop = asyncio.get_running_loop()

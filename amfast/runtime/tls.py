@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, Final, Literal
 
 from amfast.model.errors import AmfastError
+from amfast.runtime.host_names import ascii_if_international
 
 Part = Literal["authorities", "certificate", "key"]
 
@@ -47,18 +48,22 @@ def server_context() -> ssl.SSLContext:
 
 
 class _Context(ssl.SSLContext):
-    """A context that takes a host name with a dot at its end, which neither SNI nor a certificate may have."""
+    """A context that takes an international host name or one with a dot at its end, which SNI and certificates lack."""
 
     def wrap_bio(self, *given: Any, **named: Any) -> ssl.SSLObject:  # noqa: ANN401 - handed on
-        return super().wrap_bio(*given, **_without_dot(named))
+        return super().wrap_bio(*given, **_with_plain_name(named))
 
     def wrap_socket(self, *given: Any, **named: Any) -> ssl.SSLSocket:  # noqa: ANN401 - handed on
-        return super().wrap_socket(*given, **_without_dot(named))
+        return super().wrap_socket(*given, **_with_plain_name(named))
 
 
-def _without_dot(named: dict[str, Any]) -> dict[str, Any]:
+def _with_plain_name(named: dict[str, Any]) -> dict[str, Any]:
     name = named.get("server_hostname")
-    return named | {"server_hostname": name.removesuffix(".")} if isinstance(name, str) else named
+    return (
+        named | {"server_hostname": ascii_if_international(name).removesuffix(".")}
+        if isinstance(name, str)
+        else named
+    )
 
 
 def _context(protocol: int) -> ssl.SSLContext:

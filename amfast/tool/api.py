@@ -18,6 +18,7 @@ from urllib.parse import SplitResult, unquote, urlencode, urljoin, urlsplit
 from amfast import __version__
 from amfast.client.errors import why
 from amfast.model.errors import AmfastError
+from amfast.runtime.host_names import ascii_if_international
 from amfast.runtime.tls import client_context, trust
 from amfast.tool import wrong_server
 from amfast.tool.formats import printable
@@ -253,7 +254,8 @@ class Api:
 
 def host_of(url: SplitResult) -> str:
     """Host and port to connect to."""
-    return url.netloc.rpartition("@")[2] or "localhost:9093"
+    host, colon, port = url.netloc.rpartition("@")[2].partition(":")
+    return f"{ascii_if_international(host)}{colon}{port}" or "localhost:9093"
 
 
 def basic(url: SplitResult) -> str:

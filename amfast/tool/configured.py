@@ -18,6 +18,7 @@ from amfast.config.lines import document, lines_of
 from amfast.config.schema import Place, Walk, read_block
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
+from amfast.runtime.host_names import ascii_if_international
 from amfast.tool.api import Direct, basic, host_of
 
 _DEFAULT: Final = HttpConfig(proxy_from_environment=True)
@@ -82,7 +83,7 @@ class Configured:
             }
             if proxy.username is not None:
                 tunnel_headers["Proxy-Authorization"] = basic(proxy)
-            connection.set_tunnel(url.hostname or "", url.port or 443, tunnel_headers)
+            connection.set_tunnel(ascii_if_international(url.hostname or ""), url.port or 443, tunnel_headers)
         return connection, ""
 
     def _proxy(self, url: SplitResult) -> SplitResult | None:

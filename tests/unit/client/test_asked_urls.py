@@ -2,7 +2,8 @@
 
 import pytest
 
-from amfast.client.urls import ascii_host, in_parts, proxy_of, target_of
+from amfast.client.urls import in_parts, proxy_of, target_of
+from amfast.runtime.host_names import ascii_host
 
 
 @pytest.mark.parametrize(
@@ -56,6 +57,10 @@ def test_names_and_passwords_stand_before_the_host(url, login):
         ("ΒΌΛΟΣ.com", "xn--nxasmq6b.com"),
         ("例え.テスト", "xn--r8jz45g.xn--zckzah"),
         ("ab.é", "ab.xn--9ca"),
+        ("βόλος.com", "xn--nxasmm1c.com"),
+        ("ΒΌΛΟΣ-1.com", "xn---1-e9b0buy4d.com"),
+        ("bü\u00adch\u200ber.example", "xn--bcher-kva.example"),
+        ("\u0646\u0627\u0645\u0647\u200c\u0627\u06cc.example", "xn--mgba3gch31f060k.example"),
     ],
 )
 def test_international_names_are_those_of_idna_2008(name, sent):

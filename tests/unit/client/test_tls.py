@@ -170,3 +170,10 @@ def test_a_server_that_does_not_shake_hands_is_given_up(run, proxy, monkeypatch)
             await client.close()
 
     run(body())
+
+
+def test_a_certificate_for_the_name_with_ss_does_not_count_for_that_with_a_sharp_s():
+    session = make_context(TlsConfig()).wrap_bio(
+        ssl.MemoryBIO(), ssl.MemoryBIO(), server_hostname="straße.example"
+    )
+    assert session.server_hostname == "xn--strae-oqa.example"

@@ -475,6 +475,11 @@ def test_an_entry_that_is_no_address_keeps_no_other_from_the_mail() -> None:
     assert notified.trouble == "to: no address at '@x.example, b@x.example'"
 
 
+def test_a_sharp_s_in_a_domain_is_not_taken_for_the_domain_with_ss() -> None:
+    mails, _, _ = sent(1, {}, {"to": "ops@straße.example"})
+    assert mails == [["ops@xn--strae-oqa.example"]]
+
+
 def test_only_a_local_part_beyond_ascii_needs_smtputf8() -> None:
     mail = mailed(config={"to": "zoë@x.example, b@bücher.example"})
     assert (mail.recipients, mail.options) == (["zoë@x.example", "b@xn--bcher-kva.example"], ["SMTPUTF8"])

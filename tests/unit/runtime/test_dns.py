@@ -42,6 +42,11 @@ def asked(monkeypatch):
     is_over.set()
 
 
+def test_a_sharp_s_in_a_name_is_not_looked_up_as_ss(asked):
+    uvloop.run(addresses("mail.straße.invalid", 25))
+    assert asked == ["mail.xn--strae-oqa.invalid"]
+
+
 @pytest.mark.usefixtures("asked")
 def test_names_that_nobody_answers_for_hold_up_no_other():
     async def body():
