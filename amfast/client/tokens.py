@@ -31,6 +31,12 @@ _EXPIRES_S_MAX: Final = (1 << 31) - 1
 _FORMS: Final = ("application/x-www-form-urlencoded", "text/plain")
 _TYPES: Final = {"bearer": "Bearer", "mac": "MAC", "basic": "Basic"}
 _DETAIL_CHARS: Final = 200
+_PASSING_STATUSES: Final = (408, 429, *range(500, 600))
+_PASSING_ERRORS: Final = ("temporarily_unavailable", "server_error", "slow_down")
+
+
+class CredentialsRefusedError(HttpError):
+    """The token server works and refuses the client. Any other error of a fetch may pass by itself."""
 
 
 class Post(Protocol):
@@ -112,19 +118,27 @@ class Tokens:
         form = _form(config, {"grant_type": "client_credentials"})
         known = (quote_plus(config.client_id), quote_plus(secret))
         in_head = _http_config(config, BasicAuth(username=known[0], password=Secret(known[1])))
+        fault = ""
         if not source.in_body:
             try:
                 found = await self._request_token(config, headers, form, in_head, (secret, known[1]))
-            except HttpError:
+            except HttpError as error:
                 if source.in_body is False:
                     raise
+                fault = "" if isinstance(error, CredentialsRefusedError) else str(error)
             else:
                 source.in_body = False
                 return found
         form["client_id"] = config.client_id
         if secret:
             form["client_secret"] = secret
-        found = await self._request_token(config, headers, form, _http_config(config), (secret, known[1]))
+        try:
+            found = await self._request_token(config, headers, form, _http_config(config), (secret, known[1]))
+        except CredentialsRefusedError as error:
+            if fault:
+                # A server that is back from a fault may refuse this form although it takes the first.
+                raise HttpError(f"{fault}, and then {error}") from None
+            raise
         source.in_body = True
         return found
 
@@ -188,7 +202,8 @@ def token_of(answer: Answer, secrets: tuple[str, ...]) -> tuple[str, int]:
         detail = ": ".join(
             filter(None, (_shown(reply.get(name), secrets) for name in ("error", "error_description")))
         )
-        raise HttpError(
+        is_passing = answer.status in _PASSING_STATUSES or error in _PASSING_ERRORS
+        raise (HttpError if is_passing else CredentialsRefusedError)(
             f"no token: the token server refuses with {answer.status}" + (f" ({detail})" if detail else "")
         )
     token, kind = reply.get("access_token"), reply.get("token_type") or "Bearer"

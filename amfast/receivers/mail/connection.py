@@ -28,7 +28,7 @@ from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.sockets import HANDSHAKE_S, connected_socket
 from amfast.client.tls import Contexts
-from amfast.client.tokens import Tokens
+from amfast.client.tokens import CredentialsRefusedError, Tokens
 from amfast.config.addresses import HostPort
 from amfast.config.http import OAuth2
 from amfast.config.mailboxes import ascii_address
@@ -269,8 +269,11 @@ class SmtpConnection:
         try:
             header = await tokens.authorization(oauth2, USER_AGENT)
         except HttpError as error:
+            is_passing = error.retry and not isinstance(error, CredentialsRefusedError)
             raise NotifyError(
-                f"{error} (see smtp_oauth2 in amfast.yml)", retry=error.retry, reason="authError"
+                f"{error} (see smtp_oauth2 in amfast.yml)",
+                retry=error.retry,
+                reason="serverError" if is_passing else "authError",
             ) from None
         token = header.partition(" ")[2]
         response = _base64(f"user={user}\1auth=Bearer {token}\1\1")

@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from amfast.client.answers import Answer
 from amfast.client.assertion import signed_assertion
 from amfast.client.errors import HttpError
-from amfast.client.tokens import Tokens, token_of
+from amfast.client.tokens import CredentialsRefusedError, Tokens, token_of
 from amfast.config.http import JWT_GRANT, HttpConfig, OAuth2
 from amfast.config.kinds import Secret
 from tests.support.virtual import VirtualClock, run_virtual
@@ -83,7 +83,7 @@ def test_after_a_failure_the_next_one_tries_and_nobody_asks_at_the_same_time() -
         tokens = server.tokens()
         asking = (tokens.authorization(CONFIG, None) for _ in range(3))
         found = await asyncio.gather(*asking, return_exceptions=True)
-        assert [type(found[0]), *found[1:]] == [HttpError, "Bearer T", "Bearer T"]
+        assert [type(found[0]), *found[1:]] == [CredentialsRefusedError, "Bearer T", "Bearer T"]
 
     run_virtual(scenario)
 

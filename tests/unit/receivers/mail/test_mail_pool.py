@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from amfast.client.answers import Answer
+from amfast.client.errors import HttpError
 from amfast.config.extra_file import losses
 from amfast.config.kinds import Secret
 from amfast.config.load import loads
@@ -186,8 +187,31 @@ def test_a_refused_token_is_not_shown_and_is_replaced() -> None:
 
 def test_a_token_server_that_refuses_names_smtp_oauth2() -> None:
     http = GivenHttp([Answer(401, b'{"error":"invalid_client"}', {})])
-    with pytest.raises(NotifyError, match=r"401 \(invalid_client\) \(see smtp_oauth2 in amfast\.yml\)"):
+    with pytest.raises(
+        NotifyError, match=r"401 \(invalid_client\) \(see smtp_oauth2 in amfast\.yml\)"
+    ) as caught:
         served(lambda there: send(with_token(there, http)), users=True, token="good")
+    assert caught.value.reason == "authError"
+
+
+@pytest.mark.parametrize(
+    "answers",
+    [
+        [Answer(503, b"", {})],
+        [Answer(429, b"", {})],
+        [Answer(400, b'{"error":"temporarily_unavailable"}', {})],
+        [Answer(200, b"<html>Maintenance</html>", {})],
+        [HttpError("cannot connect")],
+        [Answer(502, b"", {}), Answer(401, b'{"error":"invalid_client"}', {})],
+    ],
+    ids=["503", "429", "unavailable", "web page", "no connection", "back, but wants the secret in the head"],
+)
+def test_a_fault_of_the_token_server_is_no_refusal_of_the_credentials(
+    answers: list[Answer | HttpError],
+) -> None:
+    with pytest.raises(NotifyError, match="no token") as caught:
+        served(lambda there: send(with_token(there, GivenHttp(answers))), users=True, token="good")
+    assert (caught.value.retry, caught.value.reason, caught.value.after_s) == (True, "serverError", 0)
 
 
 def test_a_token_goes_to_another_host_only_over_tls(monkeypatch: pytest.MonkeyPatch) -> None:
