@@ -16,6 +16,7 @@ from amfast.receivers.texts import Texts
 _BODY_BYTES: Final = 20_000
 _SECURITY: Final = (310000,)
 """All three security settings refuse with this code, and give their reason in English or in Chinese."""
+_ONLY_OWNER: Final = "let everybody mention all in the settings of the group, or take all out of mentions"
 
 
 class Dingtalk(Robot[DingtalkConfig]):
@@ -30,8 +31,9 @@ class Dingtalk(Robot[DingtalkConfig]):
         Refusal(_SECURITY, robot.WRONG_SIGNATURE, "authError"),
         Refusal((300001, 300005, 400013, 400101, 400102, 400106), robot.WRONG_URL, "authError"),
         Refusal(
-            (101002, 430101, 430102, 430103, 430104, 460101), robot.WRONG_TEXT, leave_out=robot.WITHOUT_TEXT
+            (101002, 430101, 430102, 430103, 430104, 460101), robot.WRONG_TEXT, leave_out=[robot.WITHOUT_TEXT]
         ),
+        Refusal((450103,), _ONLY_OWNER, leave_out=(robot.WITHOUT_EVERYBODY, robot.WITHOUT_PEOPLE)),
     )
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:
@@ -39,10 +41,10 @@ class Dingtalk(Robot[DingtalkConfig]):
         title = self.title(fallback, config.keyword)
         users, mobiles = mentioned(fallback, config.mentions), mentioned(fallback, config.mention_mobiles)
         ids = [user for user in users if user != EVERYBODY]
-        at = filled(atMobiles=mobiles, atUserIds=ids, isAtAll=EVERYBODY in users)
-        names = " ".join(
-            f"@{one}" for one in (*mobiles, *ids)
-        )  # Only those whom the text names too are alerted.
+        numbers = [mobile for mobile in mobiles if mobile != EVERYBODY]
+        at = filled(atMobiles=numbers, atUserIds=ids, isAtAll=EVERYBODY in (*users, *mobiles))
+        # Only those whom the text names too are alerted.
+        names = " ".join(f"@{person}" for person in (*numbers, *ids))
 
         def build(text: str) -> bytes:
             markdown = "\n\n".join(filter(None, (f"#### {without_tags(title)}", text, names)))

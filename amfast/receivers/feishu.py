@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Mapping
 from typing import ClassVar, Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE, FeishuConfig
@@ -9,30 +11,46 @@ from amfast.receivers import robot
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.requests import Request, json_body
-from amfast.receivers.robot import Refusal, Robot, mentioned, signature
+from amfast.receivers.robot import Refusal, Robot, is_refused, mentioned, signature
 from amfast.receivers.texts import Texts
 
 _BODY_BYTES: Final = 20_000
 _BAD_REQUEST: Final = 9499
 _BAD_CARD: Final = 11246
 _WRONG_USER: Final = "mentions must be open IDs or user IDs of members of the group"
+_MENTIONS: Final = (robot.WITHOUT_PEOPLE, robot.WITHOUT_EVERYBODY)
+_MENTION: Final = re.compile(r"""<at\s+(?:id|user_id|email)=["']?([^\s"'<>]*+)[^<>]*+>[^<>]*+</at>""")
 
 
 class Feishu(Robot[FeishuConfig]):
     """Posts a card to one group. The card has version 1.0, which old clients show too."""
 
     service: ClassVar = "Feishu"
-    reply_keys: ClassVar = ("code", "msg")
     refusals: ClassVar = (
         Refusal((11232,), robot.TOO_OFTEN, "rateLimited", after_s=10.0),
-        Refusal((_BAD_REQUEST,), robot.TOO_OFTEN, "rateLimited", ("too many request",), after_s=10.0),
+        Refusal((), robot.TOO_OFTEN, "rateLimited", ("too many request", "frequency limit"), after_s=10.0),
         Refusal((19021,), robot.WRONG_SIGNATURE, "authError"),
         Refusal((19022,), robot.WRONG_ADDRESS, "authError"),
         Refusal((19024,), robot.WRONG_KEYWORD, "authError"),
         Refusal((19001, 19007), robot.WRONG_URL, "authError"),
-        Refusal((_BAD_CARD,), _WRONG_USER, words=("user resource",), leave_out=robot.WITHOUT_MENTIONS),
-        Refusal((_BAD_REQUEST, _BAD_CARD), robot.WRONG_TEXT, leave_out=robot.WITHOUT_TEXT),
+        Refusal(
+            (_BAD_CARD,),
+            _WRONG_USER,
+            words=("user resource", "at user"),
+            leave_out=(*_MENTIONS, robot.WITHOUT_TEXT),
+            named_user=r"ErrorValue: ([^\s;]+)",
+        ),
+        Refusal(
+            (_BAD_REQUEST, _BAD_CARD),
+            robot.WRONG_TEXT,
+            leave_out=(robot.WITHOUT_IMAGES, robot.WITHOUT_TEXT, *_MENTIONS),
+        ),
+        Refusal((), "Feishu is busy", "serverError", ("internal error",)),
     )
+
+    def verdict(self, reply: Mapping[str, object]) -> tuple[object, object]:
+        """Older servers confirm a delivery with ``StatusCode`` alone. Newer ones send it also with a refusal."""
+        return reply.get("code", reply.get("StatusCode")), reply.get("msg", reply.get("StatusMessage"))
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:
         config = self.config
@@ -45,7 +63,8 @@ class Feishu(Robot[FeishuConfig]):
         signed = _signed(secret, fallback.texts) if secret else {}
 
         def build(text: str) -> bytes:
-            elements = [{"tag": "markdown", "content": one} for one in (text, names) if one]
+            contents = (_without_refused_parts(text, fallback), names)
+            elements = [{"tag": "markdown", "content": content} for content in contents if content]
             return json_body(
                 {**signed, "msg_type": "interactive", "card": {"header": header, "elements": elements}}
             )
@@ -55,6 +74,16 @@ class Feishu(Robot[FeishuConfig]):
             template, _BODY_BYTES, build, MARKDOWN_MESSAGE, required=True, note=markdown_note
         )
         return Request(url, body)
+
+
+def _without_refused_parts(text: str, fallback: FallbackTexts) -> str:
+    """Take out the mentions that a template has written and Feishu has refused, and turn refused images into links."""
+    left_out = fallback.texts.notification.kept
+    if not left_out:
+        return text
+    if robot.WITHOUT_IMAGES in left_out:
+        text = text.replace("![", "[")
+    return _MENTION.sub(lambda tag: "" if is_refused(tag[1], fallback) else tag[0], text)
 
 
 def _signed(secret: str, texts: Texts) -> dict[str, str]:

@@ -6,26 +6,32 @@ import base64
 import hmac
 import re
 from abc import abstractmethod
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import ClassVar, Final, NamedTuple, TypeVar
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
-from amfast.config.receivers.robots import ProtectedRobotConfig, RobotConfig
+from amfast.config.receivers.robots import EVERYBODY, ProtectedRobotConfig, RobotConfig
 from amfast.model.notification import FailureReason, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.pager import Pager
 from amfast.receivers.payload import check_status, members, retry_after_s, shown
 from amfast.receivers.requests import Request, cut_to_chars
 
-WITHOUT_MENTIONS: Final = "without mentions"
+_WITHOUT_USER: Final = "without the mention of "
+WITHOUT_EVERYBODY: Final = _WITHOUT_USER + EVERYBODY
+WITHOUT_PEOPLE: Final = "without mentions of single people"
+WITHOUT_IMAGES: Final = "without images"
 WITHOUT_TEXT: Final = "without its text"
-"""These two are the parts that a retry leaves out after a refusal, as keys of ``Notification.kept``."""
+"""These are the parts that a retry leaves out after a refusal, as keys of ``Notification.kept``."""
 
 _TITLE: Final = default("robot.default.title")
 _TITLE_CHARS: Final = 150
 """A longer title would take too much of WeCom's 2,048 bytes."""
 _MENTIONS_MAX: Final = 20
+_NAMED_MAX: Final = 3
+"""Each refused user costs an attempt. After this many, a retry goes without all of them."""
+_FOR_EVERYBODY: Final = ("@all", "@所有人")
 _SEPARATED: Final = re.compile(r"[^\s,]+")
 _USER: Final = re.compile(r"[\w.@+-]{1,64}", re.ASCII)
 _NO_TEXT: Final = "The text of this message was refused. The alerts are on the page of the Alertmanager."
@@ -34,14 +40,19 @@ C = TypeVar("C", bound=RobotConfig)
 
 
 class Refusal(NamedTuple):
-    """What some codes of a service mean. With ``words``, the service's message must contain one of them too."""
+    """What some codes of a service mean, or any code if none is given.
+
+    With ``words``, the service's message must contain one of them too.
+    """
 
     codes: Collection[int]
     advice: str
     reason: FailureReason = "clientError"
     words: Sequence[str] = ()
-    leave_out: str = ""
-    """The part without which a retry may be accepted."""
+    leave_out: Sequence[str] = ()
+    """The parts without which a retry may be accepted, the likeliest first. Each retry leaves out one more."""
+    named_user: str = ""
+    """A pattern whose group finds the refused user in the service's message. That mention is left out first."""
     after_s: float = 0.0
 
 
@@ -61,7 +72,6 @@ class Robot(Pager[C]):
     """Posts to one group. An attempt is one request, because the services allow few."""
 
     service: ClassVar[str]
-    reply_keys: ClassVar[tuple[str, str]] = ("errcode", "errmsg")
     refusals: ClassVar[Sequence[Refusal]]
     """The first one that fits an answer counts."""
 
@@ -69,17 +79,21 @@ class Robot(Pager[C]):
     def request(self, url: str, fallback: FallbackTexts) -> Request:
         """Build and sign the request of one attempt. Raises NotifyError."""
 
+    def verdict(self, reply: Mapping[str, object]) -> tuple[object, object]:
+        """Return the code of a reply, which is 0 for a delivery, and its words."""
+        return reply.get("errcode"), reply.get("errmsg")
+
     async def page(self, fallback: FallbackTexts) -> None:
         left_out = fallback.texts.notification.kept
         url = self.secret_url(self.config.url, self.config.url_file, "url_file")
-        self._check(await self.ask(self.request(url, fallback)), left_out)
+        self._check(await self.ask(self.request(url, fallback)), url, fallback)
         if left_out:
             fallback.note(f"{self.service} has accepted the message only {' and '.join(sorted(left_out))}")
             left_out.clear()  # The group's next notification is tried whole again.
 
-    def _check(self, answer: Answer, left_out: dict[str, str]) -> None:
+    def _check(self, answer: Answer, url: str, fallback: FallbackTexts) -> None:
         """Raise NotifyError unless the body confirms the delivery, and note what a retry has to leave out."""
-        code, why = map(members(answer).get, self.reply_keys)
+        code, why = self.verdict(members(answer))
         if not code or not isinstance(code, int):
             check_status(answer)
             if code != 0:
@@ -92,11 +106,26 @@ class Robot(Pager[C]):
             check_status(answer._replace(body=text.encode("utf-8", "replace")))
             raise NotifyError(text, retry=False, reason="clientError")
         retry = known.reason in ("rateLimited", "serverError")
-        if known.leave_out and known.leave_out not in left_out:
-            left_out[known.leave_out] = str(code)
-            retry, text = True, f"{text}, so a retry goes {known.leave_out}"
+        if part := self._leave_out_more(known, why, url, fallback):
+            retry, text = True, f"{text}, so a retry goes {part}"
         after_s = retry_after_s(answer) or known.after_s
         raise NotifyError(f"{text}: {known.advice}", retry=retry, reason=known.reason, after_s=after_s)
+
+    def _leave_out_more(self, refusal: Refusal, why: str, url: str, fallback: FallbackTexts) -> str:
+        """Choose and return the part that the next attempt leaves out, or "" if the message has none of them."""
+        left_out, parts = fallback.texts.notification.kept, list(refusal.leave_out)
+        if not parts:
+            return ""
+        named = refusal.named_user and re.search(refusal.named_user, why)
+        if named and sum(part.startswith(_WITHOUT_USER) for part in left_out) < _NAMED_MAX:
+            parts.insert(0, _WITHOUT_USER + named[1])
+        refused = self.request(url, fallback).body
+        for part in [part for part in parts if part not in left_out]:
+            left_out[part] = "refused"
+            if self.request(url, fallback).body != refused:
+                return part
+            del left_out[part]
+        return ""
 
     def title(self, fallback: FallbackTexts, keyword: str = "") -> str:
         """Render the title as one line that is not blank and has the keyword."""
@@ -116,20 +145,33 @@ class Robot(Pager[C]):
 
 
 def _fits(refusal: Refusal, code: int, why: str) -> bool:
-    return code in refusal.codes and (not refusal.words or any(word in why for word in refusal.words))
+    has_code = not refusal.codes or code in refusal.codes
+    return has_code and (not refusal.words or any(word in why for word in refusal.words))
 
 
 def mentioned(fallback: FallbackTexts, templates: Sequence[str]) -> list[str]:
     """Render the users to mention. A resolution mentions nobody, as it needs to wake nobody."""
-    if not fallback.texts.is_firing or WITHOUT_MENTIONS in fallback.texts.notification.kept:
+    if not fallback.texts.is_firing:
         return []
-    words = dict.fromkeys(word for one in templates for word in _SEPARATED.findall(fallback.word(one)))
+    texts = map(fallback.word, templates)
+    words = dict.fromkeys(_user_of(word) for text in texts for word in _SEPARATED.findall(text))
     users = [word for word in words if _USER.fullmatch(word)][:_MENTIONS_MAX]
     if len(users) < len(words):
         fallback.note(
             f"mentions: {len(words) - len(users)} left out, which are no IDs or more than {_MENTIONS_MAX}"
         )
-    return users
+    return [user for user in users if not is_refused(user, fallback)]
+
+
+def _user_of(word: str) -> str:
+    """Return the ID in a word, which may be written as in a chat: ``@li`` or ``@all``."""
+    return EVERYBODY if word.lower() in _FOR_EVERYBODY else word.removeprefix("@")
+
+
+def is_refused(user: str, fallback: FallbackTexts) -> bool:
+    """Return whether this attempt leaves out the mention of a user, because an earlier one was refused."""
+    left_out = fallback.texts.notification.kept
+    return _WITHOUT_USER + user in left_out or (user != EVERYBODY and WITHOUT_PEOPLE in left_out)
 
 
 def without_tags(text: str) -> str:

@@ -24,7 +24,7 @@ class Wecom(Robot[WecomConfig]):
         Refusal((45009,), robot.TOO_OFTEN, "rateLimited", after_s=60.0),
         Refusal((45033,), robot.TOO_OFTEN, "rateLimited"),
         Refusal((93000,), robot.WRONG_URL, "authError"),
-        Refusal((40058, 45002), robot.WRONG_TEXT, leave_out=robot.WITHOUT_TEXT),
+        Refusal((40058, 45002), robot.WRONG_TEXT, leave_out=[robot.WITHOUT_TEXT]),
     )
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:
@@ -47,6 +47,10 @@ class Wecom(Robot[WecomConfig]):
         limit = Limit(_TEXT_BYTES - utf8_bytes(head), utf8_bytes)
         return filled(
             content=head + fallback.fitted(self.message(fallback), limit, TEXT_MESSAGE),
-            mentioned_list=["@all" if user == EVERYBODY else user for user in users],
-            mentioned_mobile_list=mentioned(fallback, self.config.mention_mobiles),
+            mentioned_list=_as_listed(users),
+            mentioned_mobile_list=_as_listed(mentioned(fallback, self.config.mention_mobiles)),
         )
+
+
+def _as_listed(users: list[str]) -> list[str]:
+    return ["@all" if user == EVERYBODY else user for user in users]

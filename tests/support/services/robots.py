@@ -7,12 +7,15 @@ Sources for DingTalk:
 - help.dingtalk.io/open/dingstart/customize-robot-security-settings: keywords, and a signature valid for an hour.
 - timonwong/prometheus-webhook-dingtalk, issue 30: 460101 above 20,000 bytes. The mock counts the whole body, which is
   the stricter reading.
+- Answers that users have published: 450103 where only the owner of the group may mention all.
 
 For Feishu:
 
 - open.feishu.cn/document/client-docs/bot-v3/add-custom-bot: 100 messages a minute and 5 a second, a body of 20 KB,
   keywords, the signature, and the codes 9499, 11232, 19021 and 19024.
 - Answers that users have published: 19001 for a wrong token, 11246 for a card that mentions an unknown user.
+  That has two wordings, of which the newer one names the user (feiyu563/PrometheusAlert, issues 359 and 461).
+- jxxghp/MoviePilot, issue 5818: an image in a card needs a key of Feishu, and a URL in its place is refused.
 
 For WeCom:
 
@@ -82,6 +85,7 @@ class DingtalkService(RobotService):
     """DingTalk's ``/robot/send``."""
 
     rates = (Rate(20, 60.0),)
+    may_mention_all = True
     _banned_until_s: dict[str, float] | None = None
 
     def answer(self, call: Call) -> Reply:
@@ -103,8 +107,10 @@ class DingtalkService(RobotService):
             raise _errcode("auth", 310000, "keywords not in content")
         if UNSAFE_LINK in text:
             raise _errcode("content", 430101, "含有不安全的外链")
-        self._keep_rate_or_ban(token)
         at = message.get("at", {})
+        if at.get("isAtAll") and not self.may_mention_all:
+            raise _errcode("content", 450103, "只有群主可以@全体成员")
+        self._keep_rate_or_ban(token)
         named = {one for one in (*at.get("atMobiles", ()), *at.get("atUserIds", ())) if f"@{one}" in text}
         self.alerted.append(named | ({"all"} if at.get("isAtAll") is True else set()))
         self.arrive(token, [text], message)
@@ -132,6 +138,8 @@ class FeishuService(RobotService):
     """Feishu's ``/open-apis/bot/v2/hook/TOKEN``. The users whose IDs begin with ``ou_`` exist."""
 
     rates = (Rate(5, 1.0), Rate(100, 60.0))
+    unknown_user = "ErrMsg: there is an invalid user resource (at/person) in your card; ErrorValue: {}; "
+    """The words of the refusal. The braces stand for the first user who does not exist."""
 
     def answer(self, call: Call) -> Reply:
         token, message = call.path.rpartition("/")[2], call.json()
@@ -156,9 +164,10 @@ class FeishuService(RobotService):
         ):  # The documentation promises a search in titles, but not in a card's Markdown.
             raise _code("auth", 19024, "Key Words Not Found")
         users = set(re.findall(r"<at id=(.*?)></at>", "".join(texts)))
-        if any(user != "all" and not user.startswith("ou_") for user in users):
-            why = "ErrCode: 100290; ErrMsg: there is an invalid user resource (at/person) in your card; "
-            raise _code("content", 11246, why)
+        if unknown := sorted(user for user in users if user != "all" and not user.startswith("ou_")):
+            raise _code("content", 11246, self.unknown_user.format(unknown[0]))
+        if re.search(r"!\[.*?\]\(http", "".join(texts)):
+            raise _code("content", 11246, "ErrCode: 200570; ErrMsg: card contains invalid image keys; ")
         self.keep_rate(token)
         self.alerted.append(users)
         self.arrive(token, [title, *texts], message)

@@ -55,6 +55,18 @@ class Group:
             self.attempt(made or notification(DISK))
         return raised.value
 
+    def insist(self, made: Notification) -> int:
+        """Make attempts as a node does until one is accepted, and return their number."""
+        for attempts in range(1, 9):
+            try:
+                self.attempt(made)
+            except NotifyError as error:
+                if not error.retry or error.after_s:
+                    raise
+            else:
+                return attempts
+        raise AssertionError("the attempts do not end")
+
     def shown(self, *alerts: Alert) -> str:
         """Notify of the alerts, and return what people see."""
         self.attempt(notification(*alerts))
@@ -212,6 +224,8 @@ def test_a_refusal_in_a_200_is_a_failure_that_names_the_key_to_mend(kind, keys, 
         ),
         ("feishu", as_json(200, {"code": 19022, "msg": "Ip Not Allowed"}), False, "authError", "proxy_url"),
         ("feishu", as_json(429, {"code": 5, "msg": "new"}), True, "rateLimited", "new (code 5)"),
+        ("feishu", as_json(200, {"code": 2200, "msg": "Internal Error"}), True, "serverError", "busy"),
+        ("feishu", as_json(200, {"code": 5, "msg": "frequency limited"}), True, "rateLimited", "group_by"),
         ("feishu", as_json(500, {"code": 0}), True, "serverError", "500"),
         ("wecom", as_json(200, {"errcode": 5, "errmsg": "new"}), False, "clientError", "new (code 5)"),
         ("wecom", as_json(200, {"errcode": "0"}), True, "other", "not WeCom's"),
@@ -288,7 +302,86 @@ def test_a_colleague_who_has_left_does_not_cost_the_card():
     assert "mentions must be" in str(error)
     group.attempt(made)
     assert pods_shown(group.service.arrived[0].text) == 1
-    assert made.trouble == "Feishu has accepted the message only without mentions"
+    assert made.trouble == "Feishu has accepted the message only without the mention of left"
+
+
+def test_colleagues_who_have_left_do_not_cost_the_mentions_of_the_others():
+    group, made = Group("feishu", mentions=["Left", "ou_li", "retired", "all"]), notification(pod(1))
+    assert group.insist(made) == 3
+    assert group.service.alerted == [{"ou_li", "all"}]
+    assert made.trouble.endswith("without the mention of Left and without the mention of retired")
+
+
+@pytest.mark.parametrize("words", ["err_msg: invalid at user; ", "invalid user resource; ErrorValue: l***; "])
+def test_a_refusal_that_names_no_user_costs_only_the_mentions_of_single_people(words):
+    group, made = Group("feishu", mentions=["left", "all"]), notification(pod(1))
+    group.service.unknown_user = words
+    assert group.insist(made) == 2
+    assert (pods_shown(group.service.arrived[0].text), group.service.alerted) == (1, [{"all"}])
+    assert made.trouble == "Feishu has accepted the message only without mentions of single people"
+
+
+def test_a_card_arrives_whatever_words_feishu_has_for_a_wrong_mention():
+    group = Group("feishu", mentions=["left"])
+    group.service.unknown_user = "something new"
+    group.insist(notification(DISK))
+    assert "[FIRING:1]" in group.service.arrived[0].text
+
+
+@pytest.mark.parametrize(
+    ("part", "shown", "left_out"),
+    [
+        ("<at id=left></at>", "Disk is full ", "without the mention of left"),
+        (
+            "![graph](http://g.example/1.png)",
+            "Disk is full [graph](http://g.example/1.png)",
+            "without images",
+        ),
+    ],
+)
+def test_a_part_of_the_text_that_feishu_refuses_does_not_cost_the_rest(part, shown, left_out):
+    group, made = Group("feishu", message=f"Disk is full {part}", mentions=["ou_li"]), notification(DISK)
+    assert group.insist(made) == 2
+    assert (group.service.arrived[0].text.splitlines()[1], group.service.alerted) == (shown, [{"ou_li"}])
+    assert made.trouble.endswith(left_out)
+
+
+def test_a_group_of_dingtalk_that_forbids_mentioning_all_gets_the_other_mentions():
+    group, made = Group("dingtalk", mentions=["all", "li"]), notification(pod(1))
+    group.service.may_mention_all = False
+    assert group.insist(made) == 2
+    assert (pods_shown(group.service.arrived[0].text), group.service.alerted) == (1, [{"li"}])
+    assert made.trouble == "DingTalk has accepted the message only without the mention of all"
+
+
+@pytest.mark.parametrize("everybody", ["@all", "@All", "@所有人"])
+@pytest.mark.parametrize(
+    ("kind", "key", "keys"),
+    [
+        ("dingtalk", "mentions", {}),
+        ("dingtalk", "mention_mobiles", {}),
+        ("feishu", "mentions", {}),
+        ("wecom", "mentions", {"message_type": "text"}),
+        ("wecom", "mention_mobiles", {"message_type": "text"}),
+    ],
+)
+def test_a_mention_may_be_written_with_its_at_sign(kind, key, keys, everybody):
+    group = Group(kind, **keys, **{key: [everybody, "@ou_138 ou_138"]})
+    assert "@@" not in group.shown(DISK)
+    assert group.service.alerted == [{"all", "ou_138"}]
+
+
+def test_the_log_says_that_markdown_for_wecom_cannot_mention_all():
+    group, made = Group("wecom", mentions=["@all", "@li"]), notification(DISK)
+    group.attempt(made)
+    assert group.service.alerted == [{"li"}]
+    assert "only with message_type: text" in made.trouble
+
+
+def test_the_older_confirmation_of_feishu_counts():
+    group = Group("feishu")
+    group.service.outage = as_json(200, {"Extra": None, "StatusCode": 0, "StatusMessage": "success"})
+    assert group.insist(notification(DISK)) == 1
 
 
 def test_a_text_that_is_refused_leaves_the_title_and_the_mentions():
