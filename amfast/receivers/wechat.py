@@ -30,10 +30,15 @@ _RECIPIENTS: Final = {
 """For each key, the field of the message, and the fields in which a successful reply lists who gets nothing."""
 _INVALID: Final = [name for _, lists in _RECIPIENTS.values() for name in lists]
 
-_BUSY: Final = -1
 _TOO_OFTEN: Final = 45009
 _TOO_OFTEN_S: Final = 60.0
 _BAD_TOKEN: Final = (40001, 40014, 42001)
+_PASSING: Final[Mapping[int, FailureReason]] = {
+    -1: "serverError",
+    _TOO_OFTEN: "rateLimited",
+    45033: "rateLimited",
+}
+"""WeChat is busy, has got too many requests, or has got too many at the same time."""
 
 
 class Wechat(Pager[WechatConfig]):
@@ -125,12 +130,10 @@ def _check_recipients(body: Mapping[str, Any], reply: Mapping[str, Any], fallbac
 def refusal(reply: Mapping[str, Any], retry_also: Collection[int] = ()) -> NotifyError:
     """Convert an error reply of WeChat to a NotifyError."""
     code, why = reply.get("errcode"), shown(str(reply.get("errmsg", "no reason given")))
-    reason: FailureReason = "authError" if code in _BAD_TOKEN else "clientError"
-    if code == _TOO_OFTEN:
-        reason = "rateLimited"
+    passing = _PASSING.get(code) if isinstance(code, int) else None
     return NotifyError(
         f"refused by WeChat: {why} (errcode {code})",
-        retry=code in (_BUSY, _TOO_OFTEN, *retry_also),
-        reason=reason,
+        retry=passing is not None or code in retry_also,
+        reason=passing or ("authError" if code in _BAD_TOKEN else "clientError"),
         after_s=_TOO_OFTEN_S if code == _TOO_OFTEN else 0.0,
     )

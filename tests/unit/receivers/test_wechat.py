@@ -90,7 +90,8 @@ def test_markdown_that_is_too_long_for_wechat_is_cut() -> None:
 @pytest.mark.parametrize(
     ("answer", "retry", "reason", "after_s", "text"),
     [
-        (reply(-1, "system busy"), True, "clientError", 0, "refused by WeChat: system busy (errcode -1)"),
+        (reply(-1, "system busy"), True, "serverError", 0, "refused by WeChat: system busy (errcode -1)"),
+        (reply(45033, "at once"), True, "rateLimited", 0, "refused by WeChat: at once (errcode 45033)"),
         (reply(45009, "too often"), True, "rateLimited", 60, "refused by WeChat: too often (errcode 45009)"),
         (reply(81013, "no user"), False, "clientError", 0, "refused by WeChat: no user (errcode 81013)"),
         (Answer(404, b"", {}), True, "clientError", 0, "unexpected status code 404"),
@@ -122,7 +123,8 @@ def test_a_message_is_not_sent_again_because_of_a_sparse_answer(body: bytes) -> 
     [
         (reply(40001, "invalid credential"), False, "authError"),
         (reply(40013, "invalid corpid"), False, "clientError"),
-        (reply(-1, "system busy"), True, "clientError"),
+        (reply(-1, "system busy"), True, "serverError"),
+        (reply(45033, "api concurrent out of limit"), True, "rateLimited"),
         (Answer(502, b"<html>", {}), True, "serverError"),
     ],
 )
