@@ -34,6 +34,9 @@ _QUOTED: Final = r"""
 """This finds quotations in an error of the parser. Names, keywords and single characters cannot be secret."""
 _NEAR: Final = 0.7
 """A suggested function name must be this similar, so that ``len`` is not suggested for ``env``."""
+_IN_ZONE: Final = "TIME | tz ZONE | date LAYOUT"
+_INSTEAD: Final = {"dateInZone": _IN_ZONE, "date_in_zone": _IN_ZONE}
+"""Templates of bridges such as prometheus-webhook-dingtalk call these functions, which have no namesake here."""
 
 
 def brief(error: TemplateError) -> str:
@@ -177,10 +180,12 @@ def _harmless(part: str, text: str) -> str:
 
 
 def near_function(reason: str) -> str:
-    """Return ``, did you mean "toUpper"?`` for an error about an unknown function, if one has a similar name."""
+    """Return ``, did you mean "toUpper"?`` for an error about an unknown function, if another does its job."""
     unknown = _UNKNOWN.search(reason)
     if unknown is None:
         return ""
+    if unknown[1] in _INSTEAD:
+        return f", write {_INSTEAD[unknown[1]]}"
     known = {name.lower(): name for name in (*builtin.BUILTINS, *_functions(lambda: gotime.ZERO, str))}
     near = difflib.get_close_matches(unknown[1].lower(), known, n=1, cutoff=_NEAR)
     return f', did you mean "{known[near[0]]}"?' if near else ""

@@ -34,6 +34,10 @@ def test_a_text_without_braces_is_itself_and_an_empty_one_empty() -> None:
         ("{{ }}", "missing value for command"),
         ("{{ SECRET .X", "function … not defined"),
         ("{{ .X | uper }}", 'function "uper" not defined, did you mean "toUpper"?'),
+        (
+            '{{ dateInZone "15:04" .X "UTC" }}',
+            'function "dateInZone" not defined, write TIME | tz ZONE | date LAYOUT',
+        ),
         ("{{ regexReplaceAll .X }}", 'function "regexReplaceAll" not defined, did you mean "reReplaceAll"?'),
         ("{{ default .X }}", 'function "default" not defined'),
         (f"{{{{ {'x' * 40} }}}}", "function … not defined"),
