@@ -33,3 +33,5 @@ class Answer(NamedTuple):
     """The credentials of the request, which must be masked if the answer repeats them."""
     doubt: str = ""
     """Why the message may not have arrived although the status is good. It is empty if there is no such reason."""
+    received_ns: int = 0
+    """The wall time at which an answer with ``Retry-After`` came. It is 0 for other answers."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Awaitable, Callable, Collection, Mapping
+from datetime import UTC
 from email.utils import parsedate_to_datetime
 from typing import Any, Final
 
@@ -27,24 +28,29 @@ _SECONDS_MAX: Final = 999_999_999.0
 _DETAIL_CHARS: Final = 256
 _HALF_A_WORD: Final = re.compile(r"""[^\s"'<>(){}\[\],;]*\Z""")
 
-_REASONS: Final[dict[int, FailureReason]] = {401: "authError", 403: "authError", 429: "rateLimited"}
+_REASONS: Final[dict[int, FailureReason]] = {
+    401: "authError",
+    403: "authError",
+    408: "serverError",
+    429: "rateLimited",
+}
 _BY_CLASS: Final[dict[int, FailureReason]] = {4: "clientError", 5: "serverError"}
 
 
 def check_status(answer: Answer, retry_also: Collection[int] = (), *, secret_url: str = "") -> None:
-    """Raise NotifyError unless the status is 2xx. It allows a retry for 5xx, 429 and the codes in ``retry_also``.
+    """Raise NotifyError unless the status is 2xx. It allows a retry for 5xx, 408, 429 and those in ``retry_also``.
 
     The error quotes the answer, with ``secret_url`` and the credentials of the request masked.
     """
     status = answer.status
-    family = status // 100
-    if family == 2:  # noqa: PLR2004 - the 2xx answers
+    if status // 100 == 2:  # noqa: PLR2004 - the 2xx answers
         return
+    reason = reason_of(status)
     detail = shown(without_url(body_text(answer), secret_url))
     raise NotifyError(
         f"unexpected status code {status}" + (f": {detail}" if detail else ""),
-        retry=family == 5 or status == _TOO_MANY or status in retry_also,  # noqa: PLR2004 - the 5xx answers
-        reason=reason_of(status),
+        retry=reason in ("serverError", "rateLimited") or status in retry_also,
+        reason=reason,
         after_s=retry_after_s(answer),
     )
 
@@ -76,21 +82,26 @@ def members(answer: Answer) -> Mapping[str, Any]:
 
 
 def retry_after_s(answer: Answer) -> float:
-    """Return ``Retry-After`` in seconds. A date in it is compared with the server's own ``Date``.
+    """Return ``Retry-After`` in seconds. A date in it is compared with the server's own ``Date``, or else our clock.
 
-    Without that header, a 429 may have the seconds in its body, as those of Discord and Telegram do.
+    Without ``Retry-After``, a 429 may have the seconds in its body, as those of Discord and Telegram do.
     """
     after = answer.headers.get("retry-after", "").strip()
     if _SECONDS.fullmatch(after):
         return min(float(after), _SECONDS_MAX)
     if not after:
         return _retry_after_in(members(answer)) if answer.status == _TOO_MANY else 0.0
+    now_s = _epoch_s(answer.headers.get("date", "")) or answer.received_ns / 1e9
+    return min(max(0.0, _epoch_s(after) - now_s), _SECONDS_MAX) if now_s else 0.0
 
+
+def _epoch_s(date: str) -> float:
+    """Return a date of HTTP in seconds since 1970, or 0 if it is malformed. Without a zone it is in UTC."""
     try:
-        until, now = (parsedate_to_datetime(text) for text in (after, answer.headers.get("date", "")))
-        return max(0.0, (until - now).total_seconds())
-    except (ValueError, TypeError):
+        time = parsedate_to_datetime(date)
+    except (ValueError, OverflowError):
         return 0.0
+    return time.replace(tzinfo=time.tzinfo or UTC).timestamp()
 
 
 def _retry_after_in(reply: Mapping[str, Any]) -> float:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -96,6 +97,21 @@ def test_a_rate_limited_request_is_retried_at_the_time_that_the_server_names(
 ) -> None:
     error = refused(GivenHttp([Answer(429, b"", headers)]))
     assert (error.retry, error.reason, error.after_s) == (True, "rateLimited", after_s)
+
+
+@pytest.mark.parametrize(
+    "headers",
+    [
+        {"retry-after": "Wed, 21 Oct 2026 07:28:00 GMT"},
+        {"retry-after": "Wed Oct 21 07:28:00 2026"},
+        {"retry-after": "Wed, 21 Oct 2026 07:28:00 GMT", "date": "today"},
+    ],
+)
+def test_a_date_for_the_retry_is_compared_with_the_clock_if_the_server_names_no_time(
+    headers: dict[str, str],
+) -> None:
+    received_ns = int(datetime(2026, 10, 21, 7, 27, 30, tzinfo=UTC).timestamp()) * 10**9
+    assert refused(GivenHttp([Answer(429, b"", headers, received_ns=received_ns)])).after_s == 30
 
 
 def test_a_destination_whose_template_fails_is_no_reason_to_try_again() -> None:
