@@ -12,6 +12,7 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note
 from amfast.receivers.pager import Pager
 from amfast.receivers.requests import Request, cut_to_chars, filled, json_body
+from amfast.receivers.simplified import Simplified, differences
 
 _TITLE: Final = default("discord.default.title")
 _MESSAGE: Final = default("discord.default.message")
@@ -33,7 +34,9 @@ class Discord(Pager[DiscordConfig]):
         body = message(config, fallback)
         sender = filled(username=config.username, avatar_url=config.avatar_url)
         await self.insist(
-            fallback, Request(url, json_body(body | sender)), lambda: Request(url, json_body(body))
+            fallback,
+            Request(url, json_body(body | sender)),
+            lambda: Simplified(Request(url, json_body(body)), differences(sender, {})),
         )
 
 

@@ -6,10 +6,13 @@ from typing import Any, Final
 
 from amfast.config.receivers.common import default
 from amfast.config.receivers.mattermost import MattermostAttachment, MattermostConfig, MattermostPriority
+from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note
 from amfast.receivers.pager import Pager, check_accepted
+from amfast.receivers.payload import members
 from amfast.receivers.requests import Request, filled, json_body
+from amfast.receivers.simplified import resent
 
 _TEXT: Final = default("mattermost.default.text")
 _TITLE: Final = default("mattermost.default.title")
@@ -23,6 +26,9 @@ _VISIBLE: Final = ("pretext", "text", "title", "fields", "image_url")
 _STANDARD: Final = "standard"
 _URGENT: Final = "urgent"
 _PRIORITIES: Final = (_STANDARD, "important", _URGENT)
+_PERSISTENT: Final = "persistent_notifications"
+_NOT_POSTED: Final = 500
+"""Mattermost has this status in its body, and no reason, for persistent notifications that it does not allow."""
 
 
 class Mattermost(Pager[MattermostConfig]):
@@ -31,13 +37,24 @@ class Mattermost(Pager[MattermostConfig]):
     async def page(self, fallback: FallbackTexts) -> None:
         config = self.config
         url = self.secret_url(config.webhook_url, config.webhook_url_file, "webhook_url_file")
-        body = json_body(message(config, fallback, _MOST))
+        post = message(config, fallback, _MOST)
+        body = json_body(post)
         if len(body) > _BYTES:
             room = _BYTES - len(json_body(message(config, fallback, _LEAST)))
             share = max(_LEAST.most, room // max(1, len(config.attachments)))
             limit = Limit(share, lambda text: len(json_body(text)), markdown_note)
-            body = json_body(message(config, fallback, limit))
-        check_accepted(await self.ask(Request(url, body)))
+            post = message(config, fallback, limit)
+            body = json_body(post)
+        answer = await self.ask(Request(url, body))
+        try:
+            check_accepted(answer)
+        except NotifyError as error:
+            is_persistent = _PERSISTENT in post.get("priority", ())
+            if not is_persistent or members(answer).get("status_code") != _NOT_POSTED:
+                raise
+            del post["priority"][_PERSISTENT]
+            check_accepted(await self.ask(Request(url, json_body(post))))
+            fallback.note(resent(error, f"without {_PERSISTENT}, which need a few mentioned users"))
 
 
 def message(config: MattermostConfig, fallback: FallbackTexts, limit: Limit) -> dict[str, Any]:

@@ -16,6 +16,7 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf16_units
 from amfast.receivers.pager import Pager, check, check_accepted
 from amfast.receivers.requests import Request, below, cut_to_chars, filled, in_order, json_body
+from amfast.receivers.simplified import Simplified, differences
 
 _MESSAGE_LIMIT: Final = Limit(130, utf16_units)
 _DESCRIPTION_LIMIT: Final = Limit(15_000, utf16_units)
@@ -55,11 +56,12 @@ class Opsgenie(Pager[OpsgenieConfig]):
             check_accepted(await self.ask(close))
             return
         url, open_alert = below(config.api_url, "v2/alerts"), alert(config, fallback)
-        await self.insist(
-            fallback,
-            self._request("POST", url, open_alert, key),
-            lambda: self._request("POST", url, acceptable(open_alert, fallback), key),
-        )
+
+        def simplified() -> Simplified:
+            better = acceptable(open_alert, fallback)
+            return Simplified(self._request("POST", url, better, key), differences(open_alert, better))
+
+        await self.insist(fallback, self._request("POST", url, open_alert, key), simplified)
         for name in ("message", "description") if config.update_alerts else ():
             change = filled(**{name: open_alert.get(name)})
             answer = await self.ask(self._request("PUT", self._url(fallback, name), change, key))

@@ -14,6 +14,7 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.payload import check_status, members
 from amfast.receivers.requests import Request
 from amfast.receivers.sender import Sender
+from amfast.receivers.simplified import Simplified, resent
 from amfast.receivers.texts import Texts
 
 _WEB_PAGE: Final = re.compile(rb"\s*<(?:!doctype html|html)", re.IGNORECASE)
@@ -38,17 +39,16 @@ class Pager(Sender[C]):
         self,
         fallback: FallbackTexts,
         request: Request,
-        simplified: Callable[[], Request],
-        retry_also: Collection[int] = (),
+        simplified: Callable[[], Simplified],
     ) -> None:
         """Send a request, and a simplified one if the service refuses its content. Raises NotifyError."""
         try:
-            check_accepted(await self.ask(request), retry_also)
+            check_accepted(await self.ask(request))
         except NotifyError as error:
-            if error.retry or error.reason != "clientError" or (second := simplified()) == request:
+            if error.retry or error.reason != "clientError" or (second := simplified()).request == request:
                 raise
-            check_accepted(await self.ask(second), retry_also)
-            fallback.note(f"refused at first: {error}")
+            check_accepted(await self.ask(second.request))
+            fallback.note(resent(error, second.how))
 
 
 def check(answer: Answer, retry_also: Collection[int] = ()) -> None:
@@ -57,9 +57,9 @@ def check(answer: Answer, retry_also: Collection[int] = ()) -> None:
         check_status(with_error_messages_only(answer), retry_also)
 
 
-def check_accepted(answer: Answer, retry_also: Collection[int] = ()) -> None:
+def check_accepted(answer: Answer) -> None:
     """Do :func:`check`, and refuse a web page too, which comes from a sign-in form or a proxy and not from an API."""
-    check(answer, retry_also)
+    check(answer)
     if _WEB_PAGE.match(answer.body):
         text = "the answer is a web page, and not that of the service: check the URL and the proxy"
         raise NotifyError(text, retry=False)

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Any, Final
 
+from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.pagerduty import PagerdutyConfig
 from amfast.model.notification import NotifyError
@@ -14,9 +15,11 @@ from amfast.receivers.limits import Limit, most_alerts, omitted
 from amfast.receivers.pager import Pager
 from amfast.receivers.rendered import render_deeply
 from amfast.receivers.requests import Request, address, filled, in_order, json_body
+from amfast.receivers.simplified import Simplified, differences
 
 _URL_1: Final = "https://events.pagerduty.com/generic/2010-04-15/create_event.json"
 _TOO_MANY_1: Final = 403
+_TOO_MANY: Final = 429
 _BYTES_MAX: Final = 512_000
 _TOO_LONG: Final = f"With its details, the event has more than {_BYTES_MAX:,} bytes."
 _SHORT_BYTES: Final = 1000
@@ -41,12 +44,24 @@ class Pagerduty(Pager[PagerdutyConfig]):
         else:
             key = self.secret(config.routing_key, config.routing_key_file, "routing_key_file")
             url, event = address(config.url), event_2(config, fallback, secret(key, "routing_key"))
-        await self.insist(
-            fallback,
-            Request(url, body(event, config, fallback)),
-            lambda: Request(url, body(acceptable(event, _summary(_SUMMARY, fallback)), config, fallback)),
-            retry_also=[_TOO_MANY_1] if url is _URL_1 else [],
-        )
+
+        def simplified() -> Simplified:
+            better = acceptable(event, _summary(_SUMMARY, fallback))
+            how = differences(_fields(event), _fields(better))
+            return Simplified(Request(url, body(better, config, fallback)), how)
+
+        await self.insist(fallback, Request(url, body(event, config, fallback)), simplified)
+
+    async def ask(self, request: Request) -> Answer:
+        """Make a request. API 1 reports too many events with 403, which is then taken for a 429."""
+        answer = await super().ask(request)
+        is_throttled = request.url is _URL_1 and answer.status == _TOO_MANY_1
+        return answer._replace(status=_TOO_MANY) if is_throttled else answer
+
+
+def _fields(event: Event) -> Event:
+    """Return the fields of an event, with those of its payload in the place of that."""
+    return {**event, **(event["payload"] or {}), "payload": None}
 
 
 def event_1(config: PagerdutyConfig, fallback: FallbackTexts, key: str) -> Event:

@@ -17,6 +17,7 @@ from amfast.receivers.limits import Limit, cut_html, fit, html_note
 from amfast.receivers.pager import Pager, with_error_messages_only
 from amfast.receivers.payload import body_text, members, shown
 from amfast.receivers.requests import Request, cut_to_chars, form_of
+from amfast.receivers.simplified import Simplified, differences
 from amfast.template.quoting import bytes_of
 
 _URL: Final = "https://api.pushover.net/1/messages.json"
@@ -51,12 +52,13 @@ class Pushover(Pager[PushoverConfig]):
         query = _encoded(message)
         first = Request(f"{_URL}?{query}", b"", headers=_headers("text/plain"))
 
-        def simplified() -> Request:
+        def simplified() -> Simplified:
             better = acceptable(message, fallback)
             if better == message and len(query) <= _QUERY_CHARS_SURE:
-                return first
+                return Simplified(first, "")
             form = _encoded(better).encode()
-            return Request(_URL, form, headers=_headers("application/x-www-form-urlencoded"))
+            request = Request(_URL, form, headers=_headers("application/x-www-form-urlencoded"))
+            return Simplified(request, differences(message, better) or "as a form")
 
         await self.insist(fallback, first, simplified)
 

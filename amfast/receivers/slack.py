@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import logging
+import re
 from collections.abc import Mapping
 from typing import Any, Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.slack import SlackAction, SlackConfig, SlackConfirm
-from amfast.model.notification import Notification, NotifyError
+from amfast.model.notification import FailureReason, Notification, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.notifier import hidden
 from amfast.receivers.payload import body_text, check_status, members, shown
 from amfast.receivers.requests import Request, cut_to_chars, filled, json_body
 from amfast.receivers.sender import Sender
+from amfast.receivers.simplified import differences, resent
 from amfast.receivers.texts import Texts
 
 _UPDATE_URL: Final = "https://slack.com/api/chat.update"
@@ -26,11 +28,18 @@ _TEXT: Final = Limit(8000, utf8_bytes)
 _FIELD: Final = Limit(2000)
 """Slack accepts longer texts than these, and truncates them without an error."""
 _MARKUP_IN: Final = ("fallback", "pretext", "text")
-_TRANSIENT: Final = (
-    "internal_error", "fatal_error", "service_unavailable", "request_timeout", "rate_limited", "ratelimited",
-    "team_added_to_org",
-)  # fmt: skip
+_TRANSIENT: Final[Mapping[str, FailureReason]] = {
+    "internal_error": "serverError",
+    "fatal_error": "serverError",
+    "service_unavailable": "serverError",
+    "request_timeout": "serverError",
+    "team_added_to_org": "serverError",
+    "rate_limited": "rateLimited",
+    "ratelimited": "rateLimited",
+}
 """These errors of the API are worth a retry."""
+_BAD_ATTACHMENT: Final = re.compile(rb"invalid_(attachments|payload)")
+_WITH_URLS: Final = ("actions", "title_link", "image_url", "thumb_url")
 _NEW_TOKEN: Final = "the token is wrong or was revoked"  # noqa: S105 - an error text, not a token
 _NEW_WEBHOOK: Final = "the webhook was removed or turned off: make a new one"
 _SETTINGS: Final = "the settings of the workspace or the channel do not allow it"
@@ -70,7 +79,7 @@ class Slack(Sender[SlackConfig]):
             self._warn(notification, "A template failed, the rest of the message is sent", error)
         if await self._follow_up(notification, url, body):
             return
-        answer = await self._post(url, body)
+        answer = await self._insist(notification, url, body)
         if config.update_message or config.post_updates_to_thread:
             ids = {"threadTs": answer.get("ts"), "channelId": answer.get("channel")}
             notification.kept |= {name: one for name, one in ids.items() if isinstance(one, str)}
@@ -87,9 +96,9 @@ class Slack(Sender[SlackConfig]):
         try:
             if config.update_message:
                 which = {"channel": channel, "ts": first}
-                await self._post(_UPDATE_URL, which | body | which)
+                await self._insist(notification, _UPDATE_URL, which | body | which)
             if config.post_updates_to_thread:
-                await self._post(url, body | {"channel": channel, "thread_ts": first})
+                await self._insist(notification, url, body | {"channel": channel, "thread_ts": first})
         except NotifyError as error:
             if error.retry:
                 raise
@@ -98,8 +107,23 @@ class Slack(Sender[SlackConfig]):
             return False
         return True
 
-    async def _post(self, url: str, body: dict[str, Any]) -> Mapping[str, Any]:
+    async def _insist(self, notification: Notification, url: str, body: dict[str, Any]) -> Mapping[str, Any]:
+        """Post a message, and once more without its buttons, links and images if Slack refuses its attachment."""
         answer = await self.ask(Request(url, json_body(body)))
+        try:
+            return self._reply(answer, body)
+        except NotifyError as error:
+            (attachment,) = body["attachments"]
+            plain = {name: value for name, value in attachment.items() if name not in _WITH_URLS}
+            if not _BAD_ATTACHMENT.search(answer.body) or plain == attachment:
+                raise
+            answer = await self.ask(Request(url, json_body(body | {"attachments": [plain]})))
+            reply = self._reply(answer, body)
+            notification.trouble = resent(error, differences(attachment, plain))
+            return reply
+
+    def _reply(self, answer: Answer, body: dict[str, Any]) -> Mapping[str, Any]:
+        """Return :func:`checked_reply`, whose error then names the channel and says what Slack's code means."""
         try:
             return checked_reply(answer)
         except NotifyError as error:
@@ -205,5 +229,7 @@ def checked_reply(answer: Answer) -> Mapping[str, Any]:
         raise NotifyError(text, retry=True, reason="clientError")
     if not (reply.get("ok") or reply.get("success")):
         why = str(reply.get("error"))
-        raise NotifyError(f"refused: {shown(why)}", retry=why in _TRANSIENT, reason="clientError")
+        raise NotifyError(
+            f"refused: {shown(why)}", retry=why in _TRANSIENT, reason=_TRANSIENT.get(why, "clientError")
+        )
     return reply

@@ -22,6 +22,7 @@ from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.pager import Pager
 from amfast.receivers.payload import Pause, check_status, shown
 from amfast.receivers.requests import Request, cut_to_chars, filled, form_of
+from amfast.receivers.simplified import differences, resent
 from amfast.receivers.texts import Texts
 from amfast.template.rendering import Renderer
 
@@ -34,6 +35,7 @@ _SMS_BYTES: Final = 1600
 _SUBJECT_CHARS: Final = 99
 _ERROR: Final = re.compile(rb"<Code>([^<]*)</Code>\s*<Message>([^<]*)</Message>")
 _TRANSIENT: Final = re.compile(rb"Throttl|Expired")
+_THROTTLED: Final = b"Throttl"
 
 
 class Message(NamedTuple):
@@ -65,7 +67,11 @@ class Sns(Pager[SnsConfig]):
             if error.retry or error.reason != "clientError" or other == message:
                 raise
             await self._publish(url, other)
-            fallback.errors.append(str(error))
+            fallback.note(
+                resent(
+                    error, differences(message.fields | message.attributes, other.fields | other.attributes)
+                )
+            )
 
     async def _publish(self, url: str, message: Message) -> None:
         answer = await self.ask(Request(url, form(message), headers=_HEADERS, sign=self._aws.sign))
@@ -148,6 +154,11 @@ def check(answer: Answer) -> None:
     """Raise NotifyError unless the message was accepted."""
     if error := _ERROR.search(answer.body):
         answer = answer._replace(body=b": ".join(error.groups()))
-    check_status(answer, [answer.status] if error and _TRANSIENT.search(error[1]) else [])
+    try:
+        check_status(answer, [answer.status] if error and _TRANSIENT.search(error[1]) else [])
+    except NotifyError as refusal:
+        if error and _THROTTLED in error[1]:
+            refusal.reason = "rateLimited"
+        raise
     if b"<" in answer.body and b"PublishRes" not in answer.body:
         raise NotifyError("the answer is not that of AWS", retry=True)

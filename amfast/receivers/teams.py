@@ -14,6 +14,7 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.pager import Pager
 from amfast.receivers.payload import body_text, shown
 from amfast.receivers.requests import Request
+from amfast.receivers.simplified import Simplified
 
 TITLE_CHARS: Final = 500
 """Teams has no limit for a title. This one leaves room for the text in a card of any size."""
@@ -40,7 +41,7 @@ class Teams(Pager[C]):
         await self.insist(
             fallback,
             Request(url, self.card(fallback, _BYTES)),
-            lambda: Request(url, self.card(fallback, _BYTES_SURE)),
+            lambda: Simplified(Request(url, self.card(fallback, _BYTES_SURE)), "with a shorter text"),
         )
 
     async def ask(self, request: Request) -> Answer:

@@ -19,6 +19,7 @@ from amfast.receivers.notifier import text_in_file
 from amfast.receivers.pager import Pager
 from amfast.receivers.payload import members, reason_of, retry_after_s, shown
 from amfast.receivers.requests import Request, address, filled, json_body
+from amfast.receivers.simplified import differences, resent
 
 _MESSAGE: Final = default("telegram.default.message")
 _CHARS: Final = 4096
@@ -31,6 +32,9 @@ _REQUESTS: Final = 6
 """An attempt makes one request as configured, and one more for each thing that Telegram can refuse."""
 _BEGINS_OK: Final = re.compile(rb'\s*{\s*"ok"\s*:\s*true\b')
 _TOO_LONG: Final = re.compile(rb"too[ _]long", re.IGNORECASE)
+_BAD_MARKUP: Final = re.compile(r"entit(y|ies)|\bURL\b", re.IGNORECASE)
+"""Telegram calls each piece of markup an entity, and names only the URL in some refusals of links."""
+_NO_TOPIC: Final = re.compile("message thread not found|TOPIC_(CLOSED|DELETED)")
 _WRONG_TOKEN: Final = (401, 404)
 _BITS: Final = 64
 """Larger numbers in an answer are ignored."""
@@ -46,8 +50,8 @@ class Telegram(Pager[TelegramConfig]):
         if config.chat_id_file:
             config = replace(config, chat_id=_chat_in_file(config.chat_id_file))
         count_markup = False
+        body = message(config, fallback)
         for _ in range(_REQUESTS):
-            body = message(config, fallback, count_markup=count_markup)
             answer = await self.ask(Request(url, json_body(body)))
             if is_delivered(answer):
                 return
@@ -57,7 +61,8 @@ class Telegram(Pager[TelegramConfig]):
                 config = other
             else:
                 break
-            fallback.errors.append(str(refusal(answer)))
+            refused, body = body, message(config, fallback, count_markup=count_markup)
+            fallback.note(resent(refusal(answer), differences(refused, body) or "again"))
         raise refusal(answer)
 
 
@@ -117,11 +122,11 @@ def is_delivered(answer: Answer) -> bool:
 def accepted(config: TelegramConfig, refused: Mapping[str, Any]) -> TelegramConfig:
     """Return settings under which a refused message may be accepted, or the same settings if there are none."""
     why = str(refused.get("description"))
-    if "can't parse entities" in why:
+    if _BAD_MARKUP.search(why):
         return replace(config, parse_mode="")
     if "text is empty" in why or "must be non-empty" in why:  # The text has nothing but markup.
         return replace(config, parse_mode="", message="")
-    if "message thread not found" in why:
+    if _NO_TOPIC.search(why):
         return replace(config, message_thread_id=0)
     moved = _parameter(refused, "migrate_to_chat_id")
     return replace(config, chat_id=moved) if moved else config

@@ -14,6 +14,7 @@ from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.pager import Pager, with_error_messages_only
 from amfast.receivers.payload import body_text, members, shown
 from amfast.receivers.requests import Request, below, in_order, json_body
+from amfast.receivers.simplified import Simplified
 from amfast.template.quoting import bytes_of
 
 _STATE_MESSAGE: Final = Limit(20_480, utf8_bytes)
@@ -36,7 +37,10 @@ class Victorops(Pager[VictoropsConfig]):
         def request(team: str) -> Request:
             return Request(below(config.api_url, quote(bytes_of(f"{key}/{team}"), safe=_IN_PATH)), body)
 
-        await self.insist(fallback, request(team), lambda: request(team if team.strip() else _NO_TEAM))
+        def simplified() -> Simplified:
+            return Simplified(request(team if team.strip() else _NO_TEAM), f"with the routing_key {_NO_TEAM}")
+
+        await self.insist(fallback, request(team), simplified)
 
     async def ask(self, request: Request) -> Answer:
         """Make a request, and raise NotifyError if the answer reports a failure under the status 200.

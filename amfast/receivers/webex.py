@@ -10,6 +10,7 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note, utf8_bytes
 from amfast.receivers.pager import Pager
 from amfast.receivers.requests import Request, address, filled, json_body
+from amfast.receivers.simplified import Simplified
 
 _MESSAGE: Final = default("webex.default.message")
 _MARKDOWN: Final = Limit(7439, utf8_bytes, markdown_note)
@@ -29,4 +30,6 @@ class Webex(Pager[WebexConfig]):
             markdown = fallback.fitted(config.message, limit, _MESSAGE, required=True)
             return Request(address(config.api_url), json_body({"markdown": markdown, **room}))
 
-        await self.insist(fallback, request(_MARKDOWN), lambda: request(_SHORTER))
+        await self.insist(
+            fallback, request(_MARKDOWN), lambda: Simplified(request(_SHORTER), "with a shorter text")
+        )

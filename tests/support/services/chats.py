@@ -51,6 +51,8 @@ class MattermostService(Service):
 
     - The server's source, ``model/config.go``: ``MaximumPayloadSizeBytes`` is 300,000.
     - Mattermost's documentation of incoming webhooks: a text of more than 16,383 characters becomes several posts.
+    - The server's source, ``app/post.go`` and ``app/webhook.go``: persistent notifications need one to five mentioned
+      users. A webhook reports that with the status 500, and without the reason.
     """
 
     def answer(self, call: Call) -> Reply:
@@ -60,6 +62,13 @@ class MattermostService(Service):
         text, attachments = message.get("text", ""), message.get("attachments", ())
         if not (text or attachments):
             raise Refusal("content", as_json(400, {"message": "No text specified.", "status_code": 400}))
+        mentions = " ".join(filter(None, [text, *_attached(attachments)])).count("@")
+        if message.get("priority", {}).get("persistent_notifications") and not 1 <= mentions <= 5:
+            error = {
+                "id": "web.incoming_webhook.general.app_error",
+                "message": "Failed to handle the payload.",
+            }
+            raise Refusal("content", as_json(500, error | {"status_code": 500}))
         channel = message.get("channel", call.path)
         while len(text) > 16_383:
             self.arrive(channel, [text[:16_383]], message)

@@ -7,6 +7,8 @@ Sources:
 - api.slack.com/changelog/2018-04-truncating-really-long-messages: ``text`` is truncated at 40,000 characters.
 - StackStorm/hubot-stackstorm, issue 108: the text of an attachment is truncated at 8,000 bytes. Slack documents no
   limit for it.
+- openobserve/openobserve, issue 13742: ``invalid_attachments`` for a link or an image whose URL Slack does not take.
+  Which URLs those are is not published; here they are those of other schemes than HTTP.
 """
 
 from __future__ import annotations
@@ -18,6 +20,13 @@ from tests.support.services.base import Call, Rate, Refusal, Service, as_json, a
 
 GONE = "#gone"
 """This channel does not exist."""
+
+
+def _urls(message: dict[str, Any]) -> list[str]:
+    attachments = message.get("attachments", ())
+    buttons = [button for attachment in attachments for button in attachment.get("actions", ())]
+    names = ("url", "title_link", "image_url", "thumb_url")
+    return [part[name] for part in (*attachments, *buttons) for name in names if name in part]
 
 
 class SlackService(Service):
@@ -40,6 +49,8 @@ class SlackService(Service):
             raise Refusal("content", refusal(404, "channel_not_found"))
         if not (message.get("text") or message.get("attachments")):
             raise Refusal("content", refusal(400, "no_text"))
+        if not all(url.startswith("http") for url in _urls(message)):
+            raise Refusal("content", refusal(400, "invalid_attachments"))
         self.keep_rate(channel)
         self.arrive(channel, self._texts(message), message)
         if not is_api:

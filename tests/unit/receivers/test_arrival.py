@@ -239,8 +239,49 @@ def test_a_message_that_discord_does_not_save_is_retried() -> None:
 
 def test_a_name_that_discord_refuses_is_left_out() -> None:
     service = DiscordService()
-    assert "Invalid Form Body" in send("discord", service, username="Discord alerts").trouble
+    trouble = send("discord", service, username="Discord alerts").trouble
+    assert trouble.endswith("Invalid Form Body; sent without username")
     assert len(service.arrived) == 1
+
+
+@pytest.mark.parametrize(
+    ("key", "value"),
+    [("actions", [{"type": "button", "text": "Runbook", "url": "wiki/disk"}]), ("image_url", "graph.png")],
+)
+def test_a_button_or_an_image_that_slack_refuses_is_left_out(key: str, value: object) -> None:
+    service = SERVICES["slack"]()
+    trouble = send("slack", service, text="Disk is full", **{key: value}).trouble
+    (arrival,) = service.arrived
+    assert "Disk is full" in arrival.text
+    assert "invalid_attachments; sent without " in trouble
+    assert key in trouble
+
+
+def test_persistent_notifications_that_mattermost_refuses_are_left_out() -> None:
+    service, priority = SERVICES["mattermost"](), {"priority": "urgent", "persistent_notifications": True}
+    assert send("mattermost", service, priority=priority, text="@li").trouble == ""
+    assert "sent without persistent_notifications" in send("mattermost", service, priority=priority).trouble
+    assert [arrival.message["priority"] for arrival in service.arrived] == [priority, {"priority": "urgent"}]
+
+
+def test_a_proxy_that_fails_before_mattermost_does_not_cost_the_persistent_notifications() -> None:
+    service, priority = SERVICES["mattermost"](), {"priority": "urgent", "persistent_notifications": True}
+    service.outage = as_text(500, "upstream error")
+    assert failure("mattermost", service, priority=priority).retry
+    assert len(service.calls) == 1
+
+
+def test_the_log_says_what_telegram_has_got_instead() -> None:
+    trouble = send("telegram", SERVICES["telegram"](), message="<h1>X</h1>").trouble
+    assert trouble.endswith("Unsupported start tag; sent without parse_mode")
+
+
+@pytest.mark.parametrize("kind", sorted(SERVICES))
+def test_a_request_that_was_too_slow_for_the_server_is_retried(kind: str) -> None:
+    service = SERVICES[kind]()
+    service.outage = as_text(408, "Request Timeout")
+    error = failure(kind, service)
+    assert (error.retry, error.reason) == (True, "serverError")
 
 
 def test_wechat_warns_of_a_recipient_who_gets_nothing() -> None:

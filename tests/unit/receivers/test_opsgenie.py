@@ -77,7 +77,9 @@ def test_an_alert_that_opsgenie_refuses_follows_in_a_form_that_it_takes() -> Non
     changed = {"message": "[FIRING:1] X ", "responders": [{"name": "a", "type": "team"}]}
     del first["priority"]
     assert second == first | changed
-    assert notification.trouble == f"refused at first: {REFUSED_WORDS}"
+    assert notification.trouble == (
+        f"refused at first: {REFUSED_WORDS}; sent without priority and with changed message, responders"
+    )
 
 
 def test_a_priority_in_small_letters_is_kept() -> None:

@@ -70,7 +70,8 @@ def test_an_event_that_is_not_taken_fails_as_in_alertmanager(
 
 
 def test_a_403_of_api_1_is_a_rate_limit_and_is_retried() -> None:
-    assert refused(Answer(403, b"", {}), **V1).retry
+    error = refused(Answer(403, b"", {}), **V1)
+    assert (error.retry, error.reason) == (True, "rateLimited")
 
 
 def test_an_event_that_pagerduty_refuses_follows_in_a_form_that_it_takes() -> None:
@@ -85,7 +86,10 @@ def test_an_event_that_pagerduty_refuses_follows_in_a_form_that_it_takes() -> No
     assert second == {name: first[name] for name in second}
     assert "images" not in second
     assert "links" not in second
-    assert notification.trouble == f"refused at first: {REFUSED_WORDS}"
+    assert notification.trouble == (
+        f"refused at first: {REFUSED_WORDS}; "
+        "sent without images, links and with changed summary, source, severity"
+    )
 
 
 @pytest.mark.parametrize(

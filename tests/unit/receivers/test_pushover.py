@@ -72,7 +72,10 @@ def test_a_message_that_pushover_refuses_follows_in_a_form_that_it_takes() -> No
         "sound": "",
     }
     assert first["url_title"] == "t" * 99 + "…"
-    assert notification.trouble == f"refused at first: {REFUSED_WORDS}"
+    assert notification.trouble == (
+        f"refused at first: {REFUSED_WORDS}; "
+        "sent without device, sound and with changed priority, retry, expire"
+    )
 
 
 def test_a_message_that_is_too_long_for_an_address_follows_in_a_body() -> None:

@@ -294,7 +294,10 @@ def test_a_message_with_a_subject_that_aws_refuses_is_sent_with_another() -> Non
     (first, second), attempted = sent(no, DONE, subject="a\nb" + "c" * 200)
     assert (first["Subject"], second["Subject"]) == ("a\nb" + "c" * 95 + "…", "a b" + "c" * 95 + "…")
     assert first["Message"] == second["Message"] == "text"
-    assert attempted.trouble == "unexpected status code 400: InvalidParameter: Invalid parameter: Subject"
+    assert attempted.trouble == (
+        "refused at first: unexpected status code 400: InvalidParameter: Invalid parameter: Subject; "
+        "sent with changed Subject"
+    )
 
 
 def test_a_template_that_fails_keeps_no_message_back() -> None:
@@ -365,7 +368,7 @@ def test_an_ordered_topic_takes_all_news_of_a_group() -> None:
         (
             refused("Throttling", "Rate exceeded"),
             True,
-            "clientError",
+            "rateLimited",
             "unexpected status code 400: Throttling: Rate exceeded",
         ),
         ((503, {}, ""), True, "serverError", "unexpected status code 503"),

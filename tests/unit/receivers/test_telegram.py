@@ -62,8 +62,19 @@ def test_a_message_follows_its_group_when_that_becomes_a_supergroup() -> None:
     assert [one["chat_id"] for one in send(moved, SENT)] == ["5", "-100123"]
 
 
-def test_a_message_to_a_topic_that_is_gone_arrives_outside_of_topics() -> None:
-    gone = refused(400, "Bad Request: message thread not found")
+@pytest.mark.parametrize(
+    "why", ["Wrong message entity: Wrong URL host", "wrong HTTP URL", "ENTITY_MENTION_USER_INVALID"]
+)
+def test_a_message_with_a_link_or_a_mention_that_telegram_refuses_arrives_as_plain_text(why: str) -> None:
+    assert [body.get("parse_mode") for body in send(refused(400, f"Bad Request: {why}"), SENT)] == [
+        "HTML",
+        None,
+    ]
+
+
+@pytest.mark.parametrize("why", ["message thread not found", "TOPIC_CLOSED", "TOPIC_DELETED"])
+def test_a_message_to_a_topic_that_is_gone_or_closed_arrives_outside_of_topics(why: str) -> None:
+    gone = refused(400, f"Bad Request: {why}")
     assert [one.get("message_thread_id") for one in send(gone, SENT, message_thread_id=7)] == ["7", None]
 
 
@@ -143,7 +154,10 @@ def test_the_log_shows_why_a_message_was_sent_otherwise_than_configured() -> Non
     http = GivenHttp([refused(400, "Bad Request: can't parse entities of 123:ABC"), SENT])
     config = TelegramConfig(api_url=Url("http://t"), bot_token=Secret("123:ABC"), chat_id=5)
     attempted = notify(Telegram(config, 0, http, renderer(), at_once), alert(alertname="X"))
-    assert attempted.trouble == "Telegram refused the message: Bad Request: can't parse entities of <secret>"
+    assert attempted.trouble == (
+        "refused at first: Telegram refused the message: Bad Request: can't parse entities of <secret>; "
+        "sent without parse_mode"
+    )
 
 
 @pytest.mark.parametrize("parse_mode", ["HTML", "MarkdownV2"])
