@@ -103,6 +103,7 @@ class NetworkClient:
         tracing: Tracing | None = None,
         dials: DialMetrics | None = None,
     ) -> None:
+        self._clock = clock
         self._tracing = tracing or Tracing()
         self._dials = dials or DialMetrics()
         self._timeouts = Timeouts()
@@ -152,10 +153,13 @@ class NetworkClient:
         EXTRAS_END_S.set(limit.end_s - (1 - _EXTRAS_SHARE) * timeout_s)
         try:
             with limit:
-                return await follow(method, url, headers, body, config, once=once)
+                answer = await follow(method, url, headers, body, config, once=once)
         except TimeoutError as timeout:
             is_sent = WHILE_DIALLING not in getattr(timeout.__context__, "__notes__", ())
             raise HttpError(f"no answer within {timeout_s:g} s", lost=is_sent) from None
+        if "retry-after" in answer.headers:
+            return answer._replace(received_ns=self._clock.now_ns())
+        return answer
 
     async def _follow_in_span(
         self,

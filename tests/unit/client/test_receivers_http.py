@@ -565,3 +565,13 @@ def test_a_hanging_receiver_takes_no_connection_from_another() -> None:
                 await client.close()
 
     assert asyncio.run(main()).status == 200
+
+
+def test_an_answer_that_asks_for_a_retry_knows_when_it_came() -> None:
+    async def ask(client: NetworkClient, url: str) -> Answer:
+        before_ns = LoopClock().now_ns()
+        answer = await client.request("POST", url, headers={}, body=b"", timeout_s=None, config=HttpConfig())
+        assert answer.received_ns >= before_ns
+        return answer
+
+    talk(lambda _: reply(429, b"", "Retry-After: Wed, 21 Oct 2026 07:28:00 GMT"), ask)
