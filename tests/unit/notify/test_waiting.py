@@ -15,6 +15,7 @@ from amfast.notify import rate_log
 from amfast.notify.missed import NEVER_ARRIVED
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import with_texts
+from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, as_text
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
@@ -428,5 +429,65 @@ def test_a_report_from_a_wrong_clock_or_with_odd_content_blocks_no_destination_f
         use = rate_log.read_use(entry, clock)
         assert max(*use.arrivals_us, use.busy_us) <= clock.us_at(1.001)
         assert (use.urgent_us, use.announced) == (0, None)
+
+    run_virtual(main)
+
+
+def test_a_muted_route_does_not_disturb_what_waits_for_a_twin_with_the_same_entry_in_the_log() -> None:
+    text = f"""
+route:
+  receiver: one
+  group_by: [i]
+  group_wait: 0s
+  group_interval: 10s
+  routes: [{{continue: true}}, {{mute_time_intervals: [always]}}]
+time_intervals: [{{name: always, time_intervals: [{{}}]}}]
+receivers: [{{name: one, webhook_configs: [{{url: 'http://page/'}}]}}]
+"""
+    with Nodes(text, 1, "page", "receivers: {one: {pace: 1/15s}}") as nodes:
+        nodes.post(*alerts(4), ends_in_s=1000)
+        nodes.pass_s(47)
+        assert len(nodes.notified) == 4
+
+
+def test_a_resolution_that_waits_for_the_fallback_keeps_its_place_over_flushes() -> None:
+    async def main(clock: VirtualClock) -> None:
+        pager, sms = Hook(), Hook(lambda: clock.elapsed_s)
+        text = config(WEBHOOK, "20s", "webhook_configs: [{url: 'http://sms/'}]")
+        extra = "receivers: {one: {fallback: two, fallback_after: 1s}, two: {pace: 1/70s}}"
+        async with Cluster(clock, text, {"chat": pager, "sms": sms}, extra=extra) as cluster:
+            pager.outage = DOWN
+            cluster.post({"i": "a"})
+            await clock.sleep(3)
+            pager.outage = None
+            await clock.sleep(10)
+            cluster.post({"i": "a"}, is_resolved=True)
+            await clock.sleep(60)
+            assert sms.texts == ["firing a", "resolved a"]
+
+    run_virtual(main)
+
+
+def test_rocket_chat_is_held_to_the_rate_that_it_announces_and_to_none_otherwise() -> None:
+    class Announcing(Chat):
+        limit = "10"
+
+        def answer(self, call):
+            status, headers, _ = super().answer(call)
+            return status, {**headers, "X-RateLimit-Limit": self.limit}, '{"success": true}'
+
+    async def main(clock: VirtualClock) -> None:
+        limited, free = Announcing(clock, Rate(10, 60)), Announcing(clock)
+        free.limit = ""
+        rocket = "rocketchat_configs: [{api_url: 'http://HOST/', token: t0ken, token_id: 1d, channel: c}]"
+        text = config(rocket.replace("HOST", "chat"), other=rocket.replace("HOST", "free"))
+        async with Cluster(clock, text, {"chat": limited, "free": free}, 3) as cluster:
+            cluster.post(*alerts(30), *alerts(30, 30, to="two"))
+            await clock.sleep(0.3)
+            assert (len(limited.arrived), len(free.arrived)) == (8, 30)
+            await clock.sleep(40)
+            cluster.post(*alerts(2, 60, severity="critical"))
+            await clock.sleep(0.3)
+            assert (len(limited.arrived), limited.refused) == (10, [])
 
     run_virtual(main)
