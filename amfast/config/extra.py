@@ -24,7 +24,7 @@ from amfast.config.containers import (
 )
 from amfast.config.emit import Tree
 from amfast.config.http import OAuth2
-from amfast.config.kinds import DURATION, TEXT, Text
+from amfast.config.kinds import BOOL, DURATION, TEXT, Text
 from amfast.config.pace import PACE
 from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
@@ -38,6 +38,14 @@ KNOWN: Final = "receivers of the first file"
 UNKNOWN: Final = "names that the first file lacks"
 NOTIFIED: Final = "receivers that keys of amfast.yml notify"
 _FALLBACK_AFTER_NS: Final = 120 * 10**9
+_WITH_ONE_INCIDENT: Final = {
+    "incidentio": "alert",
+    "jira": "issue",
+    "opsgenie": "alert",
+    "pagerduty": "incident",
+    "victorops": "incident",
+}
+"""These kinds keep one thing for each group, which has this name at their service."""
 
 
 def _is_known(place: Place, name: str) -> bool:
@@ -52,6 +60,17 @@ def _is_known(place: Place, name: str) -> bool:
     place.warn(f"has no effect, as the configuration file has no receiver named {name!r}{near}")
     place.walk.found.setdefault(UNKNOWN, set()).add(name)
     return False
+
+
+def _kept_for_a_group(place: Place) -> str:
+    """Say which integration of a receiver keeps one incident or one message for a group; empty if none does."""
+    receiver = place.walk.found.get(KNOWN, {}).get(place.key)
+    for integration in () if receiver is None else receiver.integrations:
+        if integration.kind in _WITH_ONE_INCIDENT:
+            return f"{integration.kind}_configs keeps one {_WITH_ONE_INCIDENT[integration.kind]}"
+        if integration.kind == "slack" and integration.update_message:
+            return "slack_configs with update_message keeps one message"
+    return ""
 
 
 class _ReceiverName(Text):
@@ -113,6 +132,12 @@ class ReceiverExtra(Block):
         "The rate limit that is kept for each destination of the receiver, in place of the one of its service.",
         lost="no rate limit is kept",
     )
+    only_changes: bool = key(
+        BOOL,
+        False,
+        "A message about a change lists only the alerts that have changed, and counts those that still fire.",
+        lost="every message lists all alerts of its group",
+    )
     dingtalk_configs: tuple[DingtalkConfig, ...] = key(
         ListOf(BlockOf(lambda: DingtalkConfig)), (), lost="no message goes to DingTalk"
     )
@@ -136,6 +161,9 @@ class ReceiverExtra(Block):
             place.refuse("has no effect without fallback", "fallback_after")
         if self.fallback_after_ns <= 0:
             place.refuse("must be more than 0s", "fallback_after")
+        if self.only_changes and (overwritten := _kept_for_a_group(place)):
+            text = f"{overwritten} for each group, which a message with only the changes would overwrite or close"
+            place.refuse(f"{text}; move that integration to a receiver of its own", "only_changes")
         for name in (f"{kind}_configs" for kind in ROBOTS):
             if name in place.values:
                 inspect_integrations(place.at_key(name, place.values[name]), getattr(self, name))

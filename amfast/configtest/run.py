@@ -105,6 +105,7 @@ class _Play:
             deliver=self._deliver,
             templates=messages.templates,
             skips=skips,
+            records_listed=True,
             watch_interval_s=WATCH_INTERVAL_S,
         )
 

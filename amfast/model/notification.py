@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from contextvars import ContextVar
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Final, Literal, Protocol
 
@@ -51,10 +51,13 @@ class Notification:
     """A warning for the log about an attempt that has succeeded nevertheless. It shows no secret."""
     announced_rate: Rate | None = None
     """The rate limit that the service has named in its answer."""
+    whole_group: Alerts | None = None
+    """All alerts, if ``alerts`` has only those that have changed."""
 
-    def of(self, alerts: Alerts) -> Notification:
-        """A copy of this notification with other alerts."""
-        return replace(self, alerts=alerts)
+    @property
+    def group_alerts(self) -> Alerts:
+        """The alerts that decide the status of the message, whether it lists them or not."""
+        return self.alerts if self.whole_group is None else self.whole_group
 
 
 @lru_cache(1_000)

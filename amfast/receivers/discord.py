@@ -11,7 +11,7 @@ from amfast.config.receivers.discord import DiscordConfig
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note
 from amfast.receivers.pager import Pager
-from amfast.receivers.requests import Request, cut_to_chars, filled, json_body
+from amfast.receivers.requests import Request, filled, json_body
 from amfast.receivers.simplified import Simplified, differences
 
 _TITLE: Final = default("discord.default.title")
@@ -50,7 +50,7 @@ def _confirmed(url: str) -> str:
 
 def message(config: DiscordConfig, fallback: FallbackTexts) -> dict[str, Any]:
     """Build the message, with the texts fitted to Discord's limits."""
-    title = cut_to_chars(fallback.text(config.title, _TITLE), _TITLE_CHARS)
+    title = fallback.line(config.title, _TITLE_CHARS, _TITLE)
     content = fallback.fitted(config.content, _CONTENT)
     required = not (title.strip() or content.strip())
     embed = {

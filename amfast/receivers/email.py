@@ -138,7 +138,8 @@ class _Draft:
         values = (
             value for one in alerts for pairs in (one.labels, one.annotations) for value in pairs.values()
         )
-        return sum(map(len, values)) <= _INLINE_CHARS_MAX
+        # To fit the default mail to its size, the search renders it about once for each doubling of the alerts.
+        return sum(map(len, values)) * len(alerts).bit_length() <= _INLINE_CHARS_MAX
 
 
 def envelope(config: EmailConfig, texts: Texts) -> tuple[str, Mapping[str, str], list[str]]:

@@ -18,6 +18,7 @@ from amfast.receivers.file_retry import FileRetry
 from amfast.receivers.hints import Hinted
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.notifier import files_of
+from amfast.receivers.only_changes import OnlyChanges
 from amfast.receivers.payload import Pause
 from amfast.template.rendering import Renderer
 
@@ -57,6 +58,8 @@ def build(
             raise AmfastError(f"receiver {receiver.name!r}, {config.kind}[{index}]: {error}") from None
         if config.kind != "email":  # A mail server's refusal gets its hint where the conversation is known.
             integration = Hinted(integration, config)
+        if receiver.extra.only_changes:
+            integration = OnlyChanges(integration)
         files = tuple(dict.fromkeys(files_of(config)))
         built.append(FileRetry(integration, files) if files else integration)
     return tuple(built)

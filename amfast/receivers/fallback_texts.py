@@ -22,7 +22,7 @@ class FallbackTexts:
 
     def __init__(self, texts: Texts) -> None:
         self.texts = texts
-        self._text = texts.templates.text
+        self._text = texts.rendered
         self._fixed = texts.fixed
         """The texts of templates that need no rendering."""
         self.errors: list[str] = []
@@ -33,11 +33,23 @@ class FallbackTexts:
         if (fixed := self._fixed.get(template)) is not None:
             return fixed
         try:
-            return self._text(template, self.texts.data)
+            return self._text(template)
         except TemplateError as error:
             self.note(brief(error))
             text = error.written if error.written.strip() else self._attempt(instead)
             return f"{cut_to_chars(text, _UNFINISHED_CHARS).rstrip()} {FAILED}".lstrip()
+
+    def line(self, template: str, most: int, instead: str = "") -> str:
+        """Render a title or another short text of at most ``most`` characters, which has no room for a note."""
+        return cut_to_chars(self.to_be_cut(template, most, instead), most)
+
+    def to_be_cut(self, template: str, most: int, instead: str = "") -> str:
+        """Render a text that the caller cuts to ``most`` characters. If it is longer, it begins with the news."""
+        text = self.text(template, instead)
+        total = len(self.texts.data.alerts)
+        if total > 1 and len(text) > most:
+            return FallbackTexts(self.texts.of_first(total)).text(template, instead)
+        return text
 
     def fitted(self, template: str, limit: Limit, instead: str = "", *, required: bool = False) -> str:
         """Render a text as :meth:`text` does, with as many alerts as the limit allows and a note about the others.
@@ -87,7 +99,7 @@ class FallbackTexts:
         if (fixed := self._fixed.get(template)) is not None:
             return fixed
         try:
-            return self._text(template, self.texts.data)
+            return self._text(template)
         except TemplateError as error:
             self.note(brief(error))
             return ""
@@ -100,7 +112,7 @@ class FallbackTexts:
     def _unlimited(self, template: str, instead: str, required: bool) -> str:
         """Render a text that will be fitted, and so needs no cut if it fails."""
         try:
-            text = self._text(template, self.texts.data)
+            text = self._text(template)
         except TemplateError as error:
             self.note(brief(error))
             text = error.written

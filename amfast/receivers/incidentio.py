@@ -12,14 +12,16 @@ from amfast.config.http import Authorization, HttpConfig
 from amfast.config.kinds import Secret
 from amfast.config.receivers.incidentio import IncidentioConfig
 from amfast.model.flush_alerts import Alerts
+from amfast.model.news import news_first
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.fallback_texts import FallbackTexts
-from amfast.receivers.limits import Limit, omitted, utf8_bytes
+from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.message import message
 from amfast.receivers.pager import Pager, check_accepted
 from amfast.receivers.requests import Request, address, json_body
-from amfast.receivers.texts import alerts_url
-from amfast.template.data import Data
+from amfast.receivers.texts import alerts_url, omitted
+from amfast.runtime.slices import in_steps
+from amfast.template.data import Data, data_in_steps
 
 _BYTES: Final = 512 << 10
 _METADATA_BYTES: Final = 64 << 10
@@ -38,7 +40,7 @@ class Incidentio(Pager[IncidentioConfig]):
     async def data(self, notification: Notification) -> Data:
         if not self.config.metadata:
             return _NOTHING
-        return await super().data(notification.of(self._included(notification)))
+        return await in_steps(data_in_steps(notification, listed=self._included(notification)), self._pause)
 
     async def page(self, fallback: FallbackTexts) -> None:
         url, http = self._fixed_endpoint or self._endpoint()
@@ -47,7 +49,7 @@ class Incidentio(Pager[IncidentioConfig]):
 
     def _included(self, notification: Notification) -> Alerts:
         most = self.config.max_alerts
-        return notification.alerts.first(most) if most else notification.alerts
+        return news_first(notification, most) if most else notification.alerts
 
     @cached_property
     def _fixed_endpoint(self) -> tuple[str, HttpConfig] | None:
@@ -62,16 +64,16 @@ class Incidentio(Pager[IncidentioConfig]):
     async def _message(self, notification: Notification, metadata: Mapping[str, str]) -> bytes:
         """Write the message with as many alerts as fit, but at least one. Its status is that of all alerts."""
         included = self._included(notification)
-        firing, wanted = notification.alerts.firing, len(included)
+        wanted = len(included)
         while True:
-            body = await message(notification, included, firing, _VERSION, self._pause)
+            body = await message(notification, included, _VERSION, self._pause)
             if len(included) < wanted:
                 body = _with_note(body, notification, len(included))
             if metadata:
                 body = b'%b,"metadata":%b}\n' % (body.removesuffix(b"}\n"), json_body(metadata).rstrip())
             if len(body) <= _BYTES or len(included) == 1:
                 return body
-            included = included.first(max(1, len(included) * _BYTES // len(body)))
+            included = news_first(notification, max(1, len(included) * _BYTES // len(body)))
 
     def _with_token(self) -> HttpConfig:
         """Return the HTTP settings with the token. Basic authentication and OAuth 2 take precedence over it."""
@@ -97,7 +99,7 @@ def _with_note(body: bytes, notification: Notification, shown: int) -> bytes:
     """Add an annotation that says how many alerts are left out, to the group and to its first alert."""
     total = len(notification.alerts)
     url = alerts_url(notification.external_url, receiver_seen(notification.receiver))
-    note = b'"amfast_omitted":' + json.dumps(f"{omitted(total - shown, total)}: {url}").encode()
+    note = b'"amfast_omitted":' + json.dumps(f"{omitted(notification, total - shown, total)}: {url}").encode()
     for start in (b'"annotations":{', b'"commonAnnotations":{'):  # Within a text the quotes would be escaped.
         before, _, after = body.partition(start)
         body = b"".join((before, start, note, b"" if after.startswith(b"}") else b",", after))

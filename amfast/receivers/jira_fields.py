@@ -14,7 +14,7 @@ from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.jira_search import label_of
-from amfast.receivers.limits import Limit, most_alerts, omitted, utf16_units
+from amfast.receivers.limits import Limit, most_alerts, utf16_units
 from amfast.receivers.rendered import render_deeply
 from amfast.receivers.requests import address, filled, in_order, json_body
 from amfast.receivers.texts import Texts
@@ -103,7 +103,7 @@ def changes(config: JiraConfig, values: Mapping[str, Any], before: Written | Non
 
 def _summary(config: JiraConfig, fallback: FallbackTexts) -> str:
     """Render the summary, which Jira needs as one line that is not empty."""
-    text = fallback.text(config.summary.template, instead=_SUMMARY)
+    text = fallback.to_be_cut(config.summary.template, _LINE.most, _SUMMARY)
     if not text.strip():
         text = fallback.instead_of_blank(_SUMMARY)
     return _LINE.truncate(" ".join(text.splitlines()))
@@ -148,7 +148,7 @@ def _fitted_document(whole: dict[str, Any], template: str, texts: Texts, most: i
         part = _given_document(texts.of_first(count).as_far_as_it_goes(template)[0])
         if part is None or not isinstance(part.get("content"), list):
             return None
-        note = _paragraph(f"{omitted(total - count, total)}: {texts.alerts_url}", texts.alerts_url)
+        note = _paragraph(f"{texts.left_out(count)}: {texts.alerts_url}", texts.alerts_url)
         return part | {"content": [*part["content"], note]}
 
     count = most_alerts(

@@ -1,8 +1,8 @@
 """Fits a text to a service's limit, as the service counts it, by leaving out whole alerts.
 
-A text that is too large is rendered again with as many alerts as fit, the most urgent first, and ends with a note that
-says how many are left out and where to see them. ``FallbackTexts.fitted`` and ``FallbackTexts.body`` do this for a
-template. :func:`fit` does it for any rendering, and :func:`most_alerts` for what is not a text.
+A text that is too large is rendered again with as many alerts as fit, the news and the most urgent first, and ends with
+a note that says how many are left out and where to see them. ``FallbackTexts.fitted`` and ``FallbackTexts.body`` do
+this for a template. :func:`fit` does it for any rendering, and :func:`most_alerts` for what is not a text.
 """
 
 from __future__ import annotations
@@ -101,26 +101,19 @@ def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit) -
     total = len(texts.data.alerts)
     if total == 1:
         return limit.truncate(text)
-    firing = len(texts.notification.alerts.firing)
 
     @cache
     def part(count: int) -> str:
-        # A headline must give the size of the outage, and not the number of alerts that are listed below it.
-        return render(texts.of_first(count)).replace(f"FIRING:{min(count, firing)}]", f"FIRING:{firing}]")
+        return render(texts.of_first(count))
 
     def note(count: int) -> str:
-        return limit.note(omitted(total - count, total), texts.alerts_url)
+        return limit.note(texts.left_out(count), texts.alerts_url)
 
     count = most_alerts(total, size, limit.most, lambda n: limit.size(part(n).rstrip() + note(n)))
     shorter = part(max(count, 1))
     if shorter == text:  # The template does not list alerts, so none is left out.
         return limit.truncate(text)
     return limit.truncate(shorter.rstrip(), note(max(count, 1)))
-
-
-def omitted(count: int, total: int) -> str:
-    """Return the words that say how many alerts are left out."""
-    return f"{count} of {total} alerts not shown"
 
 
 def most_alerts(total: int, size: int, most: int, size_of: Callable[[int], int]) -> int:

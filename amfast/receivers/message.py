@@ -2,21 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from typing import NamedTuple
 
 from amfast._ext.messages.webhook import webhook_message
-from amfast.model.flush_alerts import Alerts
+from amfast.model.flush_alerts import Alerts, AlertsJson
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
 
 
-async def message(
-    notification: Notification, included: Alerts, firing: Sequence[int], version: str, pause: Pause
-) -> bytes:
-    """Return the message and a newline. It lists the ``included`` alerts, and is firing unless ``firing`` is empty."""
-    writer = included.json()
+class _Pieces(NamedTuple):
+    """The JSON of some alerts, beside that of what all alerts of their group have in common."""
+
+    alerts: bytes
+    common_labels: bytes
+    common_annotations: bytes
+
+
+async def message(notification: Notification, included: Alerts, version: str, pause: Pause) -> bytes:
+    """Return the message and a newline. It lists the ``included`` alerts, and has the status of the whole group."""
+    written: AlertsJson | _Pieces = await _json_of(included, pause)
+    if notification.whole_group is not None:
+        whole = await _json_of(notification.whole_group, pause)
+        written = _Pieces(written.alerts, whole.common_labels, whole.common_annotations)
+    receiver, is_firing = receiver_seen(notification.receiver), bool(notification.group_alerts.firing)
+    return webhook_message(written, notification, receiver, len(included), is_firing, version)
+
+
+async def _json_of(alerts: Alerts, pause: Pause) -> AlertsJson:
+    writer = alerts.json()
     while not writer.go_on(STEP_BYTES):
         await pause()
-    receiver = receiver_seen(notification.receiver)
-    return webhook_message(writer, notification, receiver, len(included), bool(firing), version)
+    return writer

@@ -8,7 +8,7 @@ from amfast.config.receivers.common import default
 from amfast.config.receivers.msteams import MsteamsConfig
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
-from amfast.receivers.requests import cut_to_chars, json_body
+from amfast.receivers.requests import json_body
 from amfast.receivers.teams import TITLE_CHARS, Teams
 
 _TITLE: Final = default("msteams.default.title")
@@ -23,8 +23,8 @@ class Msteams(Teams[MsteamsConfig]):
     def card(self, fallback: FallbackTexts, most: int) -> bytes:
         """Build a message card, the format of connectors. They refuse one that has neither summary nor text."""
         config = self.config
-        title = cut_to_chars(fallback.text(config.title, _TITLE), TITLE_CHARS)
-        summary = cut_to_chars(fallback.text(config.summary, _TITLE), TITLE_CHARS)
+        title = fallback.line(config.title, TITLE_CHARS, _TITLE)
+        summary = fallback.line(config.summary, TITLE_CHARS, _TITLE)
 
         def build(text: str) -> bytes:
             card = {

@@ -9,7 +9,7 @@ from amfast.config.receivers.common import default
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
-from amfast.receivers.requests import cut_to_chars, json_body
+from amfast.receivers.requests import json_body
 from amfast.receivers.teams import TITLE_CHARS, Teams
 
 _TITLE: Final = default("msteamsv2.default.title")
@@ -21,7 +21,7 @@ class Msteamsv2(Teams[Msteamsv2Config]):
 
     def card(self, fallback: FallbackTexts, most: int) -> bytes:
         """Build an adaptive card."""
-        words = cut_to_chars(fallback.text(self.config.title, _TITLE), TITLE_CHARS)
+        words = fallback.line(self.config.title, TITLE_CHARS, _TITLE)
         title = {
             "type": "TextBlock",
             "text": words,

@@ -110,7 +110,7 @@ def alert(config: OpsgenieConfig, fallback: FallbackTexts) -> Alert:
 
 
 def _message(template: str, fallback: FallbackTexts) -> str:
-    return _MESSAGE_LIMIT.truncate(fallback.text(template, instead=_MESSAGE))
+    return _MESSAGE_LIMIT.truncate(fallback.to_be_cut(template, _MESSAGE_LIMIT.most, _MESSAGE))
 
 
 def _details(config: OpsgenieConfig, fallback: FallbackTexts) -> dict[str, str]:

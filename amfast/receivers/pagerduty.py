@@ -11,7 +11,7 @@ from amfast.config.receivers.common import default
 from amfast.config.receivers.pagerduty import PagerdutyConfig
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FAILED, FallbackTexts
-from amfast.receivers.limits import Limit, most_alerts, omitted
+from amfast.receivers.limits import Limit, most_alerts
 from amfast.receivers.pager import Pager
 from amfast.receivers.rendered import render_deeply
 from amfast.receivers.requests import Request, address, filled, in_order, json_body
@@ -153,7 +153,7 @@ def _with_fewer_alerts(event: Event, size: int, config: PagerdutyConfig, fallbac
     @cache
     def part(count: int) -> bytes:
         fewer = FallbackTexts(texts.of_first(count))
-        note = {"truncated": f"{omitted(total - count, total)}: {texts.alerts_url}"}
+        note = {"truncated": f"{texts.left_out(count)}: {texts.alerts_url}"}
         text = _with_details(event, (_details(config, fewer) or {}) | short | note)
         return b"" if fewer.errors and size <= _BYTES_MAX else text
 

@@ -87,12 +87,12 @@ def _headers(content_type: str) -> Mapping[str, str]:
 
 def fields(config: PushoverConfig, fallback: FallbackTexts) -> Fields:
     """Build the fields of the message, except the token and the user key."""
-    text, word = fallback.text, fallback.word
+    word = fallback.word
     found = {
-        "title": cut_to_chars(text(config.title), _TITLE_CHARS),
+        "title": fallback.line(config.title, _TITLE_CHARS),
         "message": _message(config, fallback).strip() or "(no details)",
         "url": cut_to_chars(word(config.url), _URL_CHARS),
-        "url_title": cut_to_chars(text(config.url_title), _URL_TITLE_CHARS),
+        "url_title": fallback.line(config.url_title, _URL_TITLE_CHARS),
         "priority": word(config.priority),
         "retry": str(config.retry_ns // _NS_PER_S),
         "expire": str(config.expire_ns // _NS_PER_S),

@@ -129,7 +129,7 @@ class Robot(Pager[C]):
 
     def title(self, fallback: FallbackTexts, keyword: str = "") -> str:
         """Render the title as one line that is not blank and has the keyword."""
-        text = fallback.text(self.config.title, _TITLE)
+        text = fallback.to_be_cut(self.config.title, _TITLE_CHARS, _TITLE)
         text = text if text.strip() else fallback.instead_of_blank(_TITLE)
         text = cut_to_chars(" ".join(text.split()), _TITLE_CHARS)
         return text if keyword in text else f"{keyword} {text}"

@@ -97,7 +97,7 @@ def message(config: RocketchatConfig, fallback: FallbackTexts) -> dict[str, Any]
         for one in config.actions
     ]
     attachment = filled(
-        title=cut_to_chars(text(config.title, _TITLE), _TITLE_CHARS),
+        title=fallback.line(config.title, _TITLE_CHARS, _TITLE),
         title_link=word(config.title_link),
         text=text(config.text),
         image_url=word(config.image_url),

@@ -152,7 +152,7 @@ def message(config: SlackConfig, fallback: FallbackTexts) -> dict[str, Any]:
     ]
     attachment = (
         filled(
-            title=cut_to_chars(text(config.title, _TITLE), _TITLE_CHARS),
+            title=fallback.line(config.title, _TITLE_CHARS, _TITLE),
             title_link=word(config.title_link),
             pretext=fallback.fitted(config.pretext, _TEXT),
         )

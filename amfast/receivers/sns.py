@@ -21,7 +21,7 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.pager import Pager
 from amfast.receivers.payload import Pause, check_status, shown
-from amfast.receivers.requests import Request, cut_to_chars, filled, form_of
+from amfast.receivers.requests import Request, filled, form_of
 from amfast.receivers.simplified import differences, resent
 from amfast.receivers.texts import Texts
 from amfast.template.rendering import Renderer
@@ -102,7 +102,7 @@ def configured_message(config: SnsConfig, fallback: FallbackTexts) -> Message:
         TopicArn=topic,
         PhoneNumber=texts.needed(config.phone_number, "phone_number"),
         TargetArn=texts.needed(config.target_arn, "target_arn"),
-        Subject=cut_to_chars(fallback.text(config.subject, _SUBJECT), _SUBJECT_CHARS),
+        Subject=fallback.line(config.subject, _SUBJECT_CHARS, _SUBJECT),
     )
     if fields.keys() <= {"Subject"}:
         raise NotifyError("topic_arn, phone_number or target_arn: the template renders nothing", retry=False)

@@ -7,6 +7,9 @@ from dataclasses import replace
 from typing import Any
 
 from amfast._ext.template.escape import query_escaped
+from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
+from amfast.model.news import news_counted
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.severity import rank_of
 from amfast.receivers.rendered import render_deeply
@@ -20,6 +23,22 @@ from amfast.template.rendering import Renderer, brief, discreet
 def alerts_url(external_url: str, receiver: str) -> str:
     """Return the address at which the page lists the alerts of a receiver, whose name is quoted as templates see it."""
     return f"{external_url}/#/alerts?receiver={query_escaped(bytes_of(receiver))}"
+
+
+def omitted(notification: Notification, count: int, total: int) -> str:
+    """Return the words that say how many alerts are left out, after those that count the news."""
+    words = f"{count} of {total} alerts not shown"
+    return f"{news}; {words}" if (news := news_counted(notification)) else words
+
+
+def firing_labels(alerts: Alerts) -> dict[str, str]:
+    """Return the route labels that say how many alerts fire and since when, for a message that lists only some."""
+    firing = alerts.still_firing()
+    labels = {"amfast_firing": str(len(firing))}
+    if firing:
+        since = gotime.Time.of(min(firing.starts_ns(0, len(firing))))
+        labels["amfast_firing_since"] = since.format(gotime.RFC3339_NANO)
+    return labels
 
 
 class Texts:
@@ -51,19 +70,34 @@ class Texts:
         """The address at which the page lists the receiver's alerts."""
         return alerts_url(self.data.external_url, self.data.receiver)
 
-    def of_first(self, count: int) -> Texts:
-        """Return the texts for at most ``count`` of the alerts, with the firing ones and the worst severity first."""
-        worst_first = sorted(
-            self.data.alerts,
-            key=lambda alert: (alert.status != "firing", -rank_of(alert.labels.get("severity", ""))),
-        )
-        data = replace(self.data, alerts=seen.Alerts(worst_first[:count]))
+    def of_first(self, count: int, more_route_labels: Labels | None = None) -> Texts:
+        """Return the texts for at most ``count`` of the alerts: news first, then the firing ones, then the worst."""
+        data = replace(self.data, alerts=seen.Alerts(sorted(self.data.alerts, key=_rank)[:count]))
+        if more_route_labels:
+            data = replace(data, route_labels=seen.KeyValues({**data.route_labels, **more_route_labels}))
         return Texts(self.templates, data, self.notification)
+
+    def left_out(self, shown: int) -> str:
+        """Return the words of the note in a text that lists only so many alerts."""
+        total = len(self.data.alerts)
+        return omitted(self.notification, total - shown, total)
+
+    def rendered(self, template: str, *, html: bool = False) -> str:
+        """Render a template for people. Raises TemplateError.
+
+        A headline such as ``[FIRING:3]`` must give the size of the outage, also if only some alerts are listed.
+        """
+        text = (self.templates.html if html else self.templates.text)(template, self.data)
+        group = self.notification.group_alerts
+        if len(self.data.alerts) >= len(group):
+            return text
+        listed = sum(alert.status == "firing" for alert in self.data.alerts)
+        return text.replace(f"FIRING:{listed}]", f"FIRING:{len(group.firing)}]")
 
     def text(self, template: str) -> str:
         """Render a text template. Raises NotifyError."""
         try:
-            return self.templates.text(template, self.data)
+            return self.rendered(template)
         except TemplateError as error:
             raise NotifyError(brief(error), retry=False) from None
 
@@ -76,16 +110,15 @@ class Texts:
 
     def as_far_as_it_goes(self, template: str, *, html: bool = False) -> tuple[str, str]:
         """Render a template. Return its output, which is partial if it failed, and the error or an empty string."""
-        render = self.templates.html if html else self.templates.text
         try:
-            return render(template, self.data), ""
+            return self.rendered(template, html=html), ""
         except TemplateError as error:
             return error.written, brief(error)
 
     def html(self, template: str) -> str:
         """Render an HTML template, which escapes what comes from alerts. Raises NotifyError."""
         try:
-            return self.templates.html(template, self.data)
+            return self.rendered(template, html=True)
         except TemplateError as error:
             raise NotifyError(brief(error), retry=False) from None
 
@@ -106,3 +139,7 @@ class Texts:
             raise NotifyError(f"{key} is empty", retry=False)
         self.notification.secrets.add(text)
         return text
+
+
+def _rank(alert: seen.Alert) -> tuple[bool, bool, int]:
+    return not alert.is_news, alert.status != "firing", -rank_of(alert.labels.get("severity", ""))

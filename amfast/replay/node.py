@@ -26,8 +26,9 @@ from amfast.dispatch.route import RouteOptions, build_routes
 from amfast.model.alert import Alert
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
-from amfast.model.notification import Notification
+from amfast.model.notification import Integration, Notification
 from amfast.model.timestamp import NS, Time, format_nano
+from amfast.receivers.only_changes import OnlyChanges
 from amfast.replay.checks import Checks
 from amfast.replay.past import Change, Past
 from amfast.replay.skipping import FAR_NS, Skipping
@@ -127,6 +128,8 @@ class Node:
 
     ``templates`` render the labels of routes. Without ``skips``, idle flushes are made too, as explain needs them.
     Heartbeats and reminders are checked every ``watch_interval_s``, by default more seldom than in the daemon.
+    With ``records_listed``, a receiver with ``only_changes`` records what its messages list. Otherwise it records the
+    whole group, as the history does.
     """
 
     def __init__(
@@ -137,10 +140,12 @@ class Node:
         deliver: Deliver = lambda _whom, _config, _notification: "",
         templates: Renderer | None = None,
         skips: bool = True,
+        records_listed: bool = False,
         watch_interval_s: float = CHECK_INTERVAL_S,
     ) -> None:
         self.record = Record()
         self.deliver = deliver
+        self._records_listed = records_listed
         self._config = config
         self._begin_ns = begin_ns
         self._loop = loop = VirtualLoop()
@@ -195,9 +200,15 @@ class Node:
         return replace(
             parts,
             load_templates=lambda _config: self._templates,
-            stand_ins=lambda receiver: [_StandIn(self, *one) for one in named(receiver)],
+            stand_ins=self._stand_ins,
             on_flushed=None if self._skipping is None else self._skipping.on_flushed,
         )
+
+    def _stand_ins(self, receiver: Receiver) -> list[Integration]:
+        stand_ins: list[Integration] = [_StandIn(self, *integration) for integration in named(receiver)]
+        if self._records_listed and receiver.extra.only_changes:
+            return [OnlyChanges(stand_in) for stand_in in stand_ins]
+        return stand_ins
 
     async def _collect(self) -> None:
         await self.app.store.collect_garbage()

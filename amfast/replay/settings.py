@@ -64,12 +64,14 @@ def _keys(config: Config) -> Iterator[tuple[str, dict[str, _Value]]]:
 
 
 def _extras(receiver: Receiver) -> dict[str, _Value]:
-    """No receiver fails or waits in a replay, so another fallback or pace shows only in the keys."""
+    """No receiver fails, waits or gets a text in a replay, so a change of these settings shows only in the keys."""
     extra, texts = receiver.extra, {}
     if extra.fallback:
         texts["fallback"] = f"{extra.fallback} after {format_duration(extra.fallback_after_ns)}"
     if extra.pace is not None:
         texts["pace"] = str(PACE.show(extra.pace))
+    if extra.only_changes:
+        texts["only_changes"] = "true"
     return {name: _Value(text, text) for name, text in texts.items()}
 
 

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, ClassVar, Final
 
 from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sorted_values, with_status
+from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels
+from amfast.model.news import news_in
 from amfast.model.notification import Notification, receiver_seen
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.template import gotime
@@ -97,6 +100,8 @@ class Alert:
     ends_at: gotime.Time
     generator_url: str
     fingerprint: str
+    is_news: bool = True
+    """See :mod:`amfast.model.news`. Templates get it from a method, so that alerts print and encode as in Go."""
 
 
 ALERT: Final = Type(
@@ -116,6 +121,7 @@ ALERT: Final = Type(
 PLAIN_ALERTS: Final = Type("[]template.Alert", Kind.SLICE, elem=ALERT, is_exact=True)
 ALERTS: Final = Type("template.Alerts", Kind.SLICE, elem=ALERT, is_exact=True)
 Alert.go_type = ALERT
+ALERT.methods["IsNews"] = _method("IsNews", BOOL, lambda alert: alert.is_news)
 
 
 class PlainAlerts(list[Alert]):
@@ -193,24 +199,30 @@ Data.go_type, DataItself.go_type = POINTER, DATA
 
 
 def data_in_steps(
-    notification: Notification, *, route_labels_rendered: bool = True
+    notification: Notification, *, listed: FlushAlerts | None = None, route_labels_rendered: bool = True
 ) -> Generator[None, None, Data]:
     """What templates see of a notification. It costs as much as there are alerts: make it when somebody asks.
 
-    The caller may do other things wherever it yields.
+    ``listed`` are the alerts that ``max_alerts`` leaves. The caller may do other things wherever it yields.
     """
-    seen = notification.alerts.made(_alert)
+    if listed is None:
+        listed = notification.alerts
+    news = news_in(notification)
+    seen = listed.made(partial(_alert, (alert_hash in news for alert_hash in listed.hashes)))
     while not seen.go_on(STEP_ITEMS):
         yield
-    alerts = Alerts(seen.made)
+    labels: Labels = seen.common_labels
+    annotations: Labels = seen.common_annotations
+    if notification.whole_group is not None:
+        labels, annotations = notification.whole_group.common()
     return Data(
         receiver=receiver_seen(notification.receiver),
-        status="firing" if any(one.status == "firing" for one in alerts) else "resolved",
-        alerts=alerts,
+        status="firing" if notification.group_alerts.firing else "resolved",
+        alerts=Alerts(seen.made),
         notification_reason=notification.reason,
         group_labels=KeyValues(notification.group_labels),
-        common_labels=KeyValues(seen.common_labels),
-        common_annotations=KeyValues(seen.common_annotations),
+        common_labels=KeyValues(labels),
+        common_annotations=KeyValues(annotations),
         route_labels=KeyValues(notification.route_labels),
         external_url=notification.external_url,
         route_labels_rendered=route_labels_rendered,
@@ -251,6 +263,7 @@ class Outline(Data):
 
 
 def _alert(
+    are_news: Iterator[bool],
     labels: dict[str, str],
     annotations: dict[str, str],
     starts_at: Moment,
@@ -266,4 +279,5 @@ def _alert(
         gotime.Time.of(*ends_at) if ends_at else gotime.ZERO,
         generator_url,
         f"{fingerprint:016x}",
+        next(are_news),
     )

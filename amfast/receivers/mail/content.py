@@ -5,7 +5,7 @@ from __future__ import annotations
 import html
 import re
 import socket
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import Final
 
 from xxhash import xxh3_64_intdigest
@@ -15,16 +15,18 @@ from amfast.config.receivers.common import default
 from amfast.config.receivers.email import MIME_HEADERS, EmailConfig
 from amfast.model.timestamp import NS
 from amfast.receivers.fallback_texts import FallbackTexts
-from amfast.receivers.limits import Limit, most_alerts, omitted
+from amfast.receivers.limits import Limit, most_alerts
 from amfast.receivers.mail.client import Format
 from amfast.receivers.mail.mime import body, header, header_address
 from amfast.receivers.requests import cut_to_chars
-from amfast.receivers.texts import Texts
+from amfast.receivers.texts import Texts, firing_labels
 from amfast.template.gotime import Time
 from amfast.template.zones import Zone
 
 SHORTENED_ALERTS: Final = 500
 """A mail lists this many alerts if all of them are too many for a template."""
+DEFAULT_BYTES_MAX: Final = 98_000
+"""The default mail stays within this size, and so below 100 kB with the headers that servers add."""
 
 _SUBJECT: Final = default("email.default.subject")
 _HTML: Final = default("email.default.html")
@@ -32,6 +34,10 @@ _TEXT: Final = '{{ template "__text_alert_list" .Alerts }}'
 _TRACE_BYTES: Final = 1024
 """Servers count the headers that they add towards their limit, so this much of it is left free."""
 _BODY_TAG: Final = re.compile(r"<body\b[^<>]*>", re.IGNORECASE)
+_DEFAULT_MARK: Final = '<meta name="generator" content="amfast">'
+"""The default HTML is known by this, because a file of templates may define its name anew."""
+_ROWS_MAX: Final = 400
+"""Even of the shortest alerts, no more fit the default mail."""
 _DATE: Final = "Mon, 02 Jan 2006 15:04:05 -0700"
 _DAY: Final = "2006-01-02"
 _HASH_CHARS: Final = 16
@@ -58,12 +64,12 @@ class Content:
     def message(self) -> bytes:
         """Render the message. If all alerts are too many for a template or the server, it lists the first ones."""
         count, size_max = self._total, self._form.size_max
-        parts = _parts(self._config, self._fallback)
+        parts = self._parts(self._fallback)
         if self.errors and count > SHORTENED_ALERTS:
             count = SHORTENED_ALERTS
             message = self._of_first(count)
         else:
-            message = self._encoded(parts)
+            message = self._encoded(parts) if parts else self._truncated(DEFAULT_BYTES_MAX)
         room = size_max - min(_TRACE_BYTES, size_max // 10)
         if size_max and len(message) > room:
             self.errors.append(
@@ -72,25 +78,75 @@ class Content:
             count = count > 1 and most_alerts(count, len(message), room, lambda n: len(self._of_first(n)))
             message = self._of_first(count) if count else self._truncated(room)
         if (count or 1) < self._total:
-            self.errors.append(omitted(self._total - (count or 1), self._total))
+            self.errors.append(self._texts.left_out(count or 1))
         return message
 
     def _of_first(self, count: int) -> bytes:
         """Render some alerts. The note about the others comes first, because mail programs clip long mails."""
-        parts = _parts(self._config, FallbackTexts(self._texts.of_first(count)))
-        words, url = omitted(self._total - count, self._total), self._texts.alerts_url
+        parts = self._parts(FallbackTexts(self._texts_of_first(count)))
+        words, url = self._texts.left_out(count), self._texts.alerts_url
         if "plain" in parts:
             parts["plain"] = f"{words}: {url}\n\n{parts['plain']}"
-        if page := parts.get("html"):
+        if (page := parts.get("html")) and _DEFAULT_MARK not in page:
             at = tag.end() if (tag := _BODY_TAG.search(page)) else 0
             parts["html"] = f'{page[:at]}<p><a href="{html.escape(url)}">{words}</a></p>\n{page[at:]}'
-        return self._encoded(parts, f" ({words})")
+        return self._encoded(parts, f" ({words})") if parts else self._truncated(DEFAULT_BYTES_MAX)
+
+    def _texts_of_first(self, count: int) -> Texts:
+        """Return the texts of some alerts, with the figures of all as route labels for the default HTML."""
+        figures = firing_labels(self._texts.notification.group_alerts)
+        figures |= {"amfast_alerts": str(self._total), "amfast_omitted": self._texts.left_out(count)}
+        return self._texts.of_first(count, figures)
+
+    def _parts(self, fallback: FallbackTexts) -> Parts:
+        """Render the parts. There are none if the default HTML is all there is, and has no room for a single alert.
+
+        A blank part is left out, because mail programs would show it in place of the other.
+        """
+        config = self._config
+        if not (config.text or config.html):
+            return {"plain": ""}  # The subject says it all, and a multipart body needs at least one part.
+        text = fallback.text(config.text, "" if config.html else _TEXT)
+        page = self._html(fallback) if config.html else ""
+        parts = {
+            subtype: part
+            for subtype, part in (("plain", text), ("html", page))
+            if part and not part.isspace()
+        }
+        if parts or page is None:
+            return parts
+        return {"plain": fallback.instead_of_blank(_TEXT)}
+
+    def _html(self, fallback: FallbackTexts) -> str | None:
+        """Render the HTML. The default one has as many alerts as fit its size, and is None if not even one does."""
+        template, count = self._config.html, len(fallback.texts.data.alerts)
+        if count <= _ROWS_MAX:
+            page, error = fallback.texts.as_far_as_it_goes(template, html=True)
+            if not error and (_DEFAULT_MARK not in page or self._size_with(page) <= DEFAULT_BYTES_MAX):
+                return page
+
+        @cache
+        def default_of_first(listed: int) -> str:
+            page, error = self._texts_of_first(listed).as_far_as_it_goes(template, html=True)
+            return page if _DEFAULT_MARK in page and not error else ""
+
+        def size(listed: int) -> int:
+            return self._size_with(page) if (page := default_of_first(listed)) else too_large
+
+        if not default_of_first(1):
+            return fallback.html(template, _HTML)
+        too_large = 2 * DEFAULT_BYTES_MAX
+        listed = count > 1 and most_alerts(min(count, _ROWS_MAX + 1), too_large, DEFAULT_BYTES_MAX, size)
+        return default_of_first(listed) if listed else None
+
+    def _size_with(self, page: str) -> int:
+        return len(self._encoded({"html": page}))
 
     def _truncated(self, room: int) -> bytes:
         """Render the start of one alert as plain text, for when even that alert is too large."""
         text = FallbackTexts(self._texts.of_first(1)).text(self._config.text or _TEXT, _TEXT)
         self._headers["Subject"] = cut_to_chars(self._headers["Subject"], _SHORT_SUBJECT_CHARS)
-        words = omitted(self._total - 1, self._total) if self._total > 1 else "shortened"
+        words = self._texts.left_out(1) if self._total > 1 else "shortened"
 
         def encoded(start: str) -> bytes:
             return self._encoded({"plain": f"{words}: {self._texts.alerts_url}\n\n{start}"}, f" ({words})")
@@ -131,17 +187,6 @@ def _with_address(value: str, sender: str, *, has_utf8: bool) -> str:
         return value
     name = re.sub(r'([\\"])', r"\\\1", boxes[0].name or boxes[0].address if boxes else value)
     return f'"{name}" <{sender}>' if name else sender
-
-
-def _parts(config: EmailConfig, fallback: FallbackTexts) -> Parts:
-    """Render the parts. A blank one is left out, because mail programs would show it in place of the other."""
-    if not (config.text or config.html):
-        return {"plain": ""}  # The subject says it all, and a multipart body needs at least one part.
-    found = {"plain": fallback.text(config.text, "" if config.html else _TEXT)}
-    if config.html:
-        found["html"] = fallback.html(config.html, _HTML)
-    filled = {subtype: text for subtype, text in found.items() if text and not text.isspace()}
-    return filled or {"plain": fallback.instead_of_blank(_TEXT)}
 
 
 def _message_id(texts: Texts, index: int) -> str:

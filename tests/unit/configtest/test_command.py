@@ -272,3 +272,18 @@ def test_run_chooses_tests_and_is_refused_if_it_chooses_none(run: Run) -> None:
     assert run(WARNING, "notified: [{receiver: chat}]", flags=("--run=t$",))[0] == 0
     status, out = run(WARNING, "notified: [{receiver: chat}]", flags=("--run=other",))
     assert (status, "found in the name of no test" in out) == (1, True)
+
+
+def test_a_receiver_with_only_changes_is_seen_to_get_what_its_messages_list(run: Run) -> None:
+    config = (
+        "route: {receiver: chat}\nreceivers: [{name: chat, telegram_configs: [{bot_token: t, chat_id: 1}]}]"
+    )
+    status, out = run(
+        "alerts: [{labels: {host: a}}, {labels: {host: b}, from: 2m}]",
+        "notified:",
+        "- {receiver: chat, matchers: [host=a], by: 1h, count: 1}",
+        "- {receiver: chat, matchers: [host=b], contains: 'Other alerts still firing: 1'}",
+        config=config,
+        extra="receivers: {chat: {only_changes: true}}",
+    )
+    assert status == 0, out

@@ -434,15 +434,15 @@ def test_a_report_from_a_wrong_clock_or_with_odd_content_blocks_no_destination_f
 
 
 def test_a_muted_route_does_not_disturb_what_waits_for_a_twin_with_the_same_entry_in_the_log() -> None:
-    text = f"""
+    text = """
 route:
   receiver: one
   group_by: [i]
   group_wait: 0s
   group_interval: 10s
-  routes: [{{continue: true}}, {{mute_time_intervals: [always]}}]
-time_intervals: [{{name: always, time_intervals: [{{}}]}}]
-receivers: [{{name: one, webhook_configs: [{{url: 'http://page/'}}]}}]
+  routes: [{continue: true}, {mute_time_intervals: [always]}]
+time_intervals: [{name: always, time_intervals: [{}]}]
+receivers: [{name: one, webhook_configs: [{url: 'http://page/'}]}]
 """
     with Nodes(text, 1, "page", "receivers: {one: {pace: 1/15s}}") as nodes:
         nodes.post(*alerts(4), ends_in_s=1000)

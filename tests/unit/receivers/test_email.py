@@ -29,7 +29,6 @@ from tests.support.certificates import Authority
 from tests.support.http import at_once, notification
 from tests.support.mail_server import CRAM_SECRET, PASSWORD, USER, Mail, MailServer, mail_server
 from tests.support.templates import renderer
-from tests.support.virtual import run_virtual
 from tests.support.waiting import PATIENCE_S
 
 Certificates = tuple[ssl.SSLContext, TlsConfig]

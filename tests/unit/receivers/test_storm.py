@@ -66,7 +66,7 @@ def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch,
     once = Counter(range(100))
     found = {kind: storm.arrivals(some) for kind, some in texts.items()}
     assert {kind: (once - some, some - once) for kind, some in found.items() if some != once} == {}
-    assert MAIL_BYTES / 2 < mailbox.largest <= MAIL_BYTES
+    assert 90_000 < mailbox.largest < 100_000
     # Where a refusal costs only a retry, the node finds the limit by being refused.
     refused = {kind: set(service.causes) for kind, service in services.items() if service.refused}
     assert refused == {kind: {"rate"} for kind in refused}

@@ -116,13 +116,13 @@ def test_an_alert_that_ends_later_is_firing_and_has_no_end() -> None:
     assert one["endsAt"] != "0001-01-01T00:00:00Z"
 
 
-def test_with_max_alerts_the_message_is_about_the_first_alerts_only() -> None:
+def test_with_max_alerts_a_first_message_keeps_the_firing_alerts_and_has_their_common_labels() -> None:
     alerts = (alert(ends=0, a="1", b="1"), alert(starts=-2, ends=-1, a="1", b="2"), alert(a="2", b="1"))
     config = WebhookConfig(url=Secret("http://h/"), max_alerts=2)
     body = send(FakeHttp(), config, *alerts)
-    assert (body["status"], len(body["alerts"]), body["truncatedAlerts"]) == ("resolved", 2, 1)
-    assert body["commonLabels"] == {"a": "1"}
-    assert all(one["endsAt"] != "0001-01-01T00:00:00Z" for one in body["alerts"])
+    assert (body["status"], len(body["alerts"]), body["truncatedAlerts"]) == ("firing", 2, 1)
+    assert body["commonLabels"] == {"b": "1"}
+    assert [listed["status"] for listed in body["alerts"]] == ["resolved", "firing"]
     body = send(FakeHttp(), WebhookConfig(url=Secret("http://h/")), *alerts)
     assert (body["status"], len(body["alerts"]), body["truncatedAlerts"]) == ("firing", 3, 0)
     assert body["commonLabels"] == {}
@@ -379,7 +379,8 @@ def test_the_body_is_what_a_running_alertmanager_posts(tmp_path: Path, sink: Pos
     times = [datetime.fromtimestamp(begun_s + n, timezone(timedelta(hours=2))) for n in range(3)]
     sent = [
         {
-            "labels": labels | {"host": f"h{n}", "n": str(n)},
+            # The resolved alert sorts last, because Alertmanager's max_alerts would keep it in place of a firing one.
+            "labels": labels | {"host": f"h{2 - n}", "n": str(n)},
             "annotations": {"summary": "same", "text": f"<{n}>"},
             "startsAt": f"{times[n]:%Y-%m-%dT%H:%M:%S}.12{n}+02:00",
             "endsAt": "2126-01-01T00:00:00Z" if n else f"{times[1]:%Y-%m-%dT%H:%M:%S}+02:00",

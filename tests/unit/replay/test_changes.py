@@ -131,6 +131,13 @@ def test_another_pace_is_a_change_although_nothing_waits_in_a_replay(tool: Repla
     assert "  pace changes from nothing to 3/1m\n" in out
 
 
+def test_only_changes_shows_as_a_key_and_loses_no_alert(tool: Replay) -> None:
+    Path("amfast.yml").write_text("receivers: {team: {only_changes: true}}")
+    status, out = tool(CONFIG, change(0, "Disk"), until(9), flags=("--config.extra=amfast.yml",))
+    assert status == 2, out
+    assert "  only_changes changes from nothing to true\n" in out
+
+
 def test_another_fallback_is_a_change_although_no_receiver_fails_in_a_replay(tool: Replay) -> None:
     Path("amfast.yml").write_text("receivers: {team: {fallback: mail, fallback_after: 1m}}")
     status, out = tool(CONFIG, change(0, "Disk"), until(9), flags=("--config.extra=amfast.yml",))

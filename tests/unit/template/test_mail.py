@@ -50,7 +50,9 @@ def mail_about(*annotations: dict[str, str], status: str = "firing", **more: obj
 
 
 def test_the_summary_comes_first() -> None:
-    assert mail_about({"summary": "db1 is full"}).text.startswith("db1 is full 1 alert for team=db Open")
+    assert mail_about({"summary": "db1 is full"}).text.startswith(
+        "db1 is full 1 alert for team=db Firing since"
+    )
     assert mail_about(*({"summary": one} for one in "abc")).text.startswith("a, and 2 more 3 alerts")
     assert mail_about({}).text.startswith(BY_NAME["one firing"]["data"]["alerts"][0]["labels"]["alertname"])
 
@@ -111,8 +113,8 @@ def test_dark_colours_are_there_for_those_who_want_them() -> None:
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="needs chromium (Debian package of the same name)")
-@pytest.mark.parametrize("width", [PHONE_PX, 800])
-def test_nothing_is_wider_than_the_screen(tmp_path: Path, width: int) -> None:
+@pytest.mark.parametrize(("width", "count"), [(PHONE_PX, 1), (800, 1), (PHONE_PX, 6)])
+def test_nothing_is_wider_than_the_screen(tmp_path: Path, width: int, count: int) -> None:
     case = BY_NAME["many labels"]
     alert = case["data"]["alerts"][0]
     long = {
@@ -120,7 +122,7 @@ def test_nothing_is_wider_than_the_screen(tmp_path: Path, width: int) -> None:
         "labels": {**alert["labels"], LONG: "x", "y": LONG},
         "annotations": {"z": LONG + " " + LONG},
     }
-    data = {**case["data"], "alerts": [long], "groupLabels": {"y": LONG}}
+    data = {**case["data"], "alerts": [long] * count, "groupLabels": {"y": LONG}}
     (tmp_path / "mail.html").write_text(html_of(data_of_case({"data": data})))
     assert widths(tmp_path, width) == (width, width)
 

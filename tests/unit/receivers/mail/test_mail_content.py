@@ -85,6 +85,7 @@ def outage(count: int) -> Notification:
 
 
 LIST = "{{ range .Alerts }}{{ .Labels.n }};{{ end }}"
+OWN_HTML = '<body class="own">{{ template "__text_alert_list" .Alerts }}{{ .Alerts }}</body>'
 
 
 @pytest.mark.parametrize(("limit", "least"), [("size_max", 27_000), ("hidden_size_max", 15_000)])
@@ -92,7 +93,7 @@ def test_a_mail_that_is_too_large_lists_the_alerts_that_fit_and_links_to_the_oth
     limit: str, least: int
 ) -> None:
     notified = outage(150)
-    mail = mailed(notified, config={"text": LIST}, **{limit: 30_000})
+    mail = mailed(notified, config={"text": LIST, "html": OWN_HTML}, **{limit: 30_000})
     note, listed = mail.part("plain").split("\r\n\r\n")
     words = f"{150 - listed.count(';')} of 150 alerts not shown"
     assert least < len(mail.content) <= 30_000
@@ -101,6 +102,13 @@ def test_a_mail_that_is_too_large_lists_the_alerts_that_fit_and_links_to_the_oth
     assert listed.startswith("z, which fires;")
     assert re.search(f'<body[^>]*><p><a href="{re.escape(URL)}[^"]+">{words}</a>', mail.part("html"))
     assert notified.trouble.endswith(words)
+
+
+def test_the_default_html_that_is_cut_for_a_server_has_the_note_once() -> None:
+    mail = mailed(outage(150), size_max=30_000)
+    assert len(mail.content) <= 30_000
+    (words,) = re.findall(r"\d+ of 150 alerts not shown", mail.part("html"))
+    assert mail.message["Subject"] == f"[FIRING:1] X ({words})"
 
 
 @pytest.mark.parametrize(("count", "words"), [(1, "shortened"), (3, "2 of 3 alerts not shown")])

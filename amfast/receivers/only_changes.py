@@ -1,0 +1,53 @@
+"""Gives an integration only the alerts that have changed, for ``only_changes`` of ``amfast.yml``.
+
+This happens behind deduplication, so the notification log, the history and the fallback go on seeing the whole group.
+The status and the common labels stay those of the whole group too: one resolution must not read as the end of all, and
+a channel or a recipient that a template takes from the common labels must not change from message to message.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+from amfast.model.news import news_in, only
+from amfast.model.notification import Integration, Notification
+from amfast.receivers.texts import firing_labels
+
+STILL_FIRING_LABEL: Final = "amfast_still_firing"
+"""This route label counts the firing alerts that a message about a change does not list."""
+
+
+class OnlyChanges:
+    """Wraps an integration. First messages and repeats pass as they are."""
+
+    def __init__(self, integration: Integration) -> None:
+        self._integration = integration
+        self.kind = integration.kind
+        self.index = integration.index
+
+    @property
+    def send_resolved(self) -> bool:
+        return self._integration.send_resolved
+
+    async def notify(self, notification: Notification) -> None:
+        """Make one attempt. Raises NotifyError."""
+        changes = self._changes(notification)
+        try:
+            await self._integration.notify(changes)
+        finally:
+            # The other notes of an attempt are containers, which the copy shares.
+            notification.trouble = changes.trouble
+
+    def _changes(self, notification: Notification) -> Notification:
+        if not self.send_resolved:
+            # The log has resolutions that were never sent. One that is handed over all the same is news.
+            notification = replace(notification, known_resolved=())
+        news = news_in(notification)
+        if not (news and notification.known_firing):
+            return notification
+        whole = notification.alerts
+        changed = only(whole, news)
+        counts = firing_labels(whole) | {STILL_FIRING_LABEL: str(len(whole.firing) - len(changed.firing))}
+        route_labels = dict(sorted({**notification.route_labels, **counts}.items()))
+        return replace(notification, alerts=changed, whole_group=whole, route_labels=route_labels)

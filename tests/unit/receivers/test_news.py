@@ -1,0 +1,112 @@
+"""A message that cannot have all alerts keeps those for which it is sent."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from amfast.model.alert import Alert
+from amfast.model.notification import Notification
+from amfast.receivers.fallback_texts import FallbackTexts
+from amfast.receivers.limits import Limit
+from amfast.receivers.texts import Texts
+from tests.support.aws import environment
+from tests.support.http import notification
+from tests.support.services.any_kind import KINDS, change, seen_by_people
+from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
+from tests.support.templates import data_of, renderer
+
+LIST = "{{ range .Alerts }}{{ .Annotations.description }}\n{{ end }}"
+NAMES = "{{ range .Alerts }}{{ .Labels.pod }} {{ end }}"
+LISTING_KEYS = {"slack": {"text": LIST}, "rocketchat": {"message_text": LIST}, "webhook": {"max_alerts": 9}}
+"""The default messages of these kinds list no alerts, or all of them."""
+
+
+@pytest.fixture(autouse=True)
+def _nothing_of_aws(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    for name, value in environment(tmp_path).items():
+        monkeypatch.setenv(name, value)
+
+
+def ended(number: int) -> Alert:
+    return pod(number, starts=-9, ends=-1)
+
+
+def one_more_and_one_less(count: int) -> Notification:
+    """Of ``count`` alerts the last one has resolved, and pod 99999 has begun."""
+    before = pods(count)
+    return change(before, [*before[:-1], ended(count - 1), pod(99_999)])
+
+
+def fitted(sent: Notification, template: str, most: int) -> str:
+    return FallbackTexts(Texts(renderer(), data_of(sent), sent)).fitted(template, Limit(most))
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_cut_message_names_the_new_alert_and_the_resolved_one(kind: str) -> None:
+    text = seen_by_people(kind, one_more_and_one_less(1200), **LISTING_KEYS.get(kind, {}))
+    assert pods_shown(text) < 1200
+    assert "7d9c6b-99999" in text
+    # Pushover has room for one such alert.
+    assert "7d9c6b-01199" in text or kind == "pushover"
+    assert "1 new, 1 resolved, 1199 still firing; " in text or kind == "webhook"
+
+
+@pytest.mark.parametrize(
+    ("kind", "key"),
+    [
+        *((kind, "title") for kind in ("discord", "msteams", "msteamsv2", "pushover", "rocketchat", "slack")),
+        *((kind, "title") for kind in ("dingtalk", "feishu", "wecom")),
+        ("opsgenie", "message"),
+        ("jira", "summary"),
+        ("sns", "subject"),
+    ],
+)
+def test_a_cut_title_begins_with_the_news(kind: str, key: str) -> None:
+    text = seen_by_people(kind, one_more_and_one_less(80), **{key: NAMES})
+    assert "checkout-7d9c6b-99999 checkout-7d9c6b-00079 checkout-7d9c6b-00000" in text
+
+
+def test_a_text_that_fits_keeps_the_order_of_the_group() -> None:
+    text = seen_by_people("discord", one_more_and_one_less(2), title=NAMES)
+    assert "checkout-7d9c6b-00000 checkout-7d9c6b-00001 checkout-7d9c6b-99999" in text
+
+
+def test_news_comes_before_a_worse_alert_that_is_known_and_old_resolutions_come_last() -> None:
+    known = [ended(0), pod(1), pod(2, severity="critical")]
+    sent = change([*known, pod(3)], [*known, ended(3), pod(4), pod(5, severity="critical")])
+    ordered = Texts(renderer(), data_of(sent), sent).of_first(6).text(NAMES)
+    assert [name[-1] for name in ordered.split()] == list("543210")
+
+
+def test_a_cut_message_with_only_resolved_alerts_says_how_many_still_fire() -> None:
+    sent = change(pods(60), [*pods(10), *map(ended, range(10, 60))])
+    text = fitted(sent, "[{{ toUpper .Status }}:{{ len .Alerts.Firing }}]\n" + LIST, 1000)
+    assert text.startswith("[FIRING:10]\nPod shop/checkout-7d9c6b-00010")
+    assert f"\n50 resolved, 10 still firing; {pods_omitted(text)} of 60 alerts not shown" in text
+
+
+def test_the_note_of_a_repeat_counts_no_news() -> None:
+    text = fitted(change(pods(60), pods(60), reason="repeat interval elapsed"), LIST, 1000)
+    assert f"\n\n{pods_omitted(text)} of 60 alerts not shown" in text
+
+
+@pytest.mark.parametrize("kind", ["webhook", "incidentio"])
+def test_max_alerts_keeps_the_news_and_the_status_of_the_group(kind: str) -> None:
+    body = json.loads(seen_by_people(kind, change(pods(5), [*pods(4), ended(4)]), max_alerts=1))
+    assert [alert["status"] for alert in body["alerts"]] == ["resolved"]
+    assert (body["status"], body["truncatedAlerts"]) == ("firing", 4)
+
+
+def test_a_payload_within_max_alerts_has_the_status_of_the_group() -> None:
+    sent = change(pods(5), [*pods(4), ended(4)])
+    text = seen_by_people("webhook", sent, max_alerts=1, payload="{{ .Status }} " + NAMES)
+    assert text == '"firing checkout-7d9c6b-00004 "\n'
+
+
+def test_own_templates_can_tell_news_from_what_is_known() -> None:
+    template = "{{ range .Alerts }}{{ .IsNews }} {{ end }}"
+    assert fitted(one_more_and_one_less(2), template, 100) == "false true true "
+    assert fitted(notification(*pods(2)), template, 100) == "true true "

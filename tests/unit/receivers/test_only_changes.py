@@ -1,0 +1,158 @@
+"""With ``only_changes``, a message about a change lists what has changed and counts the rest."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from amfast.model.errors import ConfigError
+from tests.support.aws import environment
+from tests.support.http import notification
+from tests.support.services.any_kind import KINDS, change, receiver_of, seen_by_people
+from tests.support.services.base import as_text
+from tests.support.services.outage import pod, pods, pods_shown
+from tests.support.small_cluster import Cluster, Hook
+from tests.support.virtual import VirtualClock, run_virtual
+
+WITH_ONE_INCIDENT = ("incidentio", "jira", "opsgenie", "pagerduty", "victorops")
+FOR_PEOPLE = pytest.mark.parametrize("kind", sorted(set(KINDS) - {*WITH_ONE_INCIDENT, "webhook"}))
+ENDED = pod(7, starts=-9, ends=-1)
+CONFIG = """
+route: {receiver: team, group_wait: 1s, group_interval: 1m, repeat_interval: 10m}
+receivers:
+- {name: team, webhook_configs: [{url: 'http://team/'}]}
+- {name: spare, webhook_configs: [{url: 'http://spare/'}]}
+"""
+
+
+@pytest.fixture(autouse=True)
+def _nothing_of_aws(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    for name, value in environment(tmp_path).items():
+        monkeypatch.setenv(name, value)
+
+
+@FOR_PEOPLE
+def test_the_default_text_names_the_new_alert_and_counts_the_others(kind: str) -> None:
+    text = seen_by_people(kind, change(pods(7), pods(8)), only_changes=True)
+    assert (pods_shown(text), "7d9c6b-00007" in text) == (1, True), text
+    assert "Other alerts still firing: 7" in text
+    assert "FIRING:1]" not in text
+
+
+@FOR_PEOPLE
+def test_one_resolution_does_not_read_as_the_end_of_the_group(kind: str) -> None:
+    text = seen_by_people(kind, change(pods(8), [*pods(7), ENDED]), only_changes=True)
+    assert (pods_shown(text), "7d9c6b-00007" in text) == (1, True), text
+    assert "Other alerts still firing: 7" in text
+    assert "[RESOLVED]" not in text
+    assert "FIRING:0]" not in text
+
+
+@FOR_PEOPLE
+def test_the_last_resolution_counts_no_others(kind: str) -> None:
+    assert "still firing" not in seen_by_people(kind, change([pod(7)], [ENDED]), only_changes=True)
+
+
+def test_a_webhook_gets_the_status_and_the_common_labels_of_the_whole_group() -> None:
+    sent = change(pods(8), [*pods(7), ENDED])
+    whole, body = (json.loads(seen_by_people("webhook", sent, only_changes=flag)) for flag in (False, True))
+    counts = {
+        "amfast_firing": "7",
+        "amfast_firing_since": whole["alerts"][0]["startsAt"],
+        "amfast_still_firing": "7",
+    }
+    assert body == whole | {"alerts": whole["alerts"][-1:], "routeLabels": counts}
+
+
+def test_own_templates_get_the_counts_and_the_common_labels_of_the_whole_group() -> None:
+    payload = '{{ template "__subject" . }}/{{ .RouteLabels.amfast_still_firing }}/{{ len .Alerts }}'
+    text = seen_by_people("webhook", change(pods(7), pods(9)), only_changes=True, payload=payload)
+    assert text == '"[FIRING:9] X (app kube-state-metrics shop warning)/7/2"\n'
+
+
+def test_changes_that_are_cut_count_all_that_still_fire() -> None:
+    text = seen_by_people("telegram", change(pods(7), pods(107)), only_changes=True)
+    assert f"100 new, 7 still firing; {100 - pods_shown(text)} of 100 alerts not shown" in text
+
+
+def test_a_first_message_is_as_it_is_without_the_key() -> None:
+    sent = notification(*pods(3), ENDED)
+    assert seen_by_people("webhook", sent, only_changes=True) == seen_by_people("webhook", sent)
+
+
+def test_without_send_resolved_an_alert_that_ended_before_its_turn_is_news_whatever_the_log_has() -> None:
+    sent = change([*pods(2), ENDED], [*pods(3), ENDED])
+    body = json.loads(seen_by_people("webhook", sent, only_changes=True, send_resolved=False))
+    assert [alert["labels"]["pod"][-1] for alert in body["alerts"]] == ["2", "7"]
+
+
+def test_a_warning_about_the_message_reaches_the_log() -> None:
+    sent = change(pods(1), pods(2))
+    seen_by_people("discord", sent, only_changes=True, title="{{ .Labels.pod }}")
+    assert "Labels" in sent.trouble
+
+
+@pytest.mark.parametrize("kind", WITH_ONE_INCIDENT)
+def test_the_key_is_refused_for_a_kind_that_keeps_one_incident(kind: str) -> None:
+    with pytest.raises(
+        ConfigError, match=rf"amfast.yml:4:\d+: receivers.team.only_changes: .*{kind}_configs"
+    ):
+        receiver_of(kind, only_changes=True)
+
+
+def test_the_key_is_refused_where_slack_overwrites_its_message_but_not_where_it_replies() -> None:
+    app = {"api_url": "https://slack.com/api/chat.postMessage", "only_changes": True}
+    with pytest.raises(ConfigError, match="update_message"):
+        receiver_of("slack", update_message=True, **app)
+    assert receiver_of("slack", post_updates_to_thread=True, **app).extra.only_changes
+
+
+def test_a_cluster_sends_all_then_the_changes_and_all_again_in_the_repeat() -> None:
+    hook = Hook()
+
+    async def main(clock: VirtualClock) -> None:
+        extra = "receivers: {team: {only_changes: true}}"
+        async with Cluster(clock, CONFIG, {"team": hook}, 3, extra) as cluster:
+            cluster.post({"i": "a"}, {"i": "b"})
+            await clock.sleep(50)
+            cluster.post({"i": "c"})
+            await clock.sleep(60)
+            cluster.post({"i": "a"}, is_resolved=True)
+            await clock.sleep(800)
+            cluster.post({"i": "b"}, {"i": "c"}, is_resolved=True)
+            await clock.sleep(120)
+
+    run_virtual(main)
+    assert hook.texts == ["firing a b", "firing c", "firing a", "firing b c", "resolved b c"]
+
+
+def test_a_fallback_gets_the_whole_group_first_and_a_receiver_that_is_back_all_that_it_has_missed() -> None:
+    team, spare = Hook(), Hook()
+
+    async def main(clock: VirtualClock) -> None:
+        extra = "receivers: {team: {only_changes: true, fallback: spare}, spare: {only_changes: true}}"
+        async with Cluster(clock, CONFIG, {"team": team, "spare": spare}, 1, extra) as cluster:
+            cluster.post({"i": "a"})
+            await clock.sleep(50)
+            team.outage = as_text(400)
+            for name in "bc":
+                cluster.post({"i": name})
+                await clock.sleep(60)
+            team.outage = None
+            await clock.sleep(120)
+
+    run_virtual(main)
+    assert spare.texts == ["firing a b", "firing c"]
+    assert team.texts == ["firing a", "firing b c"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "key"), [("slack", "title"), ("discord", "message"), ("telegram", "message")]
+)
+def test_the_usual_headline_of_an_own_template_counts_the_whole_group(kind: str, key: str) -> None:
+    headline = {key: "[{{ toUpper .Status }}:{{ len .Alerts.Firing }}] own"}
+    assert "[FIRING:7] own" in seen_by_people(
+        kind, change(pods(8), [*pods(7), ENDED]), only_changes=True, **headline
+    )
