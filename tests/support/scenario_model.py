@@ -1,7 +1,7 @@
 """What Alertmanager and amfast should notify in a scenario, to say exactly where they differ on purpose.
 
-Both share all of this model but the three places that ask for ``is_amfast``. They concern resolved alerts that are
-muted or were never notified (docs/differences.md, Notifications).
+Both share all of this model but the places that ask for ``is_amfast``. They concern resolved alerts that are muted or
+were never notified, and the alerts that ``max_alerts`` keeps (docs/differences.md, Notifications).
 """
 
 from __future__ import annotations
@@ -33,6 +33,14 @@ class Attempt(NamedTuple):
     path: str
     body: str
     status: int
+
+
+class _Listed(NamedTuple):
+    """What ``max_alerts`` leaves of a message."""
+
+    posts: list[Post]
+    truncated: int
+    is_firing: bool
 
 
 @dataclass
@@ -102,13 +110,27 @@ class _Node:
                     has_failed = True
                     continue
                 if sent:
-                    notifications.append((path, _body(route, group, webhook, sent, reason)))
+                    notifications.append(
+                        (path, _body(route, group, self._listed(entry, webhook, sent), reason))
+                    )
                 entry.firing, entry.resolved = firing, resolved
                 entry.pending -= firing | resolved
             pending |= entry.pending
         if not has_failed:
             alerts -= over - pending
         return notifications
+
+    def _listed(self, entry: _Entry, webhook: Webhook, posts: list[Post]) -> _Listed:
+        def rank(post: Post) -> tuple[bool, bool]:
+            is_known = identity(post.labels) in (entry.resolved if post.is_resolved else entry.firing)
+            return is_known, post.is_resolved
+
+        ranked = sorted(posts, key=_order)
+        if self._is_amfast:
+            ranked.sort(key=rank)
+        kept = sorted(ranked[: webhook.max_alerts or None], key=_order)
+        is_firing = any(not post.is_resolved for post in (posts if self._is_amfast else kept))
+        return _Listed(kept, len(posts) - len(kept), is_firing)
 
     def _reason(self, entry: _Entry, webhook: Webhook, firing: frozenset, resolved: frozenset) -> str | None:
         if not firing <= entry.firing:
@@ -128,11 +150,11 @@ def _group_key(route: Route, group: tuple) -> str:
     return f"{{}}/{{{','.join(map(repr, sorted(route.matchers)))}}}:{{{labels}}}"
 
 
-def _body(route: Route, group: tuple, webhook: Webhook, posts: list[Post], reason: str) -> str:
-    alerts = [_alert(post) for post in sorted(posts, key=_order)][: webhook.max_alerts or None]
+def _body(route: Route, group: tuple, listed: _Listed, reason: str) -> str:
+    alerts = [_alert(post) for post in listed.posts]
     message = {
         "receiver": route.receiver,
-        "status": "firing" if any(alert["status"] == "firing" for alert in alerts) else "resolved",
+        "status": "firing" if listed.is_firing else "resolved",
         "alerts": alerts,
         "notification_reason": reason,
         "groupLabels": dict(group),
@@ -142,7 +164,7 @@ def _body(route: Route, group: tuple, webhook: Webhook, posts: list[Post], reaso
         "externalURL": "http://am.example/base",
         "version": "4",
         "groupKey": _group_key(route, group),
-        "truncatedAlerts": len(posts) - len(alerts),
+        "truncatedAlerts": listed.truncated,
     }
     text = json.dumps(message, ensure_ascii=False, separators=(",", ":"))
     return text.translate({ord(one): f"\\u{ord(one):04x}" for one in "<>&\u2028"}) + "\n"
