@@ -37,7 +37,7 @@ class OnlyChanges:
             await self._integration.notify(changes)
         finally:
             # The other notes of an attempt are containers, which the copy shares.
-            notification.trouble = changes.trouble
+            notification.trouble, notification.announced_rate = changes.trouble, changes.announced_rate
 
     def _changes(self, notification: Notification) -> Notification:
         if not self.send_resolved:

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 from pathlib import Path
 
 import pytest
 
 from amfast.model.errors import ConfigError
+from amfast.model.notification import Notification
+from amfast.model.pace import Rate
+from amfast.receivers.only_changes import OnlyChanges
 from tests.support.aws import environment
 from tests.support.http import notification
 from tests.support.services.any_kind import KINDS, change, receiver_of, seen_by_people
@@ -156,3 +160,15 @@ def test_the_usual_headline_of_an_own_template_counts_the_whole_group(kind: str,
     assert "[FIRING:7] own" in seen_by_people(
         kind, change(pods(8), [*pods(7), ENDED]), only_changes=True, **headline
     )
+
+
+def test_the_rate_that_a_service_announces_reaches_the_queue() -> None:
+    class Announcing:
+        kind, index, send_resolved = "rocketchat", 0, True
+
+        async def notify(self, notification: Notification) -> None:
+            notification.announced_rate = Rate(10, 60)
+
+    sent = change(pods(1), pods(2))
+    asyncio.run(OnlyChanges(Announcing()).notify(sent))
+    assert sent.announced_rate == Rate(10, 60)
