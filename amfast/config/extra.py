@@ -30,6 +30,7 @@ from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
 from amfast.config.schema import Block, Place, key
 from amfast.matching.matcher import Matcher, valid_label_name
+from amfast.model.notification import WITH_ONE_INCIDENT
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.pace import Pace
 
@@ -38,14 +39,6 @@ KNOWN: Final = "receivers of the first file"
 UNKNOWN: Final = "names that the first file lacks"
 NOTIFIED: Final = "receivers that keys of amfast.yml notify"
 _FALLBACK_AFTER_NS: Final = 120 * 10**9
-_WITH_ONE_INCIDENT: Final = {
-    "incidentio": "alert",
-    "jira": "issue",
-    "opsgenie": "alert",
-    "pagerduty": "incident",
-    "victorops": "incident",
-}
-"""These kinds keep one thing for each group, which has this name at their service."""
 
 
 def _is_known(place: Place, name: str) -> bool:
@@ -66,8 +59,8 @@ def _kept_for_a_group(place: Place) -> str:
     """Say which integration of a receiver keeps one incident or one message for a group; empty if none does."""
     receiver = place.walk.found.get(KNOWN, {}).get(place.key)
     for integration in () if receiver is None else receiver.integrations:
-        if integration.kind in _WITH_ONE_INCIDENT:
-            return f"{integration.kind}_configs keeps one {_WITH_ONE_INCIDENT[integration.kind]}"
+        if integration.kind in WITH_ONE_INCIDENT:
+            return f"{integration.kind}_configs keeps one {WITH_ONE_INCIDENT[integration.kind]}"
         if integration.kind == "slack" and integration.update_message:
             return "slack_configs with update_message keeps one message"
     return ""

@@ -22,6 +22,14 @@ FailureReason = Literal[
     "authError",
     "rateLimited",
 ]
+WITH_ONE_INCIDENT: Final = {
+    "incidentio": "alert",
+    "jira": "issue",
+    "opsgenie": "alert",
+    "pagerduty": "incident",
+    "victorops": "incident",
+}
+"""These kinds keep one thing for each group, which has this name at their service."""
 
 
 @dataclass(slots=True, eq=False)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
@@ -31,6 +31,11 @@ class Due(NamedTuple):
     """The alerts of the message. Without ``send_resolved`` there may be none, and the entry is written all the same."""
     missed: frozenset[int] = frozenset()
     """The hashes of the alerts that have resolved while their first notification waited for its turn."""
+
+    def known_resolved(self) -> Sequence[int]:
+        """The hashes of the alerts that were resolved at the last notification, and have not fired again since."""
+        resolved = () if self.entry is None else self.entry.resolved
+        return tuple(frozenset(resolved) - self.missed) if self.missed else resolved
 
     def newly_firing(self) -> frozenset[int]:
         """The hashes of the firing alerts that the notification is sent for."""

@@ -10,7 +10,7 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush
 from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
-from amfast.model.notification import Integration, Notification
+from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
@@ -89,17 +89,18 @@ class Delivery:
     async def take_over(self, flush: Flush) -> bool:
         """End what an earlier flush of the group still does to deliver here. False if there is nothing."""
         outbox = self._context.outbox
-        if not outbox.sending or (key := self.key(flush)) not in outbox.sending:
-            return False
-        flush.group.begin_delivering(flush.number)
-        await outbox.take_over(key)
-        return True
+        return bool(outbox.sending) and await outbox.take_over(self.key(flush), flush)
 
     def _settle(self, flush: Flush, key: Key) -> None:
-        """Note that the group has nothing left to send."""
+        """Note that the group has nothing left to send, unless the group of a twin route has."""
+        context = self._context
+        if key in context.outbox.sending:
+            return
         self.attempts.settle(flush.group_key)
-        if self._context.outbox.waiting:
-            self._context.outbox.waiting.pop(key, None)
+        if context.outbox.waiting:
+            context.outbox.waiting.pop(key, None)
+        if context.nflog.unannounced:
+            context.nflog.unannounced.settle(key, flush.muted)
 
     def keep_pending(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """Remember the muted alerts that were notified as firing, and give all whose resolution is pending.
@@ -109,7 +110,6 @@ class Delivery:
         nflog, key = self._context.nflog, self.key(flush)
         if not alerts:
             self._settle(flush, key)
-            nflog.unannounced.keep(key, _NOTHING, None)
         if self.integration.send_resolved and (flush.muted or key in nflog.pending_resolved):
             nflog.keep_pending(key, flush.muted, alerts.hashes, flush.next_us)
         return nflog.pending_resolved.of(key)
@@ -147,7 +147,7 @@ class Delivery:
 
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""
-        sending = self._context.outbox.sending.get(key)
+        sending = next(iter(self._context.outbox.sending.get(key, {}).values()), None)
         return sending if isinstance(sending, Outgoing) else None
 
     def key(self, flush: Flush) -> Key:
@@ -210,7 +210,10 @@ class Delivery:
         """The alerts that have resolved before the integration was notified of them, and that it still has to get."""
         if key not in self._context.nflog.unannounced:
             return _NOTHING
-        missed = sort_out(self._context, key, flush, alerts)
+        integration = self.integration
+        # A resolution would tell nobody anything, and could close an incident that people want to close by hand.
+        is_unwanted = not integration.send_resolved and integration.kind in WITH_ONE_INCIDENT
+        missed = sort_out(self._context, key, flush, alerts, can_send=not is_unwanted)
         if missed.lost and self.on_lost is not None:
             self.on_lost(flush, missed)
         return missed.to_send
@@ -247,7 +250,7 @@ class Delivery:
             flush.now_ns,
             texts_in(data) if data else {},
             () if due.entry is None else due.entry.firing,
-            () if due.entry is None else due.entry.resolved,
+            due.known_resolved(),
         )
 
     async def _refresh(

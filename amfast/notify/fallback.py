@@ -18,8 +18,8 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failure_log import failing_since_ns, forget_failure, record_failure
 from amfast.notify.missed import Missed
 from amfast.notify.nflog import COLLISION_NS
-from amfast.notify.outbox import Waiting
-from amfast.notify.outgoing import DeferredError, Failure, Outgoing
+from amfast.notify.outbox import DeferredError, Waiting
+from amfast.notify.outgoing import Failure, Outgoing
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""
@@ -99,9 +99,9 @@ class Fallback:
         ]
         ends = await asyncio.gather(*tasks, *others, reason, return_exceptions=True)
         outcomes = [end for end in ends if isinstance(end, frozenset | BaseException)]
-        is_first_well = not any(isinstance(end, BaseException) for end in ends[: len(tasks)])
+        is_all_well = not any(isinstance(end, BaseException) for end in ends)
         for delivery in self.deliveries:
-            if is_first_well:
+            if is_all_well:
                 await self._withdraw(delivery, flush)
             outcomes.append(self._context.nflog.unannounced.of(delivery.key(flush)))
         return outcomes

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 from amfast.dispatch.flush import Flush
 from amfast.events import NotNotified
 from amfast.model.flush_alerts import Alerts
+from amfast.model.notification import NotifyError
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.outbox import DAY_US
 from amfast.notify.pending_resolved import Key
@@ -24,39 +25,41 @@ _KEPT_NS: Final = 3600 * 10**9
 class Missed(NamedTuple):
     """The hashes of the alerts that have ended unannounced."""
 
-    to_send: frozenset[int] = _NOTHING
-    lost: frozenset[int] = _NOTHING
-    since_ns: int = 0
+    to_send: frozenset[int]
+    lost: frozenset[int]
+    since_ns: int
     """The wall time since which the lost ones have waited."""
 
 
-def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts) -> Missed:
+def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool) -> Missed:
     """Find the missed ones among the alerts that have passed the stages, and report those that are lost."""
     nflog, waiting = context.nflog, context.outbox.waiting.get(key)
     # An alert that somebody has muted meanwhile is owed to nobody.
-    unannounced = nflog.unannounced.of(key).intersection(alerts.hashes)
-    ended = unannounced.intersection(alerts.resolved)
-    missed = Missed(ended)
-    if ended and waiting is not None:
-        waited_us = context.clock.monotonic_us() - waiting.since_us
+    unannounced = nflog.unannounced.of(key).difference(flush.muted)
+    ended, lost, since_ns = unannounced.intersection(alerts.resolved), _NOTHING, 0
+    if ended:
+        waited_us = 0 if waiting is None else context.clock.monotonic_us() - waiting.since_us
         since_ns = context.clock.now_ns() - waited_us * 1000
         # A node that was still in its peer wait cannot know that the service was down, so it is told.
         told_key = key[0], f"{key[1]} (never arrived)", key[2], key[3]
-        told = nflog.peek(told_key)
-        lost = _NOTHING if told is None or told.timestamp_ns < since_ns else ended.intersection(told.resolved)
-        if lost != ended and (waiting.outage is not None or waited_us > DAY_US):
-            _report(context, key, flush, ended - lost, str(waiting.outage or "it has waited for a day"))
-            context.counts.of(key[2], flush.receiver).failures[
-                waiting.outage.reason if waiting.outage else "other"
-            ] += 1
+        if (told := nflog.peek(told_key)) is not None and told.timestamp_ns >= since_ns:
+            lost = ended.intersection(told.resolved)
+        cause = None if waiting is None else waiting.outage
+        if cause is None and (waited_us > DAY_US or not can_send):
+            cause = NotifyError("it waited for its turn", retry=False)
+        if cause is not None and lost != ended:
+            _report(context, key, flush, ended - lost, cause)
             nflog.record(told_key, (), ended, _KEPT_NS)
             lost = ended
-        missed = Missed(ended - lost, lost, since_ns)
-    nflog.unannounced.keep(key, unannounced - missed.lost, flush.next_us)
-    return missed
+    nflog.unannounced.keep(key, unannounced - lost, flush.next_us)
+    return Missed(ended - lost, lost, since_ns)
 
 
-def _report(context: DeliveryContext, key: Key, flush: Flush, lost: frozenset[int], why: str) -> None:
+def _report(
+    context: DeliveryContext, key: Key, flush: Flush, lost: frozenset[int], cause: NotifyError
+) -> None:
+    why = str(cause)
+    context.counts.of(key[2], flush.receiver).failures[cause.reason] += 1
     attrs = {"receiver": flush.receiver, "integration": f"{key[2]}[{key[3]}]", "aggrGroup": flush.group_key}
     text = "A notification never arrived, and its alerts have resolved"
     context.log.error(text, extra={"attrs": {**attrs, "alerts": len(lost), "err": why}})

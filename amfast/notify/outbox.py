@@ -11,7 +11,7 @@ from functools import partial
 from typing import Final, Protocol
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.dispatch.flush import Flush
+from amfast.dispatch.flush import Flush, FlushedGroup
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
@@ -46,8 +46,17 @@ class Waiting:
     """This is set while the notification has had no chance to arrive, because its destination is down."""
 
 
+class DeferredError(NotifyError):
+    """The notification is left to a later flush, which goes on where this one has stopped."""
+
+    def __init__(self) -> None:
+        super().__init__("a later flush goes on with the notification", retry=True)
+
+
 class Sending(Protocol):
     """What the outbox needs of :class:`amfast.notify.outgoing.Outgoing`."""
+
+    flush: Flush
 
     def look_again(self) -> None: ...
 
@@ -81,7 +90,8 @@ class Outbox:
         self.traffic = Traffic(clock, peer_wait_s)
         self._known: dict[bytes, _Known] = {}
         self._swept_from = _SWEPT_FROM
-        self.sending: dict[Key, Sending] = {}
+        self.sending: dict[Key, dict[FlushedGroup, Sending]] = {}
+        """Two routes with the same matchers and receiver have one key, so there may be more than one group."""
         self.waiting: dict[Key, Waiting] = {}
         self._integrations: Mapping[IntegrationKey, tuple[Destination, bool]] = {}
         for entry in nflog.entries():
@@ -121,10 +131,29 @@ class Outbox:
             waiting.not_before_us = 0
         return waiting
 
-    async def take_over(self, key: Key) -> None:
-        """End what an earlier flush still does for a key. An attempt that is under way gets its answer first."""
-        while (earlier := self.sending.get(key)) is not None:
-            await earlier.give_way()
+    async def take_over(self, key: Key, flush: Flush) -> bool:
+        """End what an earlier flush of the group still does for a key. False if there is nothing.
+
+        An attempt that is under way gets its answer first. Raises DeferredError if a later flush has come first.
+        """
+        has_waited = False
+        while (other := self.sending.get(key, {}).get(flush.group)) is not None:
+            if other.flush.number > flush.number:
+                raise DeferredError
+            flush.group.begin_delivering(flush.number)
+            await other.give_way()
+            has_waited = True
+        return has_waited
+
+    def add(self, key: Key, sending: Sending) -> None:
+        """Note that a notification is on its way."""
+        self.sending.setdefault(key, {})[sending.flush.group] = sending
+
+    def remove(self, key: Key, sending: Sending) -> None:
+        """Take back what :meth:`add` has noted."""
+        del self.sending[key][sending.flush.group]
+        if not self.sending[key]:
+            del self.sending[key]
 
     def _sweep(self) -> None:
         """Forget idle queues and the notifications of groups that are gone, whenever their number has doubled."""
@@ -167,7 +196,8 @@ class Outbox:
             return
         known.is_reported, queue = True, known.queue
         self._process = self._process or self._random.getrandbits(30) + 1
-        use = rate_log.RateUse(queue.window.own_us, known.busy_us, known.urgent_us, queue.announced)
+        arrivals_us = queue.window.own_us if queue.rates(destination.pace) else ()
+        use = rate_log.RateUse(arrivals_us, known.busy_us, known.urgent_us, queue.announced)
         rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.window.period_us)
         known.next_report = self._clock.call_later(
             _REPORT_SPACING_S, partial(self._report, destination, known)
@@ -179,8 +209,9 @@ class Outbox:
             return
         if self.waiting:
             self.waiting.pop(entry[:4], None)
-        if self.sending and (sending := self.sending.get(entry[:4])) is not None:
-            sending.look_again()
+        if self.sending:
+            for sending in self.sending.get(entry[:4], {}).values():
+                sending.look_again()
         destination, send_resolved = self._integrations.get(entry[1:4], (None, False))
         if destination is not None and (entry.firing or send_resolved):
             self._count_delivery(destination, entry)

@@ -14,6 +14,7 @@ from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S, DestinationQueue, Ticket
+from amfast.notify.outbox import DeferredError
 from amfast.notify.urgency import AGEING_US, NEW_AND_CRITICAL, ranking
 from amfast.runtime.slices import in_steps
 
@@ -29,10 +30,6 @@ _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
 _FRESH_US: Final = 100_000
 """After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
-
-
-class DeferredError(NotifyError):
-    """The notification is left to a later flush, which goes on where this one has stopped."""
 
 
 class Channel(NamedTuple):
@@ -134,15 +131,15 @@ class Outgoing:
         context, key = self._context, self.due.key
         self.flush.group.begin_delivering(self.flush.number)
         if key in context.outbox.sending:
-            await context.outbox.take_over(key)
+            await context.outbox.take_over(key, self.flush)
         self._recall_partial()
-        context.outbox.sending[key] = self
+        context.outbox.add(key, self)
         try:
             async with asyncio.timeout(None) as self._limit:
                 return await self._attempt_until_done(refresh)
         except (DeferredError, TimeoutError):
             self._leave()
-            raise DeferredError("the notification is not delivered yet", retry=True) from None
+            raise DeferredError from None
         except asyncio.CancelledError:
             self._leave()
             raise
@@ -153,7 +150,7 @@ class Outgoing:
             self._report.given_up(self.due, NotifyError(why, retry=False))
             raise
         finally:
-            del context.outbox.sending[key]
+            context.outbox.remove(key, self)
             self._limit = None  # It refers to the task, whose error would refer to this object.
             if self._ended is not None:
                 self._ended.set()
@@ -234,7 +231,7 @@ class Outgoing:
 
     def _defer_if_replaced(self) -> None:
         if self._ended is not None or self.flush.group.is_halted:
-            raise DeferredError("a later flush goes on", retry=True)
+            raise DeferredError
 
     def _is_stale(self) -> bool:
         context = self._context

@@ -10,6 +10,8 @@ from amfast.model.rate import Rate
 
 RESERVED_PART: Final = 5
 """One in so many messages of a rate is reserved for new critical alerts."""
+_KEPT_MIN_US: Final = 10_000_000
+"""Arrivals are kept at least this long, because the answer to a request may announce a rate that it counts against."""
 
 Process = tuple[str, int]
 """The name of a peer, and the number of its process. That is 0 for a peer that does not report its use of rates."""
@@ -22,7 +24,7 @@ class RateWindow:
         self.own_us: list[int] = []
         self.peers_us: dict[Process, Sequence[int]] = {}
         self.period_us = 0
-        """The longest period of any rate that was asked about. Older arrivals are forgotten."""
+        """The longest period of any rate that was asked about."""
 
     def free_us(self, rate: Rate, *, may_use_reserve: bool = True) -> int:
         """The time from which the rate has room for another message; 0 if it has not been used up."""
@@ -38,13 +40,14 @@ class RateWindow:
 
     def add(self, arrival_us: int, now_us: int) -> None:
         """Count a message of this node."""
-        del self.own_us[: bisect_left(self.own_us, now_us - self.period_us)]
+        del self.own_us[: bisect_left(self.own_us, now_us - max(self.period_us, _KEPT_MIN_US))]
         insort(self.own_us, arrival_us)
 
     def remove(self, arrival_us: int) -> None:
         """Take back what :meth:`add` has counted."""
-        if arrival_us in self.own_us:
-            self.own_us.remove(arrival_us)
+        position = bisect_left(self.own_us, arrival_us)
+        if self.own_us[position : position + 1] == [arrival_us]:
+            del self.own_us[position]
 
     def set_peer(self, peer: Process, arrivals_us: Sequence[int], since_us: int) -> None:
         """Replace what is known of a peer, and forget all peers that have sent nothing since a time."""

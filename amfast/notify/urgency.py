@@ -45,8 +45,7 @@ def _news_of(due: Due) -> tuple[News, Collection[int]]:
         return News.FIRING, newly_firing
     if due.reason == REPEAT:
         return News.REPEATED, frozenset(due.firing)
-    known_resolved = () if due.entry is None else due.entry.resolved
-    newly_resolved = frozenset(due.sent_alerts.resolved).difference(known_resolved, due.missed)
+    newly_resolved = frozenset(due.sent_alerts.resolved).difference(due.known_resolved(), due.missed)
     if due.missed and not newly_resolved:
         return News.MISSED, due.missed
     return News.RESOLVED, newly_resolved

@@ -11,7 +11,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import news_counted
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.severity import rank_of
+from amfast.model.severity import urgency_of
 from amfast.receivers.rendered import render_deeply
 from amfast.template import data as seen
 from amfast.template import gotime
@@ -142,4 +142,4 @@ class Texts:
 
 
 def _rank(alert: seen.Alert) -> tuple[bool, bool, int]:
-    return not alert.is_news, alert.status != "firing", -rank_of(alert.labels.get("severity", ""))
+    return not alert.is_news, alert.status != "firing", urgency_of(alert.labels.get("severity", ""))

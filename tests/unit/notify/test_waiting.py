@@ -17,6 +17,7 @@ from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import with_texts
 from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, as_text
+from tests.support.services.on_call import PagerdutyService
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
@@ -491,3 +492,34 @@ def test_rocket_chat_is_held_to_the_rate_that_it_announces_and_to_none_otherwise
             assert (len(limited.arrived), limited.refused) == (10, [])
 
     run_virtual(main)
+
+
+def test_an_incident_that_people_close_by_hand_gets_no_resolution_of_an_alert_that_it_has_missed() -> None:
+    async def main(clock: VirtualClock) -> None:
+        pagerduty = PagerdutyService()
+        pager = (
+            "pagerduty_configs: [{url: 'http://chat/', routing_key: " + "k" * 32 + ", send_resolved: false}]"
+        )
+        async with Cluster(clock, config(pager), {"chat": pagerduty}, extra=ONE_IN_TEN_SECONDS) as cluster:
+            cluster.post(*alerts(2))
+            await clock.sleep(1)
+            cluster.post(*alerts(2), is_resolved=True)
+            await clock.sleep(700)
+            assert [call.json()["event_action"] for call in pagerduty.calls] == ["trigger"]
+            assert never_arrived(cluster) == ["g1g"]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("ends", ["before", "after"])
+def test_an_alert_that_ends_while_it_waits_is_sent_as_resolved_after_a_restart_too(ends: str) -> None:
+    text = config("webhook_configs: [{url: 'http://page/', send_resolved: false}]", "10s")
+    with Nodes(text, 1, "page", "receivers: {one: {pace: 1/2m}}") as nodes:
+        nodes.post(*alerts(2), ends_in_s=5 if ends == "before" else 60)
+        nodes.pass_s(30)
+        nodes.restart(0)
+        nodes.pass_s(300)
+        assert [(len(message.firing), len(message.resolved)) for message in nodes.notified] == [
+            (1, 0),
+            (0, 1),
+        ]
