@@ -11,7 +11,7 @@ import pytest
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.config.load import loads
-from amfast.dispatch.group import Group
+from amfast.dispatch.group_timer import GroupTimer
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.replay.compare import Difference, compare
@@ -135,7 +135,7 @@ def test_flushes_that_are_skipped_would_have_notified_nothing(
 ) -> None:
     config, past = loads(NIGHTS, "new"), day(seed)
     few = replay(config, past)
-    monkeypatch.setattr(Group, "skip_until", lambda *_: None)
+    monkeypatch.setattr(GroupTimer, "skip_until", lambda *_: None)
     every = replay(config, past)
     assert sorted(one._replace(at_ns=one.at_ns // (2 * NS)) for one in few) == sorted(
         one._replace(at_ns=one.at_ns // (2 * NS)) for one in every
