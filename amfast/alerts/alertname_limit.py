@@ -1,9 +1,17 @@
-"""Limits the alerts of one ``alertname``, and finds a resolved one that can make room for another."""
+"""Limits the alerts of one ``alertname``, and finds a resolved one that can make room for another.
+
+Nodes that share alerts must come to the same ones, or each would notify of those that the others lack, without end.
+They admit posted alerts at the same moment, though, and none can take back an alert that it may have notified. So a
+node also keeps what its peers have admitted. Each admits an alert only while fewer than the limit fire, which bounds
+the total by the limit times the number of nodes.
+"""
 
 from __future__ import annotations
 
 import heapq
 from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.runtime.clock import Clock
@@ -22,6 +30,9 @@ class AlertnameLimit:
     def __init__(self, table: Table, clock: Clock, alerts_max: int) -> None:
         self._clock = clock
         self._max = alerts_max
+        self.nodes = 1
+        """The most nodes that the cluster has had since the start."""
+        self._is_admitted_before = False
         self._alerts: dict[str, dict[int, StoredAlert]] = {}
         self._ends: dict[str, list[tuple[int, int]]] = {}
         self.refused: Counter[str] = Counter()
@@ -30,11 +41,20 @@ class AlertnameLimit:
         table.on_forgotten = self.forget
         table.on_shortened = self.end_earlier
 
+    @contextmanager
+    def admitted_before(self) -> Iterator[None]:
+        """Store alerts that a peer or an earlier process has admitted."""
+        self._is_admitted_before = True
+        try:
+            yield
+        finally:
+            self._is_admitted_before = False
+
     def make_room(self, new: StoredAlert) -> bool:
-        """Return whether another alert can be stored. If necessary, a resolved one is removed for it."""
+        """Return whether another alert can be stored. If necessary, resolved ones are removed for it."""
         name = new.labels.get("alertname", "")
         alerts = self._alerts.setdefault(name, {})
-        if len(alerts) >= self._max:
+        while len(alerts) >= (self._max * self.nodes if self._is_admitted_before else self._max):
             ended = self._ended(name)
             if ended is None:
                 self.refused[name] += 1

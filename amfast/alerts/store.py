@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from itertools import pairwise
 from typing import Final, cast
 
@@ -186,10 +187,19 @@ class AlertStore:
         :meth:`post` does.
         """
         now_ns = self._clock.now_ns()
-        posted = self._copy_parser.post(memoryview(body), now_ns, self._local_offset_s(now_ns), 0)
+        with self._admitted_before():
+            posted = self._copy_parser.post(memoryview(body), now_ns, self._local_offset_s(now_ns), 0)
         if posted.needs_follow_up:
             self._put_off(self._follow_up(posted))
         return len(posted.complaints or ())
+
+    def note_sharing_nodes(self, count: int) -> None:
+        """Note how many nodes may admit alerts under the limit per alertname, this one included."""
+        if self._alertname_limit is not None:
+            self._alertname_limit.nodes = max(self._alertname_limit.nodes, count)
+
+    def _admitted_before(self) -> AbstractContextManager[None]:
+        return nullcontext() if self._alertname_limit is None else self._alertname_limit.admitted_before()
 
     def _put_off(self, steps: Iterator[None]) -> None:
         self._behind.append(steps)
@@ -298,7 +308,8 @@ class AlertStore:
 
         Returns the number of alerts and the number of invalid ones. Raises ValueError.
         """
-        return restore(self.table, data, saved_at_ns, self._clock.now_ns(), LEASE_NS)
+        with self._admitted_before():
+            return restore(self.table, data, saved_at_ns, self._clock.now_ns(), LEASE_NS)
 
     async def clock_set(self, step_ns: int) -> None:
         """After a step of the wall clock, move the ends of the alerts that were posted without one."""

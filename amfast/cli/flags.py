@@ -164,7 +164,8 @@ class Options:
         "alerts.per-alertname-limit",
         "int",
         "0",
-        "How many alerts of one alertname are kept. No limit if 0 or less.",
+        "How many alerts of one alertname are kept. No limit if 0 or less. "
+        "Nodes that share alerts also keep those that the others have admitted at the same moment.",
     )
     dispatch_maintenance_interval_s: float = flag(
         "dispatch.maintenance-interval",

@@ -88,6 +88,8 @@ class Sharing:
         self.watch_clock: Callable[[], Awaitable[None]] = clock.pause
         """Corrects the ends that this node has given to alerts if its clock was set. They are sent as time left."""
         self._running: dict[str, _Running] = {}
+        self._sharing_names: set[str] = set()
+        """The members that share alerts with this node. They are known before the links begin."""
         self._objections: dict[str, str] = {}
         self._tasks = Tasks(clock)
         self._begun, self._ready = Gate(), Gate()
@@ -218,9 +220,14 @@ class Sharing:
 
     def _review_member(self, name: str) -> None:
         """Begin or end the link to a member, after it or the policy has changed."""
+        if (member := self._peer.roster.get(name)) is not None and not self._objection(member):
+            self._sharing_names.add(name)
+        else:
+            self._sharing_names.discard(name)
+        self._store.note_sharing_nodes(1 + len(self._sharing_names))
         if not self._is_following:
             return
-        member, running = self._peer.roster.get(name), self._running.get(name)
+        running = self._running.get(name)
         self._log_change(name, member)
         started = None if member is None or self._objection(member) else member.fields.get(STARTED, "")
         if running is not None and running.started != started:

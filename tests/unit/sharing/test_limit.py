@@ -1,0 +1,70 @@
+"""Nodes that share alerts agree on them under --alerts.per-alertname-limit."""
+
+from dataclasses import replace
+
+import pytest
+
+from amfast.sim.contract.node import Node
+from tests.support.nodes import Nodes
+
+CONFIG = """
+route: {receiver: page, group_by: [alertname], group_wait: 5s, group_interval: 1m}
+receivers: [{name: page, webhook_configs: [{url: 'http://page/', send_resolved: true}]}]
+"""
+LIMIT = 5
+
+
+@pytest.fixture
+def nodes(monkeypatch):
+    """Three nodes, each of which has admitted other alerts at the same moment."""
+    usual = Node._options
+    monkeypatch.setattr(Node, "_options", lambda node: replace(usual(node), alerts_per_alertname_limit=LIMIT))
+    with Nodes(CONFIG, 3) as cluster:
+        for index in range(3):
+            cluster.post(*batch(index), only=index)
+        cluster.pass_s(60)
+        yield cluster
+
+
+def batch(number, size=2 * LIMIT):
+    return [{"alertname": "PodDown", "pod": f"{number}-{position}"} for position in range(size)]
+
+
+def agreed(nodes):
+    """The pods whose alerts fire, which must be the same on all nodes."""
+    first, *others = (
+        {stored.labels["pod"] for stored in node.app.store if stored.ends_at_ns > node.now_ns()}
+        for node in nodes.nodes
+    )
+    assert others == [first, first]
+    return first
+
+
+def test_a_storm_through_a_load_balancer_pages_once(nodes):
+    for turn in range(1, 7):
+        for number in range(3):
+            nodes.post(*batch(number), only=(number + turn) % 3)
+        nodes.pass_s(60)
+    assert len(agreed(nodes)) == 3 * LIMIT
+    assert len(nodes.notified) == 1
+
+
+def test_no_node_admits_an_alert_until_fewer_than_the_limit_fire(nodes):
+    for number, expected in enumerate([2 * LIMIT, LIMIT, 3 * LIMIT]):
+        nodes.post(*batch(number, LIMIT), ends_in_s=0, only=0)
+        nodes.pass_s(1)
+        for index in range(3):
+            nodes.post(*batch(f"new {number} at {index}"), only=index)
+        nodes.pass_s(1)
+        assert len(agreed(nodes)) == expected
+
+
+def test_nodes_agree_after_restarts_and_replacements(nodes):
+    before = agreed(nodes)
+    for change in (nodes.crash, nodes.start, nodes.restart, nodes.replace):
+        for index in range(3):
+            change(index)
+            nodes.pass_s(3)
+    nodes.pass_s(300)
+    assert agreed(nodes) == before
+    assert len(nodes.notified) == 1
