@@ -15,7 +15,8 @@ from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
 from amfast._ext.runtime.allocator import give_back
 from amfast.alerts.alertname_limit import AlertnameLimit
-from amfast.model.alert import Alert, make_alert
+from amfast.alerts.recent import RecentAlerts
+from amfast.model.alert import LEASE_NS, Alert, make_alert
 from amfast.model.metric import Family, Summary, single
 from amfast.model.timestamp import NS
 from amfast.runtime.arrivals import OWN_WORK_S, Arrivals
@@ -37,8 +38,6 @@ MANY_ALERTS = 10_000
 """A store with more alerts than this does not wait for the regular collection to remove the idle ones."""
 IDLE_NS = 180 * NS
 """A resolved alert is idle when it was not posted for so long. Prometheus repeats it every minute or two, for 15."""
-LEASE_NS = 300 * NS
-"""An alert that was read from disk fires this long without being repeated. It is the default resolve_timeout."""
 OFFSET_HOLDS_NS = 900 * NS
 """Time zones change at whole quarters of an hour."""
 
@@ -91,6 +90,7 @@ class AlertStore:
         self._log = log
         self._local_offset_s = local_offset_s
         self.places = Places(self.table)
+        self.recent = RecentAlerts(self.table)
         self._alertname_limit = (
             AlertnameLimit(self.table, clock, per_alertname_max) if per_alertname_max > 0 else None
         )
@@ -120,6 +120,7 @@ class AlertStore:
         self.places.close()
         self.table.make_room = self.table.on_forgotten = self.table.on_shortened = None
         self._on_freed = _ignore
+        self.table.recent.clear()
         self.table.watcher = Watcher()
 
     def watch(self, watcher: Watcher) -> None:
@@ -173,6 +174,8 @@ class AlertStore:
         if posted is None:
             return None
         if posted.needs_follow_up:
+            if posted.has_recent:
+                self.recent.on_change()
             steps = self._follow_up(posted)
             if self._behind or next(steps, _IS_OVER) is not _IS_OVER:
                 self._put_off(steps)
@@ -253,6 +256,10 @@ class AlertStore:
                 self.arrivals.end(self._behind.popleft())
             else:
                 await self._clock.pause()
+
+    async def saved(self) -> None:
+        """Return when the recent alerts are on disk, or the disk has failed."""
+        await self.recent.saved()
 
     def _follow_up(self, posted: PostedAlerts) -> Iterator[None]:
         """Route new alerts and report them to inhibition and the recorder, in steps."""

@@ -14,7 +14,7 @@ import random
 import socket
 import sys
 import time
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Final
 
@@ -59,7 +59,7 @@ from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.restored_alerts import RestoredAlerts
+from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
 from amfast.notify.stages import Muters, Stage, build_stages
 from amfast.oncall import rules
 from amfast.receivers.mail.client import MailClient
@@ -193,6 +193,7 @@ class App:
             gc.freeze()
             gc.enable()
         self._answers.begin_recording()
+        missed = MissedNews(self._nflog)
         if self._peer is not None:
             self._nflog.on_change = self._peer.add_state("nfl", self._nflog, self._nflog.merging)
             self._silences.on_change = self._peer.add_state(
@@ -209,15 +210,15 @@ class App:
             options.web_external_url, socket.gethostname(), port, is_https=self._server.has_tls
         )
         self._upkeep.trust_clock()  # the times of restored alerts and groups are judged by it
-        restored = await self._folder.restore_alerts()
-        self._coordinator = Coordinator(self._coordinator_parts(url, restored))
+        restored = await self._restore_alerts(missed)
+        self._coordinator = Coordinator(self._coordinator_parts(url, restored, missed.doubted_ns))
         self.health = self._build_health(self._coordinator)
         self._site = self._build_site(self._coordinator, url)
         await self._coordinator.apply(config, restored.timers)
         self.health.serve()
         self._slices.do(self._answers.begin(self._coordinator))
         if self._shared is not None:
-            self._shared.begin(self._tasks, self._coordinator, self._folder, joined_us, restored)
+            self._shared.begin(self._tasks, self._coordinator, self._folder, joined_us)
         await self._server.start()
         for address in self._server.addresses:
             log.info("Listening on", extra={"attrs": {"address": address}})
@@ -230,12 +231,22 @@ class App:
         await watchers.begin(self._tasks, lambda: self._settled() is None)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
 
+    async def _restore_alerts(self, missed: MissedNews) -> Restored:
+        """Read the saved alerts, and hold them against what was notified since."""
+        restored = await self._folder.restore_alerts()
+        if restored.alerts:
+            self._tasks.begin(missed.watch(self._store.table, self._clock))
+            await missed.end_resolved(self._store.table, restored.saved_at_ns, self._clock)
+        else:
+            missed.close()
+        return restored
+
     async def start_dry(
         self, config: Config, adapt: Callable[[Parts], Parts]
     ) -> tuple[Coordinator, Watchers]:
         """Start only what decides on notifications, for a replay: no files, peers, server or periodic work."""
         url, warm = self._options.web_external_url, Restored(saved_at_ns=self._clock.now_ns())
-        self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, warm)))
+        self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, warm, {})))
         await coordinator.apply(config)
         return coordinator, Watchers(coordinator, self._store, self._queries, None, self._clock, url)
 
@@ -334,7 +345,9 @@ class App:
         variant = "89ab"[int(digits[16], 16) & 3]  # RFC 9562, version 4
         return f"{digits[:8]}-{digits[8:12]}-4{digits[13:16]}-{variant}{digits[17:20]}-{digits[20:]}"
 
-    def _coordinator_parts(self, external_url: str, restored: Restored) -> Parts:
+    def _coordinator_parts(
+        self, external_url: str, restored: Restored, doubted_ns: Mapping[int, int]
+    ) -> Parts:
         context = DeliveryContext(
             clock=self._flush_clock,
             random=self._random,
@@ -345,7 +358,7 @@ class App:
             cluster_settled=self._settled,
             last_peer_wait_s=self._last_peer_wait_s,
             external_url=external_url,
-            restored=RestoredAlerts(restored.pauses),
+            restored=RestoredAlerts(restored.pauses, doubted_ns),
             cold_start=None if restored.saved_at_ns else self._cold_start(),
             tracing=self._tracing,
             recording=self._recording,
@@ -375,6 +388,7 @@ class App:
             clock.monotonic_us() + int(REPEATED_S * 1e6),
             lambda: mutes.inhibition_marks(mutes.inhibitor),
             mutes.can_be_inhibited,
+            lambda: self.sharing is not None and self.sharing.longest_running_s >= REPEATED_S,
         )
 
     def _stages(self, config: Config, inhibitor: Inhibitor) -> list[Stage]:

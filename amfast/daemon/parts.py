@@ -147,6 +147,7 @@ def saved_alerts(
 ) -> Contents:
     """What the file of alerts holds. ``timers`` gives the next flushes of all groups."""
     contents = Contents(store.dump, store.restore, timers, nflog.pending_rows, nflog.restore_pending)
+    contents = replace(contents, recent=store.recent)
     if sharing is None:
         return contents
     return replace(contents, resolutions=sharing.dump, take_resolutions=sharing.restore)

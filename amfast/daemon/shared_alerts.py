@@ -19,7 +19,6 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.sharing.policy import Policy
 from amfast.sharing.sharing import Sharing
-from amfast.storage.alerts import Restored
 from amfast.storage.configurations import ConfigurationsFile
 from amfast.storage.disk import MACHINE
 from amfast.storage.folder import DataFolder
@@ -66,9 +65,7 @@ class SharedAlerts:
         self._policy.recall(self._file.read(), self._clock.monotonic_us())
         self._update(config)
 
-    def begin(
-        self, tasks: Tasks, coordinator: Coordinator, folder: DataFolder, joined_us: int, restored: Restored
-    ) -> None:
+    def begin(self, tasks: Tasks, coordinator: Coordinator, folder: DataFolder, joined_us: int) -> None:
         """Begin to share, and to follow the configuration in force."""
         is_changed = asyncio.Event()
 
@@ -84,7 +81,7 @@ class SharedAlerts:
                 await is_changed.wait()
 
         left_s = self._options.cluster_settle_timeout_s - (self._clock.monotonic_us() - joined_us) / _US
-        self.sharing.begin(left_s, has_saved_alerts=bool(restored.saved_at_ns))
+        self.sharing.begin(left_s)
         tasks.every(WATCH_INTERVAL_S, update)
         # The file is written when the first member is met: without it, a restart can look like another installation.
         self._peer.roster.watch(lambda _: is_changed.set())

@@ -173,7 +173,9 @@ class DryRun:
             return
         self._hashes = frozenset(self._alerts.hashes)
         if downtimes:
-            self.restored = self._hashes.difference(self._alerts.received_since(downtimes[-1][1], ()).hashes)
+            self.restored = frozenset(
+                hashed for _, hashed, _, _ in self._alerts.restored(downtimes[-1][1], ())
+            )
         if cold_start is not None and not cold_start.is_over:
             self.maybe_inhibited = await cold_start.maybe_inhibited(self._alerts)
             self.held_until_us = cold_start.until_us

@@ -6,8 +6,10 @@ from dataclasses import dataclass, field
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.model.labels import Labels
-from amfast.model.timestamp import ZERO, Time
+from amfast.model.timestamp import NS, ZERO, Time
 
+LEASE_NS = 300 * NS
+"""An alert that was read from disk fires this long without being repeated. It is the default resolve_timeout."""
 NEVER_NS = 1 << 80
 
 

@@ -101,10 +101,10 @@ class Alerts(Protocol):
         """The start times of ``count`` alerts from the position ``start``."""
         ...
 
-    def received_since(self, since_ns: int, also: Container[int], /) -> Alerts:
-        """The alerts that were received since a time, and those whose hash is in ``also``.
+    def restored(self, before_ns: int, except_for: Container[int], /) -> list[tuple[int, int, int, int]]:
+        """Position, hash, last update and end of the alerts from disk that were last received before a time.
 
-        Every alert that was posted to this process counts, whatever the clock showed then.
+        Those whose hash is in ``except_for`` are left out, and so is every alert that was posted to this process.
         """
         ...
 

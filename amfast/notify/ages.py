@@ -20,14 +20,21 @@ def young_alerts(
     apart_ns, hashes = spacing_ns(min_age_ns), alerts.hashes
     counted: dict[int, tuple[int, int]] = {}
     of_age_ns: dict[int, int] = {}
+    received_ns: dict[int, int] | None = None
     for start in range(0, len(alerts), STEP_ITEMS):
         for position, starts_ns in enumerate(alerts.starts_ns(start, STEP_ITEMS), start):
             one, since_ns = hashes[position], starts_ns
             known = before.counted.get(one)
             if known is not None and starts_ns <= known[0]:  # With a later start it has fired anew.
                 counted[one], since_ns = known, known[1]
-            elif one in before.muted or starts_ns > now_ns:
+            elif one in before.muted:
                 counted[one], since_ns = (starts_ns, now_ns), now_ns
+            elif starts_ns > now_ns:
+                # It was posted with an end and no start. A restart must not begin its count anew.
+                if received_ns is None:
+                    received_ns = {hashed: at_ns for _, hashed, at_ns, _ in alerts.restored(now_ns, ())}
+                since_ns = received_ns.get(one, now_ns)
+                counted[one] = starts_ns, since_ns
             if since_ns + min_age_ns > now_ns - 2 * apart_ns:
                 of_age_ns[one] = since_ns + min_age_ns
         yield

@@ -32,10 +32,12 @@ class ColdStart:
     """Gives the marks of which an alert has one if a rule may inhibit it."""
     can_be_inhibited: Callable[[Labels], bool]
     """Says whether a rule has alerts with these labels as its target."""
+    has_all_from_peer: Callable[[], bool] = lambda: False
+    """Says whether a peer that has run for long enough has given this node all its alerts."""
 
     @property
     def is_over(self) -> bool:
-        return self.clock.monotonic_us() >= self.until_us
+        return self.clock.monotonic_us() >= self.until_us or self.has_all_from_peer()
 
     async def maybe_inhibited(self, alerts: Alerts) -> frozenset[int]:
         """The hashes of the firing alerts whose inhibiting alert may not have been received yet."""

@@ -67,11 +67,23 @@ def _is_known_resolution(theirs: Claim, mine: Claim) -> bool:
 
 
 def _judge_saved(saved: Claim, theirs: Claim, doubt_us: int, now_ns: int) -> int:
-    """Decide for an alert that this node has only read from disk. That loses against nearly any report."""
+    """Decide for an alert that this node has only read from disk. That loses against nearly any report.
+
+    It holds against one that has merely expired, or that ended before the saved alert began. If both nodes have the
+    alert from disk, the later end holds.
+    """
     if _is_older_than_saved(theirs, saved, doubt_us):
         return INSIST
-    has_only_expired = theirs.ends_ns <= now_ns and theirs.shortened_us == LONG_AGO
-    return KEEP if has_only_expired and not saved.is_timeout else TAKE
+    if theirs.reported_us == LONG_AGO:
+        return TAKE if theirs.ends_ns > saved.ends_ns else KEEP
+    if theirs.ends_ns <= now_ns < saved.ends_ns:
+        has_only_expired = theirs.shortened_us == LONG_AGO and not saved.is_timeout
+        has_begun_anew = (
+            theirs.ends_ns < saved.starts_ns <= now_ns and saved.shortenings >= theirs.shortenings
+        )
+        if has_only_expired or has_begun_anew:
+            return INSIST
+    return TAKE
 
 
 def _is_older_than_saved(theirs: Claim, saved: Claim, doubt_us: int) -> bool:

@@ -12,10 +12,11 @@ from amfast._ext.sharing import saved
 from amfast._ext.sharing.copies import RECORDS_MAX, Copies
 from amfast._ext.sharing.records import MessageError, pack, unpack
 from amfast._ext.sharing.reports import Reports
-from amfast.alerts.store import LEASE_NS, AlertStore
+from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.cluster.roster import STARTED, LiveMember
+from amfast.model.alert import LEASE_NS
 from amfast.model.metric import Family, single
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock, Timer
@@ -82,7 +83,7 @@ class Sharing:
             clock,
             log,
             self._counts,
-            self._end_leases,
+            self._note_learned,
             self._review,
         )
         self.watch_clock: Callable[[], Awaitable[None]] = clock.pause
@@ -97,6 +98,8 @@ class Sharing:
         self._is_due = asyncio.Event()
         self._sweep_timer: Timer | None = None
         self._checks = self._answered_us = 0
+        self.longest_running_s = 0
+        """Of the members that have given this node all their alerts, one had been taking alerts for so long."""
         store.watch(self._reports)
         peer.requests.handle(KIND, self._answer)
         peer.roster.watch(self._review_member)
@@ -112,9 +115,8 @@ class Sharing:
             for member in self._peer.roster.others():
                 self._review_member(member.name)
 
-    def begin(self, settle_left_s: float, *, has_saved_alerts: bool) -> None:
+    def begin(self, settle_left_s: float) -> None:
         """Begin to exchange alerts, once the saved ones are restored and routing is in place."""
-        self._copies.takes_restored = not has_saved_alerts
         self._reports.on_news, self._reports.on_due = self._note_news, self._is_due.set
         self._is_following = True
         self._begun.set()
@@ -177,7 +179,6 @@ class Sharing:
         waiting = [link for link in self._links() if not link.has_learned]
         has_any = len(waiting) < len(self._running)
         if self._peer.is_settled and all(has_any and link.error for link in waiting):
-            self._copies.takes_restored = False
             self._ready.set()
 
     async def _give_up_learning(self, after_s: float) -> None:
@@ -191,8 +192,16 @@ class Sharing:
             )
             self._ready.set()
 
+    async def _note_learned(self, running_s: int) -> None:
+        self.longest_running_s = max(self.longest_running_s, running_s)
+        await self._end_leases(running_s)
+
     async def _end_leases(self, running_s: int) -> None:
-        """Take back the time that restored alerts were lent, if a member ran meanwhile and knows of no repeat."""
+        """Give restored alerts their saved ends again, if a member would have received their repeats.
+
+        The start has moved those ends by the time that this node was down. A member that has run for that time, or for
+        a whole lease, has just given this node every repeat. So an alert that is still restored has had none.
+        """
         lent_max_s = 1 << 32 if running_s * NS >= LEASE_NS else max(running_s, 0) + 1
         start = -1
         while start:

@@ -7,6 +7,7 @@ resolved notifications are pending, ``S`` the times of some resolutions, and the
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import json
 import logging
@@ -24,6 +25,7 @@ from amfast.runtime.slices import RunInThread, portions
 from amfast.storage.atomic_files import NewFile, open_if_there, remove_leftovers, set_aside
 from amfast.storage.disk import MACHINE, Disk, in_time
 from amfast.storage.frames import CONTENT_BYTES_MAX, frame, frames_of
+from amfast.storage.recent_alerts import SPARE_BYTES, RecentAlertsFile, RecentRows
 
 HEADER: Final = b"amfast alerts 2\n"
 TIMES_END_NS: Final = 1 << 63
@@ -31,8 +33,6 @@ APART_S: Final = 60.0
 """Writes are this far apart, which is about the interval at which Prometheus repeats every alert."""
 APART: Final = 100
 """After a slow write, the next one waits at least this many times as long as it took."""
-SPARE_BYTES: Final = 1 << 20
-"""The file leaves this much of the disk to silences and the notification log, which nobody would send again."""
 PAUSES_MAX: Final = 100
 """The file remembers this many restarts. An alert that was last repeated before them counts as repeated after."""
 
@@ -58,6 +58,8 @@ class Contents:
     """This is like ``rows``, for the resolutions that a node has to know if it shares alerts."""
     take_resolutions: Callable[[bytes], None] = lambda _frame: None
     """This restores such a frame. It raises ValueError."""
+    recent: RecentRows | None = None
+    """These alerts go into a file of their own at once, and ``take_rows`` restores them too."""
 
 
 @dataclass(slots=True)
@@ -92,6 +94,11 @@ class AlertsFile:
         self._log = log
         self._run = run
         self._disk = disk
+        self.recent = (
+            None
+            if contents.recent is None
+            else RecentAlertsFile(directory, contents.recent, clock=clock, log=log, run=run, disk=disk)
+        )
         self._new: NewFile | None = None
         """This is the file of the latest write."""
         self._is_failing = False
@@ -114,14 +121,17 @@ class AlertsFile:
         if is_ours:
             remove_leftovers(self._path, self._disk)
         restored = Restored()
+        if self.recent is not None:
+            self.recent.read(is_ours=is_ours)
         with open_if_there(self._path, self._disk) as file:
-            if file is None:
-                return restored
-            damage = await self._read(file, restored)
-        if restored.saved_at_ns:
+            damage = "" if file is None else await self._read(file, restored)
+        self._take_recent(restored)
+        if file is None and not restored.alerts:
+            return restored
+        if restored.saved_at_ns or restored.alerts:
             now_ns = self._clock.now_ns()
-            # The clock may have been ahead when the file was written.
-            restored.pauses.append((min(restored.saved_at_ns, now_ns), now_ns))
+            # The clock may have been ahead when the file was written. With only recent alerts, all the past counts.
+            restored.pauses.append((min(restored.saved_at_ns or 1, now_ns), now_ns))
             self._pauses = restored.pauses[-PAUSES_MAX:]
         if damage and is_ours:
             self._report_damage(restored, damage)
@@ -156,6 +166,7 @@ class AlertsFile:
         kind, body = content[:1], content[1:]
         if kind == b"M":
             restored.saved_at_ns = _time_of(_read_json(body))
+            self._take_recent(restored)
         elif not restored.saved_at_ns:
             raise ValueError("when it was written is lost")
         elif kind == b"P":
@@ -173,6 +184,10 @@ class AlertsFile:
             self._contents.take_pending_resolved(_read_list(body))
         elif kind == b"E":
             restored.is_complete = True
+
+    def _take_recent(self, restored: Restored) -> None:
+        if self.recent is not None:
+            restored.alerts += self.recent.restore(self._contents.take_rows, restored.saved_at_ns)
 
     def _report_damage(self, restored: Restored, why: str) -> None:
         self._damages += 1
@@ -204,10 +219,15 @@ class AlertsFile:
 
     async def finish(self) -> bool:
         """Write the file for the last time. Returns False if the disk hangs, and a thread may then still be writing."""
-        return await self._write(lambda work: in_time(self._run(work)))
+        errors = self._errors
+        is_in_time = await self._write(lambda work: in_time(self._run(work)))
+        if self.recent is not None and self._errors == errors:
+            with contextlib.suppress(OSError):  # The next start ignores it, as it is older.
+                await in_time(self._run(self.recent.forget))
+        return is_in_time
 
     async def _write(self, run: RunInThread) -> bool:
-        started_us = self._clock.monotonic_us()
+        started_us, recent_count = self._clock.monotonic_us(), len(self._contents.recent or ())
         try:
             new = await run(self._begin)
             await run(partial(new.write, HEADER))
@@ -224,6 +244,8 @@ class AlertsFile:
         if self._is_failing:
             self._is_failing = False
             self._log.warning("The disk takes writes again", extra={"attrs": {"file": str(self._path)}})
+        if self.recent is not None:
+            self.recent.note_saved(recent_count)
         self._size_bytes = new.size
         self._took_s = (self._clock.monotonic_us() - started_us) / 1e6
         self._durations.observe(self._took_s)
@@ -279,6 +301,8 @@ class AlertsFile:
     def forget(self) -> None:
         """Remove the file, because it would be older at each start. Raises AmfastError."""
         try:
+            if self.recent is not None:
+                self.recent.forget()
             self._disk.unlink(self._path)
         except FileNotFoundError:
             return

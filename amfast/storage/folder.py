@@ -91,6 +91,8 @@ class DataFolder:
             tasks.keep(partial(file.maintain_every, interval_s))
         if self._keeps_alerts:
             tasks.keep(partial(self._alerts.write_every, interval_s))
+            if self._alerts.recent is not None:
+                self._alerts.recent.begin(tasks)
 
     async def _wait(self, tasks: Tasks, interval_s: float) -> None:
         while (lock := self._take(self._path)) is None:

@@ -67,12 +67,14 @@ class AlertsApi:
             storing = self._sink.post_in_parts(body, timeout_ns)
             # Storing continues even if the client does not wait for the response.
             return asyncio.shield(asyncio.ensure_future(self._post_large(storing)))
-        if self._sink.is_behind:
+        if posted.has_recent or self._sink.is_behind:
             return asyncio.shield(asyncio.ensure_future(self._answer_later(posted)))
         return self._answer(posted)
 
     async def _answer_later(self, posted: PostedAlerts) -> Response:
         await self._sink.catch_up()
+        if posted.has_recent:
+            await self._sink.saved()
         return self._answer(posted)
 
     async def _post_large(self, storing: Awaitable[Sequence[PostedAlerts]]) -> Response:
@@ -80,6 +82,8 @@ class AlertsApi:
             posted = await storing
         except _WRONG as error:
             raise _refusal(error) from None
+        if any(part.has_recent for part in posted):
+            await self._sink.saved()
         return self._answer(*posted)
 
     def _answer(self, *posted: PostedAlerts) -> Response:

@@ -40,6 +40,10 @@ class AlertSink(Protocol):
         """Route the alerts that are waiting, with pauses."""
         ...
 
+    async def saved(self) -> None:
+        """Return when the alerts that no sender would repeat are on disk, or the disk has failed."""
+        ...
+
     async def post_in_parts(self, body: bytes, resolve_timeout_ns: int) -> Sequence[PostedAlerts]:
         """Store and route the alerts of a large body, with pauses."""
         ...

@@ -391,7 +391,6 @@ def shared(data: bytes) -> None:
 
 
 def _share(data: bytes, table: Table, reports: Reports, copies: Copies, other: Copies) -> None:
-    copies.takes_restored = True
     try:
         body = unpack(data)[1]
     except MessageError:

@@ -62,8 +62,8 @@ class PlainAlerts:
     def starts_ns(self, start: int, count: int) -> list[int]:
         return [one.starts_at.ns for one in self.alerts[start : start + count]]
 
-    def received_since(self, _since_ns: int, _also: Container[int]) -> PlainAlerts:
-        return self  # All were received by this process.
+    def restored(self, _before_ns: int, _except_for: Container[int]) -> list[tuple[int, int, int, int]]:
+        return []  # All were received by this process.
 
     def _those(self, wanted: list[bool]) -> PlainAlerts:
         kept = (one for one, is_wanted in zip(self.alerts, wanted, strict=True) if is_wanted)

@@ -21,7 +21,7 @@ from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.restored_alerts import RestoredAlerts
+from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
 from amfast.notify.stages import Inhibit
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool
@@ -115,7 +115,9 @@ class Life:
         """Start. The log of the last process is always on disk."""
         if before is not None:
             self.nflog.load(before.nflog.marshal())
+        missed = MissedNews(self.nflog)
         restored = await self.file.restore()
+        await missed.end_resolved(self.store.table, restored.saved_at_ns, self.clock)
         context = DeliveryContext(
             clock=self.clock,
             random=random.Random(1),
@@ -124,7 +126,7 @@ class Life:
             counts=self.counts,
             cluster_wait_s=lambda: 0.0,
             external_url=self.external_url,
-            restored=RestoredAlerts(restored.pauses),
+            restored=RestoredAlerts(restored.pauses, missed.doubted_ns),
             cold_start=None if restored.saved_at_ns else self._cold_start(),
         )
         self._running = Coordinator(

@@ -5,4 +5,4 @@ from libc.stdint cimport uint32_t
 cdef class PostedAlerts:
     cdef readonly uint32_t firing, resolved, dropped, stored
     cdef readonly list complaints
-    cdef readonly bint needs_follow_up
+    cdef readonly bint needs_follow_up, has_recent

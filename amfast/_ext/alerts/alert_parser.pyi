@@ -24,8 +24,10 @@ class PostedAlerts:
     """The number of alerts that were dropped for lack of room."""
     complaints: list[tuple[str, str | None]] | None
     """For each invalid alert, an error text and the unquoted name that ends it. It is None if all are valid."""
+    has_recent: bool
+    """Whether the body has added alerts to ``Table.recent``."""
     needs_follow_up: bool
-    """Whether some alerts were dropped, are not routed yet, matter to inhibition, or wait for ``take_posted``."""
+    """Whether alerts were dropped, are recent or not routed yet, matter to inhibition, or wait for ``take_posted``."""
 
 @final
 class AlertParser:

@@ -547,7 +547,7 @@ cdef class AlertParser:
 
     cdef PostedAlerts _store(self, Instant* now, Instant* timeout):
         cdef PostedAlerts posted = PostedAlerts()
-        cdef uint32_t first = 0, i, last
+        cdef uint32_t first = 0, i, last, recent = len(self.table.recent)
         # A row that is created for one alert must be found for the next, so fingerprints are computed in batches.
         while first < self.items_size:
             last = min(self.items_size, first + 64)
@@ -555,7 +555,8 @@ cdef class AlertParser:
             for i in range(first, last):
                 self._store_item(&self.items[i], posted, now, timeout)
             first = last
-        posted.needs_follow_up = (
+        posted.has_recent = len(self.table.recent) > recent
+        posted.needs_follow_up = posted.has_recent or (
             posted.dropped or len(self.table.news) or len(self.table.posted) or self.table.router.has_waiting()
         )
         return posted

@@ -76,6 +76,25 @@ def dump(Table table not None, now_ns, uint32_t start, uint32_t count):
     return (end if end < table.rows_size else 0), bytes(out)
 
 
+def dump_some(Table table not None, list alerts not None):
+    cdef bytearray pairs = bytearray(), rows = bytearray(), out = bytearray()
+    cdef uint32_t used = 0
+    cdef Slots numbers
+    cdef StoredAlert stored
+    slots_init(&numbers)
+    try:
+        for stored in alerts:
+            if stored is None or stored.table is not table:
+                raise ValueError("an alert is not of this table")
+            _dump_row(table, stored.row, &numbers, &used, pairs, rows)
+            if len(pairs) + len(rows) > FRAME_BYTES_MAX:
+                break
+    finally:
+        free(numbers.at)
+    write_varint(out, used)
+    return bytes(out + pairs + rows)
+
+
 cdef int _dump_row(
     Table table, uint32_t id, Slots* numbers, uint32_t* used, bytearray pairs, bytearray rows
 ) except -1:
@@ -240,6 +259,17 @@ def restore(Table table not None, bytes data not None, saved_at_ns, int64_t now_
             if not _pass_row(&reader):
                 break
     return count, lost
+
+
+def end_restored(StoredAlert stored not None, at_ns):
+    cdef Row* row = &stored.table.rows[stored.row]
+    cdef Instant at = instant_of(at_ns, row.ends.offset_s)
+    if is_before(&row.updated, &at):
+        row.ends = at
+        if is_before(&at, &row.starts):
+            row.starts = at
+        if stored.table.on_shortened is not None:
+            stored.table.on_shortened(stored)
 
 
 cdef bint _pass_row(Reader* reader) except -1:

@@ -280,17 +280,17 @@ cdef class SnapshotAlerts:
         cdef uint32_t i
         return [total_ns(&seen[self._place(i)].starts) for i in range(start, min(self.size, start + count))]
 
-    def received_since(self, since_ns, also):
+    def restored(self, before_ns, except_for):
         cdef Seen* seen = self._seen()
-        cdef Instant since = instant_of(since_ns, 0)
-        cdef Seen* one
+        cdef Instant before = instant_of(before_ns, 0)
+        cdef Seen* alert
         cdef uint32_t i
-        cdef list gone = []
+        cdef list restored = []
         for i in range(self.size):
-            one = &seen[self._place(i)]
-            if one.is_restored and is_before(&one.updated, &since) and one.hash not in also:
-                gone.append(i)
-        return self.without(gone)
+            alert = &seen[self._place(i)]
+            if alert.is_restored and is_before(&alert.updated, &before) and alert.hash not in except_for:
+                restored.append((i, alert.hash, total_ns(&alert.updated), total_ns(&alert.ends)))
+        return restored
 
     # As the log knows them
 

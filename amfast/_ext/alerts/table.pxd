@@ -125,6 +125,9 @@ cdef class Table:
     cdef list leaving  # rows that lost their last reference while the body was read
     cdef public bint keeps_posted
     cdef public list freed
+    cdef readonly list recent
+    cdef public uint32_t recent_max
+    cdef public int64_t repeated_within_s
     cdef Router router
     cdef public Watcher watcher
     cdef public PairTest silence_pairs, target_pairs, source_pairs

@@ -50,6 +50,15 @@ class Table:
     """Whether each alert that is stored is kept for :meth:`take_posted`."""
     freed: list[int] | None
     """If this is a list, it gets the key of each routed alert whose row is freed."""
+    @property
+    def recent(self) -> list[StoredAlert]:
+        """Gets an alert when a posted report begins, ends, shortens or prolongs it, if its sender may not repeat that.
+
+        Such a sender is known by an alert without an end, or with one more than ``repeated_within_s`` ahead.
+        """
+    recent_max: int
+    """The list ``recent`` grows no longer than this, which is 0 at first."""
+    repeated_within_s: int
     all_are_sources: bool
     """Whether every alert may be a source of an inhibition rule, and not only those with a marked pair."""
 

@@ -17,6 +17,7 @@ from amfast._ext.alerts.pool cimport SILENCE_ANCHOR as POOL_SILENCE_ANCHOR
 from amfast._ext.alerts.pool cimport SOURCE_ANCHOR as POOL_SOURCE_ANCHOR
 from amfast._ext.alerts.pool cimport TARGET_ANCHOR as POOL_TARGET_ANCHOR
 from amfast._ext.alerts.pool cimport Pair, Pool, free_pairs
+from amfast._ext.alerts.recent cimport is_unrepeated_news
 from amfast._ext.containers.sections cimport section_of, sections_fit, sections_free, sections_init, sections_used
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove
 from amfast._ext.codec.xxh64 cimport factor_of, xxh64_with
@@ -158,6 +159,7 @@ cdef class Table:
         self.crowded = []
         self.leaving = []
         self.posted = []
+        self.recent = []
         self.router = Router()
         self.watcher = Watcher()
         self.marks_version = 1
@@ -325,7 +327,7 @@ cdef class Table:
         """
         cdef Row* row = &self.rows[id]
         cdef bint is_stored = (self.states[id] & STORED) != 0
-        cdef bint was_known
+        cdef bint was_known, was_timeout = self.states[id] & TIMEOUT
         cdef Instant ended = row.ends
         cdef StoredAlert held
         if self.watcher.is_copying and not self.watcher.admit(id, reported):
@@ -370,6 +372,10 @@ cdef class Table:
                 self.news.append(self.look_at(id))
         if self.keeps_posted:
             self.posted.append((not is_stored, self.fields(id)))
+        if len(self.recent) < self.recent_max and not self.watcher.is_copying and is_unrepeated_news(
+            &ended if is_stored else NULL, was_timeout, &row.ends, reported.is_timeout, now, self.repeated_within_s
+        ):
+            self.recent.append(self.look_at(id))
         return 0
 
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept:

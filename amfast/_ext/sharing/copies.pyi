@@ -22,8 +22,6 @@ _Claim: TypeAlias = tuple[int, int, int, int, int, bool, bool]
 class Copies:
     """Exchanges the alerts of a table with peers. Methods that read a peer's bytes raise MessageError."""
 
-    takes_restored: bool
-    """Whether to take alerts that the peer has only read from its disk."""
     taken: int
     """The number of copies that have won."""
     invalid: int

@@ -68,7 +68,6 @@ cdef class Copies:
     cdef Reports reports
     cdef Table table
     cdef object judge, post
-    cdef public bint takes_restored
     cdef readonly int64_t taken, invalid, oversize
     cdef int64_t doubt_us  # the peer's times may be so much later than they seem
     cdef bytearray wanted, body, waiting
@@ -131,9 +130,14 @@ cdef class Copies:
         cdef Reports reports = self.reports
         cdef uint32_t number = reports.find(copy.key)
         cdef bint fires = is_before(&reports.now, &copy.report.ends)
+        cdef Instant ends
         if copy.reported_us == NEVER:
-            if number == NOTHING and fires and self.takes_restored:
+            # The peer has only read the alert from disk. If this node has a report of it, the peer decides.
+            if fires and number == NOTHING:
                 self._take(NULL, record, copy)
+            elif fires and reports.entries[number].reported_us == NEVER:
+                ends = reports.end_of(&reports.entries[number])
+                self._resolve_conflict(number, record, copy, &ends, False)
         elif number != NOTHING:
             self._compare(number, record, copy, fires)
         elif fires or record.flags & PENDING:

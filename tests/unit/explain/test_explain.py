@@ -340,9 +340,21 @@ def test_attempts_that_wait_at_a_tripped_circuit_breaker_are_explained():
 # After a start
 
 
-def test_a_restored_alert_is_not_repeated_until_it_is_received_again():
+def test_a_restored_alert_that_was_posted_for_long_is_repeated_although_it_is_not_received_again():
     with started() as nodes:
         nodes.post(HOST_A)
+        nodes.pass_s(60)
+        nodes.restart(0)
+        nodes.pass_s(30)
+        assert explained(nodes) == [
+            "This node has not received it since it started.",
+            "page/webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z.",
+        ]
+
+
+def test_a_restored_alert_that_prometheus_may_have_sent_is_not_repeated_until_it_is_received_again():
+    with started() as nodes:
+        nodes.post(HOST_A, ends_in_s=240)
         nodes.pass_s(60)
         nodes.restart(0)
         assert explained(nodes) == [

@@ -337,15 +337,13 @@ def test_an_old_folder_does_not_revive_an_alert_that_was_posted_for_a_week(time,
     assert one.firing() == other.firing() == {}
 
 
-def test_alerts_from_disk_go_only_to_a_member_that_starts_without_any_and_keep_their_saved_ends(time, pair):
+def test_alerts_from_disk_go_to_the_members_that_lack_them_and_keep_their_saved_ends(time, pair):
     pair[0].post(time.alert(starts=0, ends=240), time.alert("over", starts=0, ends=50))
     saved = pair[0].save()
     time.now_s = 100
-    old, running, new = restarted(time, saved), pair[1], Member(time)
-    new.copies.takes_restored = True
-    running.pull(old)
-    new.pull(old)
-    assert (old.firing(), running.firing(), new.firing()) == ({"a": 340, "over": 150}, {}, {"a": 240})
+    old, running = restarted(time, saved), pair[1]
+    exchange(running, old)
+    assert (old.firing(), running.firing()) == ({"a": 340, "over": 150}, {"a": 240})
 
 
 @pytest.mark.parametrize(("running_s", "firing"), [(99, {"a": 340, "over": 150}), (100, {"a": 240})])

@@ -411,16 +411,16 @@ def test_an_alert_that_was_never_notified_is_notified_after_any_number_of_restar
     run(main, tmp_path)
 
 
-def test_no_notification_is_repeated_for_alerts_that_were_not_received_again(tmp_path: Path) -> None:
+def test_no_notification_is_repeated_for_alerts_that_fire_only_on_lent_time(tmp_path: Path) -> None:
     async def main(clock: VirtualClock, folder: Path, people: People) -> None:
         life = await Life(folder, people, clock).start()
-        life.post(alert(i="1", ends=10**6))
+        life.post(alert(i="1", ends=400))
         await clock.sleep(100)
         await life.stop()
         await clock.sleep(5 * 3600)
         people.news()
         again = await Life(folder, people, clock).start(life)
-        await clock.sleep(1000)
+        await clock.sleep(290)
         assert people.news() == []
         again.post(alert(i="1", ends=10**6))
         await clock.sleep(301)
@@ -702,7 +702,7 @@ def test_a_group_of_another_configuration_does_not_matter(tmp_path: Path) -> Non
     run(main, tmp_path)
 
 
-def test_an_alert_that_nobody_has_posted_since_a_start_is_not_repeated(tmp_path: Path) -> None:
+def test_an_alert_that_was_posted_once_is_repeated_after_a_start(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         people = People(clock)
         life = await Life(tmp_path, people, clock).start()
@@ -711,9 +711,6 @@ def test_an_alert_that_nobody_has_posted_since_a_start_is_not_repeated(tmp_path:
         assert [names for _, *names in people.news()] == [["1", ""]]
         again = await Life(tmp_path, people, clock).start(await life.stop())
         await clock.sleep(5 * 3600)
-        assert people.news() == []
-        again.post(alert(i="1", ends=10**6))
-        await clock.sleep(600)
         assert [names for _, *names in people.news()] == [["1", ""]]
         await again.crash()
 

@@ -1,0 +1,41 @@
+"""Knows the alerts whose latest change nobody would report again, and which the file of all alerts lacks."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from typing import Final
+
+from amfast._ext.alerts.alert_rows import dump_some
+from amfast._ext.alerts.table import Table
+from amfast.model.alert import LEASE_NS
+from amfast.model.timestamp import NS
+
+CHANGES_MAX: Final = 1000
+"""Further changes wait for the next file of all alerts, so that a storm does not have to wait for the disk."""
+
+
+class RecentAlerts:
+    """See :class:`amfast.storage.recent_alerts.RecentRows`. ``Table.recent`` says which changes count."""
+
+    def __init__(self, table: Table) -> None:
+        self._table = table
+        self.on_change: Callable[[], None] = lambda: None
+        self.saved: Callable[[], asyncio.Future[None]]
+        """This exists once changes are collected."""
+
+    def __len__(self) -> int:
+        return len(self._table.recent)
+
+    def watch(self, on_change: Callable[[], None], saved: Callable[[], asyncio.Future[None]]) -> None:
+        self.on_change, self.saved = on_change, saved
+        self._table.recent_max, self._table.repeated_within_s = CHANGES_MAX, LEASE_NS // NS
+
+    def dump(self) -> bytes:
+        return dump_some(self._table, list({stored.row: stored for stored in self._table.recent}.values()))
+
+    def forget(self, count: int) -> None:
+        del self._table.recent[:count]
+
+    def include_all(self) -> None:
+        self._table.recent.extend(self._table)

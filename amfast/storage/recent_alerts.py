@@ -1,0 +1,178 @@
+"""Keeps on disk what nobody would send again, until the next file of all alerts has it.
+
+Prometheus repeats what a crash has cost. A script that posts an alert or its resolution once does not. So the node
+writes such alerts to ``alerts.recent`` before it answers. The file is small and is replaced as a whole. It has a header
+line and one frame: the time of writing in eight bytes, and the alerts.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import errno
+import logging
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import Final, Protocol
+
+from amfast.runtime.clock import Clock
+from amfast.runtime.gate import Gate
+from amfast.runtime.slices import RunInThread
+from amfast.runtime.tasks import Tasks
+from amfast.storage.atomic_files import NewFile, open_if_there, remove_leftovers
+from amfast.storage.disk import Disk
+from amfast.storage.frames import frame, frames_of
+
+HEADER: Final = b"amfast recent alerts 1\n"
+WAIT_MAX_S: Final = 1.0
+"""A request waits this long for the disk. While one write takes longer, further requests do not wait at all."""
+SPARE_BYTES: Final = 1 << 20
+"""The files of alerts leave this much of the disk to silences and the notification log."""
+
+_TIME_BYTES: Final = 8
+
+
+class RecentRows(Protocol):
+    """The alerts that have changed in a way that nobody would report again, oldest first."""
+
+    def __len__(self) -> int: ...
+
+    def watch(self, on_change: Callable[[], None], saved: Callable[[], asyncio.Future[None]]) -> None:
+        """Begin to collect them. ``saved`` gives what a request waits for before it is answered."""
+        ...
+
+    def dump(self) -> bytes:
+        """Serialize them as they are now, like a frame of the file of all alerts."""
+        ...
+
+    def forget(self, count: int) -> None:
+        """Forget the oldest."""
+        ...
+
+    def include_all(self) -> None:
+        """Count all alerts that are stored now as recent."""
+        ...
+
+
+class RecentAlertsFile:
+    """Writes the recent alerts whenever they change, several requests together."""
+
+    def __init__(
+        self,
+        directory: Path,
+        rows: RecentRows,
+        *,
+        clock: Clock,
+        log: logging.Logger,
+        run: RunInThread,
+        disk: Disk,
+    ) -> None:
+        self._rows = rows
+        self._path = directory / "alerts.recent"
+        self._clock = clock
+        self._log = log
+        self._run = run
+        self._disk = disk
+        self._content = b""
+        self._has_changed = asyncio.Event()
+        self._next_write = Gate()
+        """Opens when a write that has not begun yet has ended."""
+        self._is_overdue = self._is_failing = self._may_exist = False
+
+    def read(self, *, is_ours: bool) -> None:
+        """Read the file, for :meth:`restore`. Raises AmfastError."""
+        if is_ours:
+            remove_leftovers(self._path, self._disk)
+        with open_if_there(self._path, self._disk) as file:
+            if file is None:
+                return
+            self._may_exist = True
+            with contextlib.suppress(ValueError):
+                self._content = next(iter(frames_of(file, HEADER)), b"")
+        if not self._content:
+            self._report_damage()
+
+    def restore(self, take_rows: Callable[[bytes, int], tuple[int, int]], others_saved_at_ns: int) -> int:
+        """Restore what was read, unless the file of all alerts is newer, and return the number of alerts.
+
+        Call this before any other alert is restored, as of two rows of an alert the first one counts.
+        """
+        content, self._content = self._content, b""
+        written_ns = int.from_bytes(content[:_TIME_BYTES], "little", signed=True)
+        if not content or written_ns < others_saved_at_ns:
+            return 0
+        try:
+            count, lost = take_rows(content[_TIME_BYTES:], written_ns)
+        except ValueError:
+            count, lost = 0, 1
+        if lost:
+            self._report_damage()
+        self._rows.include_all()  # The next write replaces the file, and must have them too.
+        return count
+
+    def _report_damage(self) -> None:
+        self._log.error("The file of recent alerts is damaged", extra={"attrs": {"file": str(self._path)}})
+
+    def forget(self) -> None:
+        """Remove the file. Raises OSError."""
+        with contextlib.suppress(FileNotFoundError):
+            self._disk.unlink(self._path)
+        self._may_exist = False
+
+    def note_saved(self, count: int) -> None:
+        """Note that the file of all alerts now has the oldest ``count`` changes."""
+        self._rows.forget(count)
+        if self._may_exist:
+            self._has_changed.set()
+
+    def begin(self, tasks: Tasks) -> None:
+        """Write the file after each change, until the tasks are cancelled."""
+        self._rows.watch(self._has_changed.set, self._saved)
+        tasks.keep(self._write_changes)
+
+    async def _write_changes(self) -> None:
+        while True:
+            await self._has_changed.wait()
+            self._has_changed.clear()
+            waiting, self._next_write = self._next_write, Gate()
+            timer = self._clock.call_later(WAIT_MAX_S, partial(self._stop_waiting, waiting))
+            try:
+                await self._write()
+            finally:
+                timer.cancel()
+                waiting.set()
+            if self._is_overdue:
+                self._is_overdue, self._next_write = False, Gate()
+
+    def _saved(self) -> asyncio.Future[None]:
+        self._has_changed.set()
+        return self._next_write.wait()
+
+    def _stop_waiting(self, waiting: Gate) -> None:
+        self._is_overdue = True
+        waiting.set()
+        self._next_write.set()
+
+    async def _write(self) -> None:
+        work = self.forget
+        if len(self._rows):
+            content = self._clock.now_ns().to_bytes(_TIME_BYTES, "little", signed=True) + self._rows.dump()
+            work, self._may_exist = partial(self._replace, HEADER + frame(content)), True
+        try:
+            await self._run(work)
+        except OSError as error:
+            if not self._is_failing:
+                attrs = {"file": str(self._path), "err": str(error)}
+                self._log.error("Writing the recent alerts failed", extra={"attrs": attrs})
+            self._is_failing = True
+        else:
+            self._is_failing = False
+
+    def _replace(self, data: bytes) -> None:
+        missing = len(data) + SPARE_BYTES - self._disk.free(self._path.parent)
+        if missing > 0 and not self._disk.reclaim(missing):
+            raise OSError(errno.ENOSPC, f"the disk lacks {missing} bytes")
+        new = NewFile(self._path, self._disk)
+        new.write(data)
+        new.put_in_place()

@@ -1,0 +1,350 @@
+"""An alert that nobody repeats is notified, repeated, escalated and shared after restarts and crashes."""
+
+from dataclasses import replace
+
+import pytest
+
+from amfast.model.timestamp import NS, Time, format_nano
+from amfast.sim.contract.node import Node
+from tests.support.nodes import Nodes
+
+CONFIG = """
+route:
+  receiver: page
+  group_by: [alertname]
+  group_wait: 1s
+  group_interval: 10s
+  repeat_interval: 20m
+  routes: [{receiver: page, continue: true}, {receiver: lead}]
+receivers:
+- {name: page, webhook_configs: [{url: 'http://page/', send_resolved: true}]}
+- {name: lead, webhook_configs: [{url: 'http://lead/'}]}
+inhibit_rules: [{source_matchers: [alertname=Maintenance], target_matchers: [alertname=HostDown]}]
+"""
+EXTRA = "receivers: {lead: {min_age: 10m}}"
+DB1, DB2, DB3 = ({"alertname": "BackupFailed", "instance": name} for name in ("db1", "db2", "db3"))
+MAINTENANCE, HOST_DOWN = {"alertname": "Maintenance"}, {"alertname": "HostDown"}
+
+
+def cluster(size=1):
+    return Nodes(CONFIG, size, "page lead", EXTRA, peer_timeout_s=2.0, settle_timeout_s=3.0)
+
+
+@pytest.fixture
+def without_sharing(monkeypatch):
+    usual = Node._options
+    monkeypatch.setattr(Node, "_options", lambda node: replace(usual(node), cluster_share_alerts=False))
+
+
+def news(nodes, receiver="page"):
+    """The numbers of firing and of resolved alerts in each notification since the last call."""
+    messages = [message for message in nodes.notified if message.receiver == receiver]
+    nodes.notified.clear()
+    return [(len(message.firing), len(message.resolved)) for message in messages]
+
+
+def firing(nodes, index):
+    node = nodes.nodes[index]
+    return [stored.labels for stored in node.app.store if stored.ends_at_ns > node.now_ns()]
+
+
+def stop(nodes, index):
+    nodes.loop.at(nodes.loop.now_us, nodes.nodes[index].stop, lambda: None)
+    nodes.pass_s(15)
+
+
+def in_s(nodes, seconds):
+    return format_nano(Time(nodes.nodes[0].now_ns() + seconds * NS))
+
+
+def confirm(nodes, labels, **times):
+    assert nodes.request("POST", "/alerts", [{"labels": labels, **times}])[0] == 200
+
+
+def lose_power(nodes, index=0):
+    nodes.crash(index)
+    nodes.nodes[index].machine.lose("unsynced")
+
+
+# Restarts
+
+
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("ends_in_s", [290, 100_000])
+def test_it_is_notified_when_its_silence_ends(size, ends_in_s):
+    with cluster(size) as nodes:
+        nodes.silence("instance=db1", for_s=200)
+        nodes.post(DB1, ends_in_s=ends_in_s, only=0)
+        nodes.pass_s(5)
+        for index in range(size):
+            nodes.restart(index)
+        nodes.pass_s(30)
+        nodes.post(DB2)
+        nodes.pass_s(200)
+        assert news(nodes) == [(1, 0), (2, 0)]
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_it_is_repeated_after_all_nodes_were_down(size):
+    with cluster(size) as nodes:
+        nodes.post(DB1, only=0)
+        nodes.pass_s(100)
+        for index in range(size):
+            nodes.crash(index)
+        for index in range(size):
+            nodes.start(index)
+        nodes.pass_s(2500)
+        assert news(nodes) == [(1, 0)] * 3
+
+
+def test_it_escalates_after_another_alert_of_its_group_has():
+    with cluster() as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(120)
+        nodes.post(DB2)
+        nodes.restart(0)
+        nodes.pass_s(610)
+        assert news(nodes, "lead") == [(1, 0), (2, 0)]
+
+
+def test_it_escalates_in_time_if_it_was_posted_with_an_end_and_no_start():
+    with cluster() as nodes:
+        confirm(nodes, DB1, endsAt=in_s(nodes, 100_000))
+        nodes.pass_s(500)
+        nodes.restart(0)
+        nodes.pass_s(110)
+        assert news(nodes, "lead") == [(1, 0)]
+
+
+def test_it_is_notified_when_its_inhibition_ends():
+    with cluster() as nodes:
+        nodes.post(HOST_DOWN)
+        nodes.pass_s(30)
+        nodes.post(MAINTENANCE, ends_in_s=400)
+        nodes.post({**HOST_DOWN, "instance": "db1"})
+        nodes.restart(0)
+        nodes.pass_s(30)
+        nodes.post(HOST_DOWN, ends_in_s=0)
+        nodes.pass_s(500)
+        assert (1, 1) in news(nodes)
+
+
+# What must stay over
+
+
+@pytest.mark.usefixtures("without_sharing")
+@pytest.mark.parametrize("ends_in_s", [280, 100_000])
+@pytest.mark.parametrize("has_log_moved_on", [False, True])
+def test_one_that_a_peer_has_notified_as_resolved_meanwhile_is_not_announced_again(
+    ends_in_s, has_log_moved_on
+):
+    with cluster(2) as nodes:
+        nodes.post(DB1, ends_in_s=ends_in_s)
+        nodes.post(DB2)
+        nodes.pass_s(20)
+        stop(nodes, 0)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(20)
+        if has_log_moved_on:
+            nodes.post(DB3)
+            nodes.pass_s(20)
+        nodes.notified.clear()
+        nodes.start(0)
+        nodes.post(DB2, DB3)
+        nodes.pass_s(1400)
+        assert set(news(nodes)) == {(2, 0)}
+
+
+@pytest.mark.usefixtures("without_sharing")
+def test_one_that_a_peer_notifies_as_resolved_just_after_the_start_is_not_announced_again():
+    with cluster(2) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(20)
+        nodes.restart(0)
+        nodes.post(DB1, ends_in_s=0, only=1)
+        nodes.pass_s(30)
+        nodes.post(DB3)
+        nodes.pass_s(100)
+        assert news(nodes) == [(2, 0), (1, 1), (2, 0)]
+
+
+@pytest.mark.usefixtures("without_sharing")
+def test_one_that_a_peer_has_notified_as_resolved_meanwhile_inhibits_no_longer():
+    with cluster(2) as nodes:
+        nodes.post(MAINTENANCE)
+        nodes.pass_s(20)
+        stop(nodes, 0)
+        nodes.post(MAINTENANCE, ends_in_s=0)
+        nodes.pass_s(20)
+        nodes.start(0)
+        stop(nodes, 1)
+        nodes.notified.clear()
+        nodes.post(HOST_DOWN)
+        nodes.pass_s(30)
+        assert news(nodes) == [(1, 0)]
+
+
+def test_a_resolution_that_a_peer_has_only_on_disk_ends_the_saved_alert():
+    with cluster(2) as nodes:
+        nodes.silence("instance=db1", for_s=1000)
+        nodes.post(DB1, began_s=10)
+        nodes.pass_s(5)
+        stop(nodes, 0)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(30)
+        nodes.restart(1)
+        nodes.start(0)
+        nodes.pass_s(1100)
+        assert (firing(nodes, 0), firing(nodes, 1), nodes.notified) == ([], [], [])
+
+
+# Peers
+
+
+@pytest.mark.parametrize("order", [(0, 1), (1, 0)])
+@pytest.mark.parametrize("apart_s", [0, 600])
+def test_a_saved_alert_reaches_a_peer_that_was_down_when_it_was_posted(order, apart_s):
+    with cluster(2) as nodes:
+        stop(nodes, 1)
+        nodes.post(MAINTENANCE)
+        stop(nodes, 0)
+        for index in order:
+            nodes.start(index)
+            nodes.pass_s(apart_s)
+        nodes.pass_s(30)
+        assert firing(nodes, 0) == firing(nodes, 1) == [MAINTENANCE]
+
+
+def test_a_saved_later_end_reaches_a_peer_that_has_saved_the_earlier_one():
+    with cluster(2) as nodes:
+        nodes.post(MAINTENANCE, ends_in_s=1000)
+        stop(nodes, 1)
+        nodes.post(MAINTENANCE)
+        stop(nodes, 0)
+        nodes.start(1)
+        nodes.pass_s(400)
+        nodes.start(0)
+        nodes.pass_s(700)
+        assert firing(nodes, 0) == firing(nodes, 1) == [MAINTENANCE]
+
+
+@pytest.mark.parametrize("first_ends_in_s", [0, 5])
+def test_a_saved_alert_outlives_the_end_of_its_previous_time_at_a_peer(first_ends_in_s):
+    with cluster(2) as nodes:
+        nodes.post(DB1, ends_in_s=5, only=0)
+        nodes.post(DB1, ends_in_s=first_ends_in_s, only=0)
+        nodes.pass_s(60)
+        nodes.nodes[0].app.sharing._reports.on_news = None
+        confirm(nodes, DB1, startsAt=in_s(nodes, 0), endsAt=in_s(nodes, 100_000))
+        nodes.crash(0)
+        nodes.start(0)
+        nodes.pass_s(60)
+        assert firing(nodes, 0) == firing(nodes, 1) == [DB1]
+
+
+def test_it_survives_a_restart_of_all_nodes_and_then_their_replacement():
+    with cluster(3) as nodes:
+        nodes.post(DB1, only=0)
+        nodes.pass_s(100)
+        for change in (nodes.crash, nodes.start, nodes.replace):
+            for index in (2, 1, 0):
+                change(index)
+                nodes.pass_s(3)
+        nodes.pass_s(1300)
+        assert news(nodes) == [(1, 0)] * 2
+        assert [firing(nodes, index) for index in range(3)] == [[DB1]] * 3
+
+
+def test_a_new_node_waits_for_no_inhibiting_alert_if_a_peer_that_has_run_for_long_gave_it_all():
+    with cluster(2) as nodes:
+        nodes.pass_s(200)
+        nodes.replace(0)
+        nodes.pass_s(15)
+        stop(nodes, 1)
+        nodes.post(HOST_DOWN, began_s=3600)
+        nodes.pass_s(5)
+        assert news(nodes) == [(1, 0)]
+
+
+# Crashes
+
+
+@pytest.mark.parametrize("has_file", [False, True])
+@pytest.mark.parametrize("ends_in_s", [None, 100_000])
+def test_it_is_on_disk_when_its_request_is_answered(has_file, ends_in_s):
+    with cluster() as nodes:
+        nodes.pass_s(60 * has_file)
+        confirm(nodes, DB1, **({} if ends_in_s is None else {"endsAt": in_s(nodes, ends_in_s)}))
+        lose_power(nodes)
+        nodes.start(0)
+        confirm(nodes, DB2)
+        lose_power(nodes)
+        nodes.start(0)
+        nodes.pass_s(30)
+        assert news(nodes) == [(2, 0)]
+
+
+def test_its_resolution_is_on_disk_when_that_request_is_answered():
+    with cluster() as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(100)
+        confirm(nodes, DB1, endsAt=in_s(nodes, 0))
+        lose_power(nodes)
+        nodes.start(0)
+        nodes.pass_s(30)
+        assert (news(nodes), firing(nodes, 0)) == ([(1, 0), (0, 1)], [])
+
+
+def test_one_that_fires_again_just_before_a_crash_is_notified_again():
+    with cluster() as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(35)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(15)
+        confirm(nodes, DB1, startsAt=in_s(nodes, 0), endsAt=in_s(nodes, 100_000))
+        lose_power(nodes)
+        nodes.start(0)
+        nodes.pass_s(30)
+        assert news(nodes) == [(1, 0), (0, 1), (1, 0)]
+
+
+def test_alerts_as_prometheus_sends_them_cost_no_write():
+    with cluster() as nodes:
+        for ends_in_s in (240, 240, 0):
+            nodes.post(DB1, ends_in_s=ends_in_s)
+            nodes.pass_s(1)
+        assert "alerts.recent" not in nodes.nodes[0].machine.names
+
+
+def test_the_recent_alerts_leave_their_file_once_the_file_of_all_alerts_has_them():
+    with cluster() as nodes:
+        confirm(nodes, DB1)
+        assert "alerts.recent" in nodes.nodes[0].machine.names
+        nodes.pass_s(60)
+        assert "alerts.recent" not in nodes.nodes[0].machine.names
+
+
+def test_recent_alerts_that_are_older_than_the_file_of_all_alerts_are_ignored():
+    with cluster() as nodes:
+        machine = nodes.nodes[0].machine
+        nodes.post(DB1)
+        nodes.pass_s(1)
+        outdated = machine.names["alerts.recent"]
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(100)
+        stop(nodes, 0)
+        machine.names["alerts.recent"] = outdated
+        nodes.start(0)
+        assert firing(nodes, 0) == []
+
+
+def test_a_request_waits_no_longer_than_a_second_for_a_disk_that_hangs(monkeypatch):
+    with cluster() as nodes:
+        app = nodes.nodes[0].app
+        monkeypatch.setattr(app._folder._alerts.recent, "_run", lambda _work: app._clock.sleep(1000))
+        waits_s = []
+        for labels in (DB1, DB2):
+            began_s = nodes.now_s
+            confirm(nodes, labels)
+            waits_s.append(round(nodes.now_s - began_s))
+        assert waits_s == [1, 0]
