@@ -13,6 +13,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from urllib.parse import quote
 
 import pytest
 
@@ -89,8 +90,8 @@ def fire(node: OurAlertmanager, name: str, mebibytes: int) -> None:
         newest_entry(node)
 
 
-def newest_entry(node: OurAlertmanager) -> dict[str, Any]:
-    return json.loads(node._request("/api/v2/history?event=fired&limit=1"))["entries"][0]
+def newest_entry(node: OurAlertmanager, query: str = "") -> dict[str, Any]:
+    return json.loads(node._request(f"/api/v2/history?event=fired&limit=1{query}"))["entries"][0]
 
 
 def make_silences(node: OurAlertmanager) -> set[str]:
@@ -107,11 +108,13 @@ def test_a_storm_of_alerts_costs_no_silence_and_leaves_the_history_half_of_the_d
             fire(node, f"Storm{number}", 1)
             assert disk.used_by_history() <= SIZE // 2
         made = make_silences(node)
+    # The next process finds the first alerts of the storm among the recent ones, and records them anew.
+    before_restart = f"&until={quote(in_seconds(0))}"
     with disk.node() as node:
         assert silence_ids(node) == made
         # The alerts would not have fitted even without the history, so it was not given up for them.
         assert disk.used_by_history() > SIZE // 4
-        assert newest_entry(node)["alerts"][0]["labels"]["alertname"] == "Storm39"
+        assert newest_entry(node, before_restart)["alerts"][0]["labels"]["alertname"] == "Storm39"
 
 
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
