@@ -18,54 +18,14 @@ from amfast._ext.alerts.pool cimport SOURCE_ANCHOR as POOL_SOURCE_ANCHOR
 from amfast._ext.alerts.pool cimport TARGET_ANCHOR as POOL_TARGET_ANCHOR
 from amfast._ext.alerts.pool cimport Pair, Pool, free_pairs
 from amfast._ext.alerts.recent cimport is_unrepeated_news
+from amfast._ext.alerts.sorting cimport Fingerprinted, sort_into
 from amfast._ext.containers.sections cimport section_of, sections_fit, sections_free, sections_init, sections_used
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove
 from amfast._ext.codec.xxh64 cimport factor_of, xxh64_with
 
-cdef struct Fingerprinted:
-    uint64_t fingerprint
-    uint32_t row
-
 cdef enum:
     FORMS_MAX = 4  # for each row, since several senders may post the same alert with different bytes
     TAIL_MAX = 8192  # rows that wait to be sorted
-    BUCKET_BITS = 12  # at most so many leading bits of a fingerprint choose its bucket for sorting
-
-
-cdef extern from *:
-    """
-    #include <stdlib.h>
-    static int amf_by_fingerprint(const void *a, const void *b) {
-      uint64_t x = ((const uint64_t *)a)[0], y = ((const uint64_t *)b)[0];
-      if (x != y) return x < y ? -1 : 1;
-      uint32_t p = *(const uint32_t *)((const uint64_t *)a + 1), q = *(const uint32_t *)((const uint64_t *)b + 1);
-      return p < q ? -1 : p > q;
-    }
-    static void amf_sort_order(void *at, size_t count, size_t size) { qsort(at, count, size, amf_by_fingerprint); }
-    """
-    void amf_sort_order(void* at, size_t count, size_t size) nogil
-
-
-cdef void sort_into(Fingerprinted* out, const Fingerprinted* rows, size_t count) noexcept nogil:
-    """Sort rows by fingerprint. Fingerprints are evenly spread, so that bucketing by leading bits nearly sorts them."""
-    cdef uint32_t[(1 << BUCKET_BITS) + 1] starts
-    cdef uint32_t bits = 1, bucket, start = 0
-    cdef size_t i
-    while bits < BUCKET_BITS and count >> bits:
-        bits += 1
-    memset(starts, 0, ((1 << bits) + 1) * sizeof(uint32_t))
-    for i in range(count):
-        starts[(rows[i].fingerprint >> (64 - bits)) + 1] += 1
-    for bucket in range(<uint32_t>1 << bits):
-        starts[bucket + 1] += starts[bucket]
-    for i in range(count):
-        bucket = <uint32_t>(rows[i].fingerprint >> (64 - bits))
-        out[starts[bucket]] = rows[i]
-        starts[bucket] += 1
-    for bucket in range(<uint32_t>1 << bits):  # each has become the start of the next
-        if starts[bucket] - start > 1:
-            amf_sort_order(out + start, starts[bucket] - start, sizeof(Fingerprinted))
-        start = starts[bucket]
 
 
 cdef inline uint32_t tag_of(uint64_t hash) noexcept nogil:
