@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Callable
+from math import ceil
 from typing import Any
 
 from tests.support.recording_server import Reply
 from tests.support.services.base import Call, Rate, Refusal, Service, as_json, as_text, whole_seconds
+from tests.support.virtual import START_NS
 
 
 class DiscordService(Service):
@@ -80,7 +83,9 @@ class MattermostService(Service):
 class RocketchatService(Service):
     """``chat.postMessage`` for a user whose role does not bypass the rate limiter.
 
-    - The server's source, its settings: 10 calls a minute. ``X-RateLimit-Reset`` is a time in milliseconds.
+    - The server's source, its settings: 10 calls a minute. The minute begins with the first call after the last one.
+    - The server's source, ``enforceRateLimit``: every answer to a user has the three headers ``X-RateLimit-``.
+      ``Reset`` is the end of the minute, in milliseconds since 1970.
     - The server's source: ``Message_MaxAllowedSize``, 5,000, holds for ``text``. None was found for attachments.
     """
 
@@ -88,29 +93,56 @@ class RocketchatService(Service):
     bytes_max = 1 << 20
     """The server usually stands behind nginx, and this is the default of its ``client_max_body_size``."""
 
+    def __init__(self, now_s: Callable[[], float] | None = None, epoch_s: float = START_NS / 1e9) -> None:
+        """``epoch_s`` is the date at which the service's clock shows 0."""
+        super().__init__(now_s)
+        self._epoch_s = epoch_s
+        self._windows: dict[str, tuple[float, int]] = {}
+        """For each user, this has the end of the present window and the number of calls in it."""
+
     def answer(self, call: Call) -> Reply:
         if len(call.body) > self.bytes_max:
             raise Refusal("size", as_text(413, "413 Request Entity Too Large"))
         if not (call.headers.get("x-auth-token") and call.headers.get("x-user-id")):
             raise Refusal("auth", as_json(401, {"status": "error", "message": "You must be logged in."}))
-        self.keep_rate(call.headers["x-user-id"])
+        limits = self._count(call.headers["x-user-id"])
         message = call.json()
         if not message.get("channel"):
-            raise Refusal("content", as_json(400, {"success": False, "error": "[invalid-channel]"}))
+            raise Refusal("content", as_json(400, {"success": False, "error": "[invalid-channel]"}, limits))
         if len(message.get("text", "")) > 5000:
-            raise Refusal("size", as_json(400, {"success": False, "error": "error-message-size-exceeded"}))
+            raise Refusal(
+                "size", as_json(400, {"success": False, "error": "error-message-size-exceeded"}, limits)
+            )
         self.arrive(
             message["channel"], [message.get("text"), *_attached(message.get("attachments", ()))], message
         )
-        return as_json(200, {"channel": message["channel"], "message": message, "success": True})
+        return as_json(200, {"channel": message["channel"], "message": message, "success": True}, limits)
+
+    def _count(self, user: str) -> dict[str, str]:
+        """Count a call, and return the headers that say what is left. Raises Refusal if nothing was."""
+        if not (self._has_clock and self.rates):
+            return {}
+        now_s, rate = self.now_s(), self.rates[0]
+        end_s, calls = self._windows.get(user, (now_s, 0))
+        if end_s <= now_s:
+            end_s, calls = now_s + rate.per_s, 0
+        self._windows[user] = end_s, calls + 1
+        limits = {
+            "X-RateLimit-Limit": str(rate.count),
+            "X-RateLimit-Remaining": str(max(rate.count - calls - 1, 0)),
+            "X-RateLimit-Reset": str(ceil((self._epoch_s + end_s) * 1000)),
+        }
+        if calls >= rate.count:
+            status, headers, body = self.too_often(end_s - now_s)
+            raise Refusal("rate", (status, headers | limits, body))
+        return limits
 
     def too_often(self, wait_s: float) -> Reply:
         error = (
             f"Error, too many requests. Please slow down. You must wait {whole_seconds(wait_s)} seconds before "
             "trying this endpoint again. [error-too-many-requests]"
         )
-        reset = {"X-RateLimit-Reset": str(round((self.now_s() + wait_s) * 1000))}
-        return as_json(429, {"success": False, "error": error}, reset)
+        return as_json(429, {"success": False, "error": error})
 
 
 class WebexService(Service):

@@ -30,7 +30,7 @@ def _urls(message: dict[str, Any]) -> list[str]:
 
 
 class SlackService(Service):
-    """A workspace. Every path outside ``/api/`` is the webhook of a channel of its own."""
+    """A workspace. Every path outside ``/api/`` is the webhook of a channel of its own, unless a message names one."""
 
     rates = (Rate(1, 1.0, burst=3),)
 
@@ -44,7 +44,7 @@ class SlackService(Service):
             raise Refusal("auth", refusal(403, "not_authed"))
         if not message:
             raise Refusal("content", refusal(400, "invalid_payload"))
-        channel = message.get("channel", "") if is_api else call.path
+        channel = message.get("channel") or ("" if is_api else call.path)
         if not channel or message.get("channel") == GONE:
             raise Refusal("content", refusal(404, "channel_not_found"))
         if not (message.get("text") or message.get("attachments")):

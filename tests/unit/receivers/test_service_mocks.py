@@ -14,7 +14,8 @@ from amfast.receivers.slack import Slack
 from tests.support.alerts import alert
 from tests.support.http import notification
 from tests.support.recording_server import Neighbourhood
-from tests.support.services.base import Rate, Refusal, ServiceHttp, ServiceServer
+from tests.support.services.base import Call, Rate, Refusal, ServiceHttp, ServiceServer
+from tests.support.services.chats import RocketchatService
 from tests.support.services.slack import SlackService
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
@@ -47,6 +48,31 @@ def test_a_rate_without_a_burst_holds_in_every_window_and_for_each_destination()
     service.keep_rate("b", rates)
     with pytest.raises(Refusal, match=r"50\.0"):
         service.keep_rate("a", rates)
+
+
+def test_slack_counts_each_channel_that_a_webhook_names_by_itself() -> None:
+    service = SlackService(lambda: 0.0)
+    bodies = [b'{"text": "x", "channel": "#web"}'] * 4 + [b'{"text": "x", "channel": "#db"}']
+    statuses = [service.handle(Call.of("POST", "/hook", {}, body))[0] for body in bodies]
+    assert statuses == [200, 200, 200, 429, 200]
+
+
+def test_rocketchat_says_in_every_answer_what_is_left_of_its_minute() -> None:
+    now_s = 0.0
+    service = RocketchatService(lambda: now_s, epoch_s=1000)
+    call = Call.of("POST", "/", {"X-Auth-Token": "t", "X-User-Id": "u"}, b'{"channel": "c"}')
+    answers = []
+    for now_s in (5, *[30] * 10, 65):  # noqa: B007 - the service reads it
+        status, headers, _ = service.handle(call)
+        answers.append(
+            (status, *(headers[f"X-RateLimit-{name}"] for name in ("Limit", "Remaining", "Reset")))
+        )
+    assert answers[0] == (200, "10", "9", "1065000")
+    assert answers[9:] == [
+        (200, "10", "0", "1065000"),
+        (429, "10", "0", "1065000"),
+        (200, "10", "9", "1125000"),
+    ]
 
 
 def test_a_service_answers_behind_a_socket() -> None:
