@@ -26,7 +26,7 @@ from amfast.sim.contract.faults import NAMES, ON_CALL, plan
 from amfast.sim.contract.node import Node
 from amfast.sim.contract.on_call import with_min_age
 from amfast.sim.contract.on_call_people import People
-from amfast.sim.contract.run import _alone as alone
+from amfast.sim.contract.run import without_collector
 from amfast.sim.contract.world import World
 from amfast.sim.seeds import stream
 
@@ -249,7 +249,7 @@ def watched(faults: str, seed: int, nodes: int | None = None) -> Forecasts:
     promises = draw_promises(stream(seed, f"contract {faults}"), nodes)
     if faults == ON_CALL:
         promises = with_min_age(promises, stream(seed, ON_CALL))
-    with alone(), listening():
+    with without_collector(), listening():
         world = World(promises, seed)
         try:
             found = Forecasts(world)

@@ -13,9 +13,10 @@ from amfast.config.load import loads
 from amfast.config.places import TemplateProblem
 from amfast.config.types import Config
 from amfast.daemon.app import App
-from amfast.daemon.environment import Environment
+from amfast.daemon.environment import Environment, Http
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
+from amfast.receivers.mail.client import MailClient
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.disk import Disk, Machine
 from amfast.sim.contract.loop import Process, ProcessClock, VirtualLoop, WallClock
@@ -87,9 +88,11 @@ class Node:
         rng = Random(f"{context.seed}/node {self.index}/life {self.lives}")  # noqa: S311 - repeatable on purpose
         disk_rng = Random(f"{context.seed}/disk {self.index}/life {self.lives}")  # noqa: S311
         self.disk = Disk(self.machine, process, disk_rng)
+        http, mail = self.clients(process)
         environment = Environment(
             network=self._port,
-            http=Client(self.index, context.receivers, process),
+            http=http,
+            mail=mail,
             read_config=self._read_config,
             take_folder=lambda _folder: -1,
             disk=self.disk,
@@ -98,7 +101,7 @@ class Node:
         )
         began_us = Random(f"{context.seed}/boot {self.index}/life {self.lives}").randrange(_UPTIME_US_MAX)  # noqa: S311
         clock = ProcessClock(loop, process, self.wall, began_us)
-        self.app = process.run(App, self._options(), clock, rng, environment)
+        self.app = process.run(App, self.options(), clock, rng, environment)
         self._apps.append(self.app)
         process.spawn(self._start(process))
 
@@ -159,7 +162,12 @@ class Node:
         context = self._context
         return loads(context.config(), str(path), mode, template_problem, extra=context.extra())
 
-    def _options(self) -> Options:
+    def clients(self, process: Process) -> tuple[Http, MailClient | None]:
+        """Return the clients through which a process reaches receivers."""
+        return Client(self.index, self._context.receivers, process), None
+
+    def options(self) -> Options:
+        """Return the flags with which a process starts."""
         promises, timing = self._context.promises, self._context.promises.timing
         others = [index for index in range(promises.nodes) if index != self.index]
         return Options(

@@ -78,7 +78,7 @@ def run(
         promises = replace(promises, gc_s=GC_S)
     if faults == ON_CALL:
         promises = with_min_age(promises, random)
-    with _alone(), listening() as defects:
+    with without_collector(), listening() as defects:
         world = World(promises, seed)
         try:
             watch(world)
@@ -193,7 +193,7 @@ class _Run:
 
 
 @contextmanager
-def _alone() -> Iterator[None]:
+def without_collector() -> Iterator[None]:
     """Switch Python's garbage collector off. It would end forgotten tasks at times that do not depend on the seed."""
     was_enabled = gc.isenabled()
     gc.disable()
