@@ -1,0 +1,48 @@
+"""``python -m tests.blackbox SCENARIO --first N --seeds K`` runs scenarios, and ends with 1 if a rule is broken."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from collections import Counter
+
+from tests.blackbox.report import SCENARIOS, report, run
+from tests.blackbox.rules import RULES, violations
+
+
+def main() -> int:
+    epilog = [
+        line
+        for title, functions in (("scenarios", SCENARIOS), ("rules", RULES))
+        for line in (
+            f"{title}:",
+            *(f"  {name:10} {function.__doc__}" for name, function in functions.items()),
+        )
+    ]
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.blackbox",
+        description="Run whole nodes against mocks of services, and judge them by what the services got.",
+        epilog="\n".join(epilog),
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("scenario", nargs="?", default="all", choices=["all", *SCENARIOS], metavar="SCENARIO")
+    parser.add_argument("--first", type=int, default=1, metavar="N", help="the first seed (default 1)")
+    parser.add_argument("--seeds", type=int, default=1, metavar="K", help="runs of each scenario (default 1)")
+    arguments = parser.parse_args()
+    has_failed = False
+    for scenario in SCENARIOS if arguments.scenario == "all" else [arguments.scenario]:
+        failures, by_rule = 0, Counter[str]()
+        for seed in range(arguments.first, arguments.first + arguments.seeds):
+            record = run(scenario, seed)
+            if broken := violations(record):
+                print(report(scenario, seed, record, broken), flush=True)
+                failures += 1
+                by_rule.update({violation.rule for violation in broken})
+        counts = "".join(f", {rule} in {count}" for rule, count in sorted(by_rule.items()))
+        print(f"{scenario}: {failures} of {arguments.seeds} runs fail{counts}", flush=True)
+        has_failed |= failures > 0
+    return int(has_failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,172 @@
+"""Works out what an integration was owed, from when, and which message has settled it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from math import inf
+from typing import Final, Literal
+
+from tests.blackbox.destination import Destination
+from tests.blackbox.facts import NEWS_S
+from tests.blackbox.flushes import flushes
+from tests.blackbox.plan import Alert
+from tests.blackbox.record import Request
+from tests.blackbox.spans import Span, touches, without
+
+News = Literal["firing", "resolved", "repeated", "over"]
+"""An alert is *over* if it has resolved before anybody was told that it fired."""
+ORDER: Final[tuple[News, ...]] = ("firing", "resolved", "repeated", "over")
+
+
+@dataclass(frozen=True)
+class Debt:
+    """News of an alert that is due from ``since_s``. It is owed until it is paid, or until the news has changed."""
+
+    news: News
+    alert: Alert
+    cause: Span
+    """The news is true during this span."""
+    since_s: float
+    until_s: float
+    is_exact: bool
+    """If this is true, ``since_s`` is the time of Alertmanager's flush. Otherwise no flush can be later."""
+    payment: Request | None
+
+    @property
+    def span(self) -> Span:
+        return Span(self.since_s, self.until_s)
+
+    @property
+    def is_urgent(self) -> bool:
+        return self.news == "firing" and self.alert.severity == "critical"
+
+    def __str__(self) -> str:
+        return f"{self.alert.name} ({self.alert.severity}, {self.news}, due at {self.since_s:.1f})"
+
+
+def debts_of(destination: Destination) -> list[Debt]:
+    """Return all debts to a destination that were not paid before they were due."""
+    facts = destination.facts
+    return [
+        debt
+        for group, alerts in facts.members.items()
+        if destination.receiver.team in (alerts[0].team, "") and not facts.is_over_limit(group)
+        for debt in _Account(destination, group).debts()
+    ]
+
+
+class _Account:
+    """The debts of one group to one destination."""
+
+    def __init__(self, destination: Destination, group: str) -> None:
+        self._destination = destination
+        self._facts = facts = destination.facts
+        self._group = group
+        self._messages = destination.by_group[group]
+        self._flushes = flushes(facts.posts[group], facts.setup, facts.record.end_s)
+
+    def debts(self) -> Iterator[Debt]:
+        for alert in self._facts.members[self._group]:
+            # A fallback is owed only the end of what it was told. The rule ``fallback`` has the rest.
+            if self._destination.receiver.team:
+                for span in self._facts.audible(alert):
+                    yield from self._firing(alert, span)
+                    yield from self._repeats(alert, span)
+            if self._destination.outlet.send_resolved:
+                for span in self._facts.quiet(alert):
+                    if self._destination.believes_firing(alert, span.begin_s + NEWS_S):
+                        yield from self._owed("resolved", alert, span, *self._due(span.begin_s))
+
+    def _firing(self, alert: Alert, span: Span) -> Iterator[Debt]:
+        if min_age_s := self._destination.receiver.min_age_s:
+            since_s, is_exact = self._latest_flush_s(span.begin_s + min_age_s), False
+        else:
+            since_s, is_exact = self._due(span.begin_s)
+        if self._destination.believes_firing(alert, span.begin_s) and not self._is_forgotten(span.begin_s):
+            return
+        for debt in self._owed("firing", alert, span, since_s, is_exact):
+            yield debt
+            if debt.payment is None:
+                yield from self._over(debt)
+
+    def _is_forgotten(self, at_s: float) -> bool:
+        """Return whether the whole group was resolved for so long that its return is news without ``send_resolved``."""
+        facts = self._facts
+        begin_s = at_s - 2 * (self._latest_flush_s(at_s) - at_s)
+        return not (
+            self._destination.outlet.send_resolved
+            or touches(facts.unsteady, begin_s, at_s)
+            or any(
+                touches(
+                    [*facts.firing[alert], *facts.silenced[alert], *facts.doubtful[alert]],
+                    begin_s,
+                    at_s - 0.001,
+                )
+                for alert in facts.members[self._group]
+            )
+        )
+
+    def _over(self, unpaid: Debt) -> Iterator[Debt]:
+        """Yield the debt that is left if an alert has resolved while it waited for its turn at a working service."""
+        destination, ended_s = self._destination, unpaid.cause.end_s
+        waits = without([unpaid.span], self._facts.deserted)
+        if touches(destination.troubled, *unpaid.cause):
+            return
+        if all(wait.length_s <= destination.patience_s(wait) for wait in waits):
+            return
+        next_outage_s = min(
+            (span.begin_s for span in destination.down if span.begin_s > ended_s), default=inf
+        )
+        for span in self._facts.quiet(unpaid.alert):
+            if span.begin_s == ended_s:
+                cause = Span(ended_s, min(span.end_s, next_outage_s))
+                yield from self._owed("over", unpaid.alert, cause, self._latest_flush_s(ended_s), False)
+
+    def _repeats(self, alert: Alert, span: Span) -> Iterator[Debt]:
+        for message in self._messages:
+            if alert in message.firing and span.begin_s <= message.at_s < span.end_s:
+                since_s = self._latest_flush_s(message.ended_s + self._facts.setup.repeat_interval_s)
+                yield from self._owed(
+                    "repeated", alert, Span(message.at_s + 0.001, span.end_s), since_s, False
+                )
+
+    def _owed(self, news: News, alert: Alert, cause: Span, since_s: float, is_exact: bool) -> Iterator[Debt]:
+        payments = (
+            message
+            for message in self._messages
+            if cause.begin_s - 0.0001 <= message.at_s < cause.end_s + NEWS_S
+            and alert in (message.firing if news in ("firing", "repeated") else message.resolved)
+        )
+        payment = next(payments, None)
+        until_s = min(cause.end_s, self._facts.record.end_s, inf if payment is None else payment.at_s)
+        if since_s < until_s:
+            yield Debt(news, alert, cause, since_s, until_s, is_exact, payment)
+
+    def _due(self, changed_s: float) -> tuple[float, bool]:
+        """Return when a change is flushed, and whether that is known exactly."""
+        facts, destination = self._facts, self._destination
+        latest_s = self._latest_flush_s(changed_s)
+        flush = next((flush for flush in self._flushes if changed_s <= flush.at_s <= latest_s), None)
+        born_s = facts.posts[self._group][0].at_s
+        if flush is None or touches(facts.unsteady, born_s, flush.at_s + NEWS_S):
+            return latest_s, False
+        # A reload flushes each group out of turn, which may end it early.
+        if any(self._flushes[0].at_s <= reload_s <= flush.at_s for reload_s in facts.record.reloads_s):
+            return latest_s, False
+        # A resolution that is held back keeps its group alive, and so changes the times of later flushes.
+        server = destination.outlet.server
+        holds_back = (
+            server.is_strict
+            or server.answer_s >= NEWS_S
+            or destination.windows
+            or touches(destination.down, born_s, flush.at_s)
+            or any(touches(facts.silenced[alert], born_s, flush.at_s) for alert in facts.members[self._group])
+        )
+        if not destination.receiver.team or (holds_back and not flush.is_in_first_life):
+            return latest_s, False
+        return flush.at_s, True
+
+    def _latest_flush_s(self, changed_s: float) -> float:
+        setup = self._facts.setup
+        return changed_s + max(setup.group_wait_s, setup.group_interval_s) + NEWS_S

@@ -1,0 +1,97 @@
+"""What one integration got, and when its service could have taken more."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from math import inf
+from typing import Final
+
+from tests.blackbox.facts import Facts
+from tests.blackbox.kinds import windows_kept
+from tests.blackbox.plan import Alert, Outage, Outlet, Receiver
+from tests.blackbox.record import Request
+from tests.blackbox.spans import Span, crowded, joined, touches, without
+
+PATIENCE_S: Final = 5.0
+"""A service that has room may go without a message for this long. Those with short rates take one a second."""
+_BACKOFF_MAX_S: Final = 90.0
+_PAUSE_MAX_S: Final = 600.0
+"""The manual promises an attempt after this time, whatever ``Retry-After`` says."""
+_WINDOW_MARGIN_S: Final = 2.0
+
+
+class Destination:
+    """One integration of a receiver, as its service saw it."""
+
+    def __init__(self, facts: Facts, receiver: Receiver, outlet: Outlet) -> None:
+        self.facts = facts
+        self.receiver = receiver
+        self.outlet = outlet
+        self.windows = windows_kept(receiver, outlet)
+        self.requests = [request for request in facts.record.requests if request.outlet == outlet]
+        self.messages = [request for request in self.requests if request.outcome == "accepted"]
+        self.by_group: dict[str, list[Request]] = defaultdict(list)
+        """These are the accepted messages of each group."""
+        for message in self.messages:
+            self.by_group[message.group].append(message)
+        outages = [outage for outage in facts.record.outages if outage.server == outlet.server]
+        self.down = joined(outage.span for outage in outages)
+        self.troubled = joined(Span(outage.span.begin_s, self._retried_s(outage)) for outage in outages)
+        """These are the outages, each with the time that a sender may need to notice its end."""
+        self._full = {is_urgent: list(self._full_windows(is_urgent)) for is_urgent in (False, True)}
+        self._busy = [Span(message.at_s, message.ended_s) for message in self.messages]
+
+    def last_word(self, alert: Alert, before_s: float) -> Request | None:
+        """Return the last accepted message that names the alert."""
+        for message in reversed(self.by_group[alert.group]):
+            if message.at_s < before_s and (alert in message.firing or alert in message.resolved):
+                return message
+        return None
+
+    def believes_firing(self, alert: Alert, at_s: float) -> bool:
+        message = self.last_word(alert, at_s)
+        return message is not None and alert in message.firing
+
+    def counted(self, window_s: float) -> list[tuple[Request, Span]]:
+        """Return each request that the service may have counted, with the time for which it has a place in a window."""
+        return [
+            (request, Span(request.at_s, request.ended_s + window_s + _WINDOW_MARGIN_S))
+            for request in self.requests
+            if request.outcome in ("accepted", "unanswered")
+        ]
+
+    def idle(self, span: Span, *, is_urgent: bool) -> Span | None:
+        """Return the first time within a span in which the service had room for too long, and got nothing."""
+        excuses = [*self.troubled, *self.facts.deserted, *self._full[is_urgent], *self._busy]
+        for gap in without([span], excuses):
+            if gap.length_s > self.patience_s(gap):
+                return gap
+        return None
+
+    def patience_s(self, span: Span) -> float:
+        """Return how long a message may take. While a node is missing, the others first leave it its turn."""
+        setup = self.facts.setup
+        is_handed_over = setup.nodes > 1 and touches(
+            self.facts.unsteady, span.begin_s - PATIENCE_S, span.end_s
+        )
+        return PATIENCE_S + (setup.nodes * setup.peer_timeout_s if is_handed_over else 0)
+
+    def _full_windows(self, is_urgent: bool) -> Iterator[Span]:
+        for window in self.windows:
+            places = [span for _, span in self.counted(window.length_s)]
+            yield from crowded(places, window.count if is_urgent else window.shared)
+
+    def _retried_s(self, outage: Outage) -> float:
+        """Return by when a sender that backs off as Alertmanager does has tried again after an outage."""
+        end_s = outage.span.end_s
+        if outage.trouble == "hangs":
+            # Alertmanager waits for an answer until the next flush.
+            end_s += self.facts.setup.group_interval_s
+        # Its pauses grow by half each time and vary by half, so none is much longer than all before it together.
+        retried_s = end_s + min(1.5 * outage.span.length_s + 1, _BACKOFF_MAX_S)
+        if outage.trouble != "maintenance":
+            return retried_s
+        signs_s = [*self.facts.record.reloads_s, *(message.at_s for message in self.messages)]
+        first_sign_s = min((sign_s for sign_s in signs_s if sign_s >= end_s), default=inf)
+        return max(retried_s, min(first_sign_s, end_s + min(outage.retry_after_s, _PAUSE_MAX_S)))

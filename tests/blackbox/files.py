@@ -1,0 +1,86 @@
+"""Writes the configuration files of a setup. Every message names its alerts in words that ``wire.py`` finds again."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any, Final
+
+import yaml
+
+from tests.blackbox.plan import Outlet, Receiver, Setup
+from tests.support.every_kind import entry
+from tests.support.services import robots
+
+_TEXT: Final = "{{ range .Alerts }}{{ .Status }}.{{ .Labels.instance }} {{ end }}"
+_TEXT_KEYS: Final[Mapping[str, str]] = {
+    **dict.fromkeys(("email", "mattermost", "msteams", "msteamsv2", "rocketchat", "slack"), "text"),
+    **dict.fromkeys(
+        ("discord", "pushover", "sns", "telegram", "webex", "wechat", *robots.SERVICES), "message"
+    ),
+    **dict.fromkeys(("jira", "opsgenie", "pagerduty"), "description"),
+    "victorops": "state_message",
+}
+_MORE_KEYS: Final[Mapping[str, Mapping[str, Any]]] = {
+    "email": {"html": ""},
+    "jira": {"project": "OPS"},
+    "pushover": {"http_config": {}},
+    "telegram": {"chat_id": -5},
+}
+
+
+def alertmanager_yml(setup: Setup, reloads: int = 0) -> str:
+    """Return the main file. Each reload changes a route that no alert takes."""
+    routes = [
+        {"receiver": receiver.name, "matchers": [f"team={receiver.team}"], "continue": True}
+        for receiver in setup.routed
+    ]
+    route = {
+        "receiver": "nobody",
+        "group_by": ["alertname"],
+        "group_wait": f"{setup.group_wait_s}s",
+        "group_interval": f"{setup.group_interval_s}s",
+        "repeat_interval": f"{setup.repeat_interval_s}s",
+        "routes": [*routes, {"matchers": [f"team=none{reloads}"]}],
+    }
+    receivers = [
+        {"name": receiver.name, **_integrations(receiver, robots_only=False)} for receiver in setup.receivers
+    ]
+    return json.dumps({"route": route, "receivers": [*receivers, {"name": "nobody"}]})
+
+
+def amfast_yml(setup: Setup) -> str:
+    """Return the second file."""
+    return json.dumps({"receivers": {receiver.name: _extra(receiver) for receiver in setup.receivers}})
+
+
+def _extra(receiver: Receiver) -> dict[str, Any]:
+    keys: dict[str, Any] = _integrations(receiver, robots_only=True)
+    if receiver.fallback is not None:
+        keys |= {"fallback": receiver.fallback.name, "fallback_after": f"{receiver.fallback_after_s}s"}
+    if receiver.min_age_s:
+        keys["min_age"] = f"{receiver.min_age_s}s"
+    if receiver.pace is not None:
+        keys["pace"] = "off" if receiver.pace == "off" else "{}/{}s".format(*receiver.pace)
+    return keys
+
+
+def _integrations(receiver: Receiver, *, robots_only: bool) -> dict[str, list[dict[str, Any]]]:
+    integrations: dict[str, list[dict[str, Any]]] = {}
+    for outlet in receiver.outlets:
+        if (outlet.server.kind in robots.SERVICES) == robots_only:
+            integrations.setdefault(f"{outlet.server.kind}_configs", []).append(_integration(outlet))
+    return integrations
+
+
+def _integration(outlet: Outlet) -> dict[str, Any]:
+    kind, address = outlet.server.kind, f"{outlet.server.host}:80"
+    if kind in robots.SERVICES:
+        keys = {"url": robots.robot_url(kind, server=f"http://{address}")}
+    else:
+        keys = yaml.safe_load("{" + entry(kind, 1, "").replace("127.0.0.1:1", address) + "}")
+    if kind in _TEXT_KEYS:
+        keys[_TEXT_KEYS[kind]] = _TEXT
+    if outlet.channel:
+        keys["channel"] = outlet.channel
+    return {**keys, **_MORE_KEYS.get(kind, {}), "send_resolved": outlet.send_resolved}

@@ -1,0 +1,46 @@
+"""What the services document about their limits, and what the manual says that a node makes of them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final, NamedTuple
+
+from tests.blackbox.plan import Outlet, Receiver
+
+
+class Window(NamedTuple):
+    count: int
+    length_s: float
+
+    @property
+    def shared(self) -> int:
+        """The number of messages that is not reserved for new critical alerts."""
+        return self.count * 4 // 5
+
+
+COSTLY: Final[Mapping[str, tuple[Window, ...]]] = {
+    "dingtalk": (Window(20, 60),),
+    "discord": (Window(30, 60),),
+    "feishu": (Window(100, 60),),
+    "msteams": (Window(60, 30),),
+    "msteamsv2": (Window(25, 300),),
+    "telegram": (Window(20, 60),),
+    "wechat": (Window(30, 60), Window(1000, 3600)),
+    "wecom": (Window(20, 60),),
+}
+"""To exceed one of these windows costs a ban, a silent loss or a long pause."""
+AT_ONCE: Final[Mapping[str, int]] = {"pushover": 2, "wecom": 2, "email": 100}
+"""These kinds get only so many requests at the same time."""
+_WITH_MARGIN: Final[Mapping[str, tuple[Window, ...]]] = {"dingtalk": (Window(18, 60),)}
+_ANNOUNCED: Final[Mapping[str, tuple[Window, ...]]] = {"rocketchat": (Window(10, 60),)}
+"""A server that enforces one of these windows says so in its answers."""
+
+
+def windows_kept(receiver: Receiver, outlet: Outlet) -> tuple[Window, ...]:
+    """Return the windows for which a notification may wait although the service has refused nothing."""
+    if receiver.pace is not None:
+        return () if receiver.pace == "off" else (Window(*receiver.pace),)
+    kind = outlet.server.kind
+    if outlet.server.is_strict and kind in _ANNOUNCED:
+        return _ANNOUNCED[kind]
+    return _WITH_MARGIN.get(kind) or COSTLY.get(kind, ())

@@ -1,0 +1,130 @@
+"""What a scenario draws: the configuration, the alerts, and what people and services are going to do."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Literal
+
+from tests.blackbox.spans import Span
+
+Trouble = Literal["refuses", "fails", "maintenance", "hangs"]
+"""A service refuses connections, answers 502, answers 503 with ``Retry-After``, or never answers."""
+
+
+@dataclass(frozen=True)
+class Server:
+    """A mock of one kind of service. Unless it ``is_strict``, it accepts everything."""
+
+    host: str
+    kind: str
+    is_strict: bool = False
+    answer_s: float = 0.05
+
+
+@dataclass(frozen=True)
+class Outlet:
+    """An integration of a receiver. Each is a destination of its own."""
+
+    server: Server
+    send_resolved: bool = True
+    channel: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.server.host}{self.channel} ({self.server.kind})"
+
+
+@dataclass(frozen=True)
+class Receiver:
+    """A receiver that gets the alerts of ``team``. One without a team is only a fallback."""
+
+    name: str
+    team: str
+    outlets: tuple[Outlet, ...]
+    fallback: Receiver | None = None
+    fallback_after_s: int = 60
+    min_age_s: int = 0
+    pace: tuple[int, int] | Literal["off"] | None = None
+    """A pair is a number of messages and the seconds in which they may be sent."""
+
+
+@dataclass(frozen=True)
+class Setup:
+    """The flags and the configuration files. Alerts are grouped by their ``alertname``."""
+
+    nodes: int
+    routed: tuple[Receiver, ...]
+    group_wait_s: int = 10
+    group_interval_s: int = 60
+    repeat_interval_s: int = 14_400
+    peer_timeout_s: int = 15
+    settle_timeout_s: int = 60
+    alerts_of_a_name_max: int = 0
+
+    @property
+    def receivers(self) -> list[Receiver]:
+        return [*self.routed, *{receiver.fallback: None for receiver in self.routed if receiver.fallback}]
+
+
+@dataclass(frozen=True)
+class Alert:
+    """An alert. ``name`` is its label ``instance``, and ``group`` its ``alertname``."""
+
+    name: str
+    group: str
+    severity: str
+    team: str = "ops"
+
+
+@dataclass(frozen=True)
+class Source:
+    """An alert with the times in which it fires, and its sender.
+
+    A *prometheus* posts it to all nodes, at each change and every minute. So does a *balancer*, but to one node each
+    time. A *script* posts each change once, to the first node that takes it, beginning with ``node``.
+    """
+
+    alert: Alert
+    fires: tuple[Span, ...]
+    sender: Literal["prometheus", "balancer", "script"] = "prometheus"
+    node: int = 0
+
+
+@dataclass(frozen=True)
+class Silence:
+    """A silence for all alerts whose ``name``, ``group`` or ``severity`` has a value."""
+
+    attribute: str
+    value: str
+    span: Span
+    node: int = 0
+
+    def matches(self, alert: Alert) -> bool:
+        return getattr(alert, self.attribute) == self.value
+
+
+@dataclass(frozen=True)
+class Downtime:
+    """A node is stopped or killed. In a plan the span ends with its next start, and in a record when it serves."""
+
+    node: int
+    span: Span
+    is_killed: bool = False
+
+
+@dataclass(frozen=True)
+class Outage:
+    server: Server
+    span: Span
+    trouble: Trouble
+    retry_after_s: int = 0
+
+
+@dataclass
+class Plan:
+    setup: Setup
+    end_s: float
+    sources: list[Source] = field(default_factory=list)
+    silences: list[Silence] = field(default_factory=list)
+    reloads_s: list[float] = field(default_factory=list)
+    downtimes: list[Downtime] = field(default_factory=list)
+    outages: list[Outage] = field(default_factory=list)

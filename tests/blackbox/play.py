@@ -1,0 +1,229 @@
+"""Plays a plan on whole nodes, and records what can be seen from outside."""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from math import inf
+from typing import Final, NamedTuple
+
+from amfast.cli.flags import Options
+from amfast.model.silence import MatcherSpec
+from amfast.model.silence import Silence as PostedSilence
+from amfast.model.timestamp import Time, format_nano
+from amfast.sim.contract.defects import listening
+from amfast.sim.contract.loop import START_NS, Process, VirtualLoop
+from amfast.sim.contract.node import Node, SimContext
+from amfast.sim.contract.node_network import Port
+from amfast.sim.contract.promises import Promises
+from amfast.sim.contract.run import without_collector
+from amfast.sim.digest import Digest
+from amfast.sim.network import Link, Network
+from amfast.sim.node import ip_of
+from amfast.sim.seeds import stream
+from tests.blackbox import files
+from tests.blackbox.plan import Alert, Downtime, Plan, Setup, Silence, Source
+from tests.blackbox.record import Post, Record
+from tests.blackbox.spans import Span
+from tests.blackbox.wire import Clients, Outside
+
+_RESEND_S: Final = 60
+_RESOLVED_RESENDS: Final = 3
+_VALID_S: Final = {"prometheus": 4 * _RESEND_S, "balancer": 4 * _RESEND_S, "script": 8 * 3600}
+_LABELS: Final = {"name": "instance", "group": "alertname", "severity": "severity", "team": "team"}
+
+
+class _Report(NamedTuple):
+    """What a sender says of an alert. ``ends_s`` is infinite while it fires."""
+
+    alert: Alert
+    starts_s: float
+    ends_s: float
+
+
+def play(plan: Plan, seed: int) -> Record:
+    """Run a plan to its end. The seed decides what the plan leaves open, such as the delays of packets."""
+    with without_collector(), listening() as defects:
+        stage = _Stage(plan, seed)
+        defects.found = stage.record.defects
+        try:
+            stage.run()
+        finally:
+            stage.close()
+    return stage.record
+
+
+class _Node(Node):
+    """A node of the simulator that reaches the mocks, and has the flags of a setup."""
+
+    def __init__(self, index: int, context: SimContext, port: Port, setup: Setup, outside: Outside) -> None:
+        super().__init__(index, context, port)
+        self._setup = setup
+        self._outside = outside
+
+    def clients(self, process: Process) -> tuple[Clients, Clients]:
+        clients = Clients(self._outside, self.index, process)
+        return clients, clients
+
+    def options(self) -> Options:
+        options = replace(super().options(), alerts_per_alertname_limit=self._setup.alerts_of_a_name_max)
+        return options if self._setup.nodes > 1 else replace(options, cluster_listen_address="")
+
+
+class _Stage:
+    """The nodes of a run, with the senders and the people around them."""
+
+    def __init__(self, plan: Plan, seed: int) -> None:
+        setup = plan.setup
+        self.record = Record(setup, plan.end_s, list(plan.outages))
+        self._plan = plan
+        self._loop = loop = VirtualLoop()
+        context = SimContext(
+            loop,
+            Promises(
+                setup.nodes, peer_timeout_s=setup.peer_timeout_s, settle_timeout_s=setup.settle_timeout_s
+            ),
+            receivers={},
+            config=lambda: files.alertmanager_yml(setup, len(self.record.reloads_s)),
+            seed=seed,
+            on_serving=self._note_serving,
+            on_failure=lambda node, text: self.record.defects.append(
+                f"node {node.index} did not start: {text}"
+            ),
+            extra=lambda: files.amfast_yml(setup),
+        )
+        network, digest = Network(loop, seed, Link()), Digest()
+        outside = Outside(plan, self.record, loop, stream(seed, "services"))
+        self._nodes = [
+            _Node(index, context, Port(index, ip_of(index), network, digest), setup, outside)
+            for index in range(setup.nodes)
+        ]
+
+    def run(self) -> None:
+        plan = self._plan
+        for node in self._nodes:
+            self._at(node.index * 0.3, node.start)
+        batches: dict[tuple[float, str, int], list[_Report]] = defaultdict(list)
+        for source in plan.sources:
+            for turn, (at_s, report) in enumerate(_reports(source, plan.end_s)):
+                node = source.node + turn if source.sender == "balancer" else source.node
+                batches[at_s, source.sender, node].append(report)
+        for (at_s, sender, node), reports in batches.items():
+            self._at(at_s, self._post, sender, node, reports)
+        for silence in plan.silences:
+            self._at(silence.span.begin_s, self._silence, silence)
+        for at_s in plan.reloads_s:
+            self._at(at_s, self._reload)
+        for downtime in plan.downtimes:
+            self._at(downtime.span.begin_s, self._end, downtime)
+        self._at(plan.end_s, self._loop.stop)
+        self._loop.run_forever()
+        self.record.defects += self._loop.failures()
+
+    def close(self) -> None:
+        for node in self._nodes:
+            node.crash()
+        self._loop.call_soon(self._loop.stop)
+        self._loop.run_forever()
+        self._loop.close()
+        for node in self._nodes:
+            node.close()
+
+    def _at(self, at_s: float, call: Callable[..., object], *args: object) -> None:
+        if at_s < inf:
+            self._loop.at(round(at_s * 1e6), call, *args)
+
+    def _serving(self, first: int) -> list[_Node]:
+        first %= len(self._nodes)
+        return [node for node in self._nodes[first:] + self._nodes[:first] if node.serving]
+
+    def _post(self, sender: str, first: int, reports: Sequence[_Report]) -> None:
+        now_s = self._loop.time()
+        nodes = self._serving(first)[: None if sender == "prometheus" else 1]
+        if not nodes:
+            if sender == "script":
+                self._at(now_s + 1, self._post, sender, first, reports)
+            return
+        indexes = tuple(node.index for node in nodes)
+        posts = [
+            Post(
+                now_s,
+                alert,
+                starts_s,
+                min(ends_s, now_s) if ends_s < inf else now_s + _VALID_S[sender],
+                indexes,
+            )
+            for alert, starts_s, ends_s in reports
+        ]
+        self.record.posts += posts
+        body = json.dumps([_as_json(post) for post in posts]).encode()
+        for node in nodes:
+            node.post(body)
+
+    def _silence(self, silence: Silence) -> None:
+        for node in self._serving(silence.node)[:1]:
+            posted = PostedSilence(
+                id="",
+                matcher_sets=((MatcherSpec(0, _LABELS[silence.attribute], silence.value),),),
+                starts_at_ns=node.now_ns(),
+                ends_at_ns=_wall_ns(silence.span.end_s),
+                updated_at_ns=0,
+                created_by="operator",
+                comment="",
+                annotations={},
+            )
+            node.process.run(node.app.silences.set, posted)
+            self.record.silences.append(silence)
+
+    def _reload(self) -> None:
+        if nodes := self._serving(0):
+            self.record.reloads_s.append(self._loop.time())
+            for node in nodes:
+                node.reload()
+
+    def _end(self, downtime: Downtime) -> None:
+        node = self._nodes[downtime.node]
+        if not node.serving:
+            return
+        self.record.downtimes.append(replace(downtime, span=Span(self._loop.time())))
+
+        def start_later() -> None:
+            self._at(max(downtime.span.end_s, self._loop.time()), node.start)
+
+        if downtime.is_killed:
+            node.crash()
+            start_later()
+        else:
+            node.stop(start_later)
+
+    def _note_serving(self, node: Node) -> None:
+        for position, downtime in enumerate(self.record.downtimes):
+            if downtime.node == node.index and downtime.span.end_s == inf:
+                span = Span(downtime.span.begin_s, self._loop.time())
+                self.record.downtimes[position] = replace(downtime, span=span)
+
+
+def _reports(source: Source, end_s: float) -> Iterator[tuple[float, _Report]]:
+    """Yield each time at which the sender posts the alert, with what it says then."""
+    next_starts_s = [span.begin_s for span in source.fires[1:]] + [inf]
+    for span, next_start_s in zip(source.fires, next_starts_s, strict=True):
+        resolved_until_s = min(next_start_s, span.end_s + _RESOLVED_RESENDS * _RESEND_S + 1)
+        for from_s, until_s, ends_s in ((*span, inf), (span.end_s, resolved_until_s, span.end_s)):
+            at_s = from_s
+            while at_s < min(until_s, end_s):
+                yield at_s, _Report(source.alert, span.begin_s, ends_s)
+                at_s += inf if source.sender == "script" else _RESEND_S
+
+
+def _as_json(post: Post) -> dict[str, object]:
+    return {
+        "labels": {label: getattr(post.alert, attribute) for attribute, label in _LABELS.items()},
+        "startsAt": format_nano(Time(_wall_ns(post.starts_s))),
+        "endsAt": format_nano(Time(_wall_ns(post.ends_s))),
+    }
+
+
+def _wall_ns(at_s: float) -> int:
+    return START_NS + round(at_s * 1e6) * 1000

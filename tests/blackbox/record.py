@@ -1,0 +1,59 @@
+"""All that the checker knows of a run. Nothing in it was read from a node."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from math import inf
+from typing import Literal
+
+from tests.blackbox.plan import Alert, Downtime, Outage, Outlet, Setup, Silence
+
+Outcome = Literal["accepted", "too often", "invalid", "down", "unanswered"]
+
+
+@dataclass(frozen=True)
+class Post:
+    """A report of an alert that these nodes have taken. It is a resolution if its end is not ahead."""
+
+    at_s: float
+    alert: Alert
+    starts_s: float
+    ends_s: float
+    nodes: tuple[int, ...]
+
+    @property
+    def is_firing(self) -> bool:
+        return self.ends_s > self.at_s
+
+
+@dataclass
+class Request:
+    """An attempt to notify, as a service saw it: it came at ``at_s``, and was answered or given up at ``ended_s``."""
+
+    at_s: float
+    node: int
+    outlet: Outlet
+    firing: tuple[Alert, ...]
+    resolved: tuple[Alert, ...]
+    outcome: Outcome = "unanswered"
+    ended_s: float = inf
+
+    @property
+    def group(self) -> str:
+        return (self.firing or self.resolved)[0].group
+
+
+@dataclass
+class Record:
+    """The lists are in the order of time."""
+
+    setup: Setup
+    end_s: float
+    outages: list[Outage] = field(default_factory=list)
+    posts: list[Post] = field(default_factory=list)
+    silences: list[Silence] = field(default_factory=list)
+    reloads_s: list[float] = field(default_factory=list)
+    downtimes: list[Downtime] = field(default_factory=list)
+    requests: list[Request] = field(default_factory=list)
+    defects: list[str] = field(default_factory=list)
+    """These are the failed starts and unexpected exceptions, which an operator would see in the log."""

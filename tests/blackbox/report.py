@@ -1,0 +1,106 @@
+"""Runs a scenario, and says what went wrong in words that let somebody find the cause."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from math import inf
+from random import Random
+from typing import Final
+
+from tests.blackbox import scenarios, situations
+from tests.blackbox.play import play
+from tests.blackbox.record import Record, Request
+from tests.blackbox.rules import Violation
+
+SCENARIOS: Final = {draw.__name__: draw for draw in (*scenarios.ALL, *situations.ALL)}
+_LINES_MAX: Final = 16
+
+Line = tuple[float, str]
+
+
+def run(scenario: str, seed: int) -> Record:
+    """Draw the plan of a scenario from a seed, and play it."""
+    return play(SCENARIOS[scenario](Random(f"{scenario}/{seed}")), seed)
+
+
+def report(scenario: str, seed: int, record: Record, violations: Sequence[Violation]) -> str:
+    """Return the command that repeats a run, and the story of the first violation of each rule."""
+    setup = record.setup
+    heading = (
+        f"{setup.nodes} nodes, group_wait {setup.group_wait_s} s, group_interval {setup.group_interval_s} s, "
+        f"repeat_interval {setup.repeat_interval_s} s"
+    )
+    return "\n".join(
+        [
+            f"python -m tests.blackbox {scenario} --first {seed} --seeds 1",
+            f"  {heading}",
+            stories(record, violations),
+        ]
+    )
+
+
+def stories(record: Record, violations: Sequence[Violation]) -> str:
+    """Return the first violation of each rule, with the time line of its alert."""
+    lines = []
+    for rule in dict.fromkeys(violation.rule for violation in violations):
+        first, *others = (violation for violation in violations if violation.rule == rule)
+        where = (
+            f" at {first.outlet}, which answers in {first.outlet.server.answer_s:g} s" if first.outlet else ""
+        )
+        lines.append(f"  {rule}{where}: {first.text}" + (f" (and {len(others)} more)" if others else ""))
+        nearest = sorted(_time_line(record, first), key=lambda line: abs(line[0] - first.at_s))[:_LINES_MAX]
+        lines += [f"    {at_s:8.2f}  {text}" for at_s, text in sorted(nearest, key=lambda line: line[0])]
+    return "\n".join(lines)
+
+
+def _time_line(record: Record, violation: Violation) -> Iterator[Line]:
+    alert, outlet = violation.alert, violation.outlet
+    if alert is None or outlet is None:
+        return
+    posts = (post for post in record.posts if post.alert == alert)
+    for is_firing, (post, *repeats) in groupby(posts, lambda post: post.is_firing):
+        state = "firing" if is_firing else "resolved"
+        yield (
+            post.at_s,
+            f"{alert.name} is posted as {state} to nodes {list(post.nodes)}, and {len(repeats)} times more",
+        )
+    spans = [
+        *((silence.span, "a silence") for silence in record.silences if silence.matches(alert)),
+        *(
+            (outage.span, f"the outage ({outage.trouble})")
+            for outage in record.outages
+            if outage.server == outlet.server
+        ),
+        *(
+            (down.span, f"the {'kill' if down.is_killed else 'stop'} of node {down.node}")
+            for down in record.downtimes
+        ),
+    ]
+    for span, text in spans:
+        yield span.begin_s, f"{text} begins"
+        if span.end_s < inf:
+            yield span.end_s, f"{text} ends"
+    yield from ((at_s, "the configuration is reloaded") for at_s in record.reloads_s)
+    requests = [request for request in record.requests if request.group == alert.group]
+    for outcome, (request, *retries) in groupby(
+        (request for request in requests if request.outlet == outlet), lambda request: request.outcome
+    ):
+        if outcome == "accepted":
+            yield from map(_request_line, (request, *retries))
+        else:
+            yield from map(_request_line, (request, *retries[-1:]))
+    yield from (
+        _request_line(request)
+        for request in requests
+        if request.outlet != outlet and request.outcome == "accepted"
+    )
+
+
+def _request_line(request: Request) -> Line:
+    names = [
+        *(f"+{alert.name}" for alert in request.firing),
+        *(f"-{alert.name}" for alert in request.resolved),
+    ]
+    said = " ".join(names[:6]) + (" …" if names[6:] else "")
+    return request.at_s, f"node {request.node} sends {said} to {request.outlet}: {request.outcome}"

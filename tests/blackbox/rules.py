@@ -1,0 +1,327 @@
+"""The sentences that a record is held to. Each rule gets one destination with its debts, and yields its complaints."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import pairwise
+from math import inf
+from typing import Final, NamedTuple
+
+from tests.blackbox.debts import ORDER, Debt, News, debts_of
+from tests.blackbox.destination import PATIENCE_S, Destination
+from tests.blackbox.facts import ALWAYS, NEWS_S, Facts
+from tests.blackbox.kinds import AT_ONCE, COSTLY, Window
+from tests.blackbox.plan import Alert, Outlet
+from tests.blackbox.record import Record, Request
+from tests.blackbox.spans import Span, covers, touches, without
+
+PROMPT_S: Final = 1.0
+URGENT_S: Final = 15.0
+RANK_S: Final = 60.0
+"""Waiting for this long raises a notification by one rank."""
+_SEVERITIES: Final = ("critical", "error", "warning", "info", "none")
+_URGENT_MAX: Final = 10
+"""A service that takes one message a second has room for this many critical alerts in their time."""
+
+
+class Complaint(NamedTuple):
+    at_s: float
+    alert: Alert
+    text: str
+
+
+class Violation(NamedTuple):
+    rule: str
+    at_s: float
+    alert: Alert | None
+    outlet: Outlet | None
+    text: str
+
+
+def violations(record: Record) -> list[Violation]:
+    """Return what is wrong with a run, in the order of time."""
+    facts = Facts(record)
+    result = [Violation("sound", 0.0, None, None, defect) for defect in record.defects]
+    for receiver in record.setup.receivers:
+        for outlet in receiver.outlets:
+            destination = Destination(facts, receiver, outlet)
+            debts = debts_of(destination)
+            result += [
+                Violation(name, at_s, alert, outlet, text)
+                for name, rule in RULES.items()
+                for at_s, alert, text in rule(destination, debts)
+            ]
+    return sorted(result, key=lambda violation: violation.at_s)
+
+
+def true(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """What is sent is true when it is sent, and not silenced."""
+    facts = destination.facts
+    for message in destination.messages:
+        moment = message.at_s - NEWS_S, message.at_s
+        for alert in (*message.firing, *message.resolved):
+            firing, is_said_to_fire = facts.firing[alert], alert in message.firing
+            as_said = firing if is_said_to_fire else without(ALWAYS, firing)
+            if covers(facts.silenced[alert], *moment):
+                yield Complaint(message.at_s, alert, f"{alert.name} was sent although it is silenced")
+            elif not touches([*as_said, *facts.doubtful[alert]], *moment):
+                state = "firing after it has resolved" if is_said_to_fire else "resolved while it fires"
+                yield Complaint(message.at_s, alert, f"{alert.name} was announced as {state}")
+
+
+def prompt(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """A service that is up and has room gets a first notification within a second of when Alertmanager sends it."""
+    for debt in debts:
+        is_late = debt.news == "firing" and debt.is_exact and debt.span.length_s > PROMPT_S
+        if is_late and _has_room(destination, debt):
+            yield Complaint(debt.since_s, debt.alert, f"{debt} {_fate(debt)}, although the service had room")
+
+
+def _has_room(destination: Destination, debt: Debt) -> bool:
+    moment = debt.since_s, debt.since_s + PROMPT_S
+    if touches(destination.down, *moment):
+        return False
+    for window in destination.windows:
+        taken = sum(touches([span], *moment) for _, span in destination.counted(window.length_s))
+        if taken >= (window.count if debt.is_urgent else window.shared):
+            return False
+    earlier = [request for request in destination.requests if request.at_s <= moment[1]]
+    under_way = [request for request in earlier if request.ended_s >= moment[0]]
+    if len(under_way) >= AT_ONCE.get(destination.outlet.server.kind, inf):
+        return False
+    if any(request.group == debt.alert.group and request.at_s < debt.since_s for request in under_way):
+        return False
+    # After a refusal the rate is kept until nothing waits.
+    is_busy = any(request.ended_s >= debt.since_s - PATIENCE_S for request in earlier)
+    return not (is_busy and any(request.outcome == "too often" for request in earlier))
+
+
+def urgent(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """A new critical alert arrives within 15 s of its flush, unless others of its kind have used the reserve."""
+    for debt in debts:
+        moment = debt.since_s, debt.since_s + URGENT_S
+        if not debt.is_urgent or debt.span.length_s <= URGENT_S:
+            continue
+        if touches([*destination.down, *destination.facts.unsteady], *moment):
+            continue
+        if not debt.is_exact and touches(destination.troubled, *moment):
+            continue
+        reserves = [(window.count - window.shared, window.length_s) for window in destination.windows]
+        if all(
+            _urgent_count(destination, length_s, moment) < reserve
+            for reserve, length_s in (*reserves, (_URGENT_MAX, 0.0))
+        ):
+            yield Complaint(debt.since_s, debt.alert, f"{debt} {_fate(debt)}")
+
+
+def _urgent_count(destination: Destination, window_s: float, moment: tuple[float, float]) -> int:
+    return sum(
+        touches([span], *moment) and _rank(destination, request) == 0
+        for request, span in destination.counted(window_s)
+    )
+
+
+def flows(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """While anything is owed, a service that is up and has room gets messages. So nothing is lost or left waiting."""
+    for debt in debts:
+        if debt.span.length_s > PATIENCE_S and (gap := destination.idle(debt.span, is_urgent=debt.is_urgent)):
+            text = f"{debt} {_fate(debt)}; the service had room from {gap.begin_s:.1f} to {gap.end_s:.1f}"
+            yield Complaint(gap.begin_s, debt.alert, text)
+
+
+def order(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """Newly firing goes before resolved, repeated and over, each by severity. Long waiting raises the rank."""
+    facts = destination.facts
+    ranks = [
+        (message, _rank(destination, message), _waited_s(destination, message))
+        for message in destination.messages
+    ]
+    for debt in debts:
+        own_rank = _rank_of(debt.news, debt.alert)
+        for message, rank, waited_s in ranks:
+            # A new critical alert may always go first, and messages that leave together arrive in any order.
+            if rank == 0 or not debt.since_s + PROMPT_S < message.at_s < debt.until_s - PROMPT_S:
+                continue
+            # Nodes that come and go do not know how long something has waited, and failed attempts pause by chance.
+            if touches([*destination.troubled, *facts.unsteady], debt.cause.begin_s, message.at_s):
+                continue
+            raised_rank = max(own_rank - (message.at_s - debt.since_s - PROMPT_S) // RANK_S, min(own_rank, 1))
+            if raised_rank < rank - waited_s / RANK_S and not _is_under_way(destination, debt, message.at_s):
+                other = (message.firing or message.resolved)[0]
+                verb = "was overtaken" if own_rank < rank else "starves: it was passed"
+                text = f"{debt} {verb} by {other.name} ({other.severity}, {ORDER[rank // len(_SEVERITIES)]})"
+                yield Complaint(message.at_s, debt.alert, text)
+                break
+
+
+def _is_under_way(destination: Destination, debt: Debt, at_s: float) -> bool:
+    return any(
+        request.group == debt.alert.group and request.at_s - PROMPT_S <= at_s <= request.ended_s + PROMPT_S
+        for request in destination.requests
+    )
+
+
+def _rank_of(news: News, alert: Alert) -> int:
+    severity = alert.severity if alert.severity in _SEVERITIES else "warning"
+    return ORDER.index(news) * len(_SEVERITIES) + _SEVERITIES.index(severity)
+
+
+def _rank(destination: Destination, request: Request) -> int:
+    """Return the best rank that a message can claim. 0 is that of a new critical alert."""
+    news: News = "over"
+    if any(_is_new(destination, alert, request.at_s) for alert in request.firing):
+        news = "firing"
+    elif request.resolved and (
+        request.firing or any(destination.believes_firing(alert, request.at_s) for alert in request.resolved)
+    ):
+        news = "resolved"
+    elif request.firing:
+        news = "repeated"
+    return min(_rank_of(news, alert) for alert in (*request.firing, *request.resolved))
+
+
+def _is_new(destination: Destination, alert: Alert, at_s: float) -> bool:
+    message = destination.last_word(alert, at_s)
+    if message is None or alert in message.resolved:
+        return True
+    return not covers(destination.facts.audible(alert), message.at_s, at_s)
+
+
+def _waited_s(destination: Destination, message: Request) -> float:
+    """Return the longest time for which a message can have waited."""
+    facts = destination.facts
+    last_s = max(
+        (other.at_s for other in destination.by_group[message.group] if other.at_s < message.at_s),
+        default=-inf,
+    )
+    reasons_s = [change_s for change_s in facts.changes_s[message.group] if change_s > last_s - NEWS_S]
+    if last_s > -inf:
+        reasons_s.append(last_s + facts.setup.repeat_interval_s)
+    return max(message.at_s - min(reasons_s), 0.0)
+
+
+def rate(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """No window is exceeded where that costs a ban, a loss or a long pause, nor one that ``pace`` sets."""
+    pace, server = destination.receiver.pace, destination.outlet.server
+    for request in destination.requests:
+        alert = (request.firing or request.resolved)[0]
+        if request.outcome == "invalid":
+            yield Complaint(request.at_s, alert, "the service has refused or cut a message for its content")
+        if pace is None:
+            windows = COSTLY.get(server.kind, ()) if request.outcome == "too often" else ()
+        else:
+            windows = (Window(*pace),) if pace != "off" and request.outcome == "accepted" else ()
+        # The mock has counted each message at some moment before its answer.
+        unsure_s = server.answer_s if pace is None else -0.001
+        for count, length_s in windows:
+            begin_s, end_s = request.at_s - length_s - unsure_s, request.at_s + max(unsure_s, 0)
+            if (
+                sum(begin_s <= other.at_s <= end_s and other is not request for other in destination.messages)
+                >= count
+            ):
+                yield Complaint(
+                    request.at_s, alert, f"more than {count} messages were sent in {length_s:g} s"
+                )
+
+
+def _missed(destination: Destination, debts: Sequence[Debt]) -> list[Debt]:
+    """Return the debts of alerts that have fired and resolved within one outage, of which the service knows nothing."""
+    return [
+        debt
+        for debt in debts
+        if debt.news == "firing"
+        and debt.span.length_s > destination.patience_s(debt.span)
+        and covers(destination.down, debt.cause.begin_s, debt.cause.end_s + NEWS_S)
+        and debt.cause in destination.facts.firing[debt.alert]
+        and destination.last_word(debt.alert, debt.cause.begin_s) is None
+    ]
+
+
+def bygone(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """What has fired and resolved while a service was down is not sent to it afterwards."""
+    missed = {
+        debt.alert for debt in _missed(destination, debts) if len(destination.facts.firing[debt.alert]) == 1
+    }
+    for message in destination.messages:
+        if missed.issuperset((*message.firing, *message.resolved)):
+            alert = (message.firing or message.resolved)[0]
+            yield Complaint(
+                message.at_s, alert, f"{alert.name} was sent although it was over within an outage"
+            )
+
+
+def fallback(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """The fallback is told of an alert that has waited for ``fallback_after``, or was over within an outage."""
+    facts, receiver = destination.facts, destination.receiver
+    if receiver.fallback is None:
+        return
+    spare = Destination(facts, receiver.fallback, receiver.fallback.outlets[0])
+    # In a cluster each node has its attempt first.
+    slack_s = PATIENCE_S + (facts.setup.nodes > 1) * facts.setup.nodes * facts.setup.peer_timeout_s
+    missed = _missed(destination, debts)
+    for debt in (debt for debt in debts if debt.news == "firing"):
+        due_s = _after(debt.since_s, receiver.fallback_after_s + slack_s, facts.unsteady)
+        if due_s < debt.until_s and not spare.believes_firing(debt.alert, due_s):
+            yield Complaint(due_s, debt.alert, f"{debt} {_fate(debt)}, and the fallback was not told in time")
+        elif debt in missed:
+            due_s = max(due_s, _after(debt.until_s, facts.setup.group_interval_s + slack_s, facts.unsteady))
+            stays_quiet = covers(facts.quiet(debt.alert), debt.until_s, due_s) and due_s < facts.record.end_s
+            if stays_quiet and spare.last_word(debt.alert, due_s) is None:
+                yield Complaint(
+                    due_s, debt.alert, f"{debt} was over within an outage, and has reached nobody"
+                )
+
+
+def _after(begin_s: float, wait_s: float, breaks: Sequence[Span]) -> float:
+    """Return when a wait ends that has gone on without a break."""
+    return next(
+        (span.begin_s + wait_s for span in without([Span(begin_s)], breaks) if span.length_s >= wait_s), inf
+    )
+
+
+def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """While all nodes run, a message follows a change or the repeat interval. So there are no copies."""
+    facts, setup = destination.facts, destination.facts.setup
+    for group, messages in destination.by_group.items():
+        # Nodes that have kept different alerts under a limit need some flushes to agree.
+        settles_s = 3 * setup.group_interval_s if facts.is_over_limit(group) else NEWS_S
+        for earlier, message in pairwise(messages):
+            if message.at_s - earlier.at_s >= setup.repeat_interval_s - NEWS_S:
+                continue
+            if touches(facts.unsteady, earlier.at_s, message.at_s):
+                continue
+            is_same = (set(message.firing), set(message.resolved)) == (
+                set(earlier.firing),
+                set(earlier.resolved),
+            )
+            begin_s = earlier.at_s - (0 if is_same else settles_s)
+            has_changed = any(
+                begin_s <= change_s + age_s <= message.at_s
+                for change_s in facts.changes_s[group]
+                for age_s in (0, destination.receiver.min_age_s)
+            )
+            # Alertmanager too sends a resolution again that is posted again after a message without it.
+            if not (has_changed or set(message.resolved) - set(earlier.resolved)):
+                text = f"node {message.node} sent {group} again, although nothing has changed since {earlier.at_s:.1f}"
+                yield Complaint(message.at_s, (message.firing or message.resolved)[0], text)
+
+
+def limited(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """A group with more alerts than the limit allows is notified too."""
+    facts = destination.facts
+    for group, alerts in facts.members.items():
+        is_routed = alerts[0].team == destination.receiver.team
+        if is_routed and facts.is_over_limit(group) and not destination.by_group[group]:
+            yield Complaint(facts.record.end_s, alerts[0], f"{group} was never notified")
+
+
+def _fate(debt: Debt) -> str:
+    waited = f"{debt.span.length_s:.1f} s"
+    return f"had not arrived after {waited}" if debt.payment is None else f"arrived after {waited}"
+
+
+Rule = Callable[[Destination, Sequence[Debt]], Iterator[Complaint]]
+RULES: Final[Mapping[str, Rule]] = {
+    rule.__name__: rule
+    for rule in (true, prompt, urgent, flows, order, rate, bygone, fallback, needless, limited)
+}

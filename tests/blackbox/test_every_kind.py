@@ -1,0 +1,73 @@
+"""No kind of receiver makes a page late: neither behind warnings, nor where its service accepts everything."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from tests.blackbox.draws import BEGIN_S, add_burst
+from tests.blackbox.kinds import AT_ONCE, COSTLY, windows_kept
+from tests.blackbox.plan import Outlet, Plan, Receiver, Server, Setup
+from tests.blackbox.play import play
+from tests.blackbox.record import Record
+from tests.blackbox.report import stories
+from tests.blackbox.rules import violations
+from tests.blackbox.spans import Span
+from tests.support.aws import environment
+from tests.support.services.storm import KINDS
+
+GROUP_WAIT_S = 10
+FLUSH_S = BEGIN_S + GROUP_WAIT_S
+
+
+@pytest.fixture(autouse=True)
+def _without_aws(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    for name, value in environment(tmp_path).items():
+        monkeypatch.setenv(name, value)
+
+
+def hundred_warnings(server: Server, nodes: int, end_s: float) -> Plan:
+    receiver = Receiver("ops", "ops", (Outlet(server),))
+    plan = Plan(Setup(nodes, (receiver,), GROUP_WAIT_S, group_interval_s=300), end_s)
+    add_burst(plan, Random(1), ["warning"] * 100, Span(BEGIN_S))
+    return plan
+
+
+def arrivals_s(record: Record) -> dict[str, float]:
+    """Return when the service had each group, at the latest, and fail if the run has broken a rule."""
+    if broken := violations(record):
+        pytest.fail(stories(record, broken), pytrace=False)
+    return {
+        request.group: request.ended_s
+        for request in reversed(record.requests)
+        if request.outcome == "accepted"
+    }
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_critical_alert_behind_a_hundred_warnings_arrives_within_15_s_and_nobody_is_banned(
+    kind: str, nodes: int
+) -> None:
+    server = Server("chat", kind, is_strict=True, answer_s=2.0 if kind == "email" else 0.2)
+    windows = windows_kept(Receiver("ops", "ops", ()), Outlet(server))
+    drained_s = max((100 // window.shared * (window.length_s + 5) for window in windows), default=0)
+    plan = hundred_warnings(server, nodes, end_s=FLUSH_S + drained_s + 130)
+    (critical,) = add_burst(plan, Random(1), ["critical"], Span(BEGIN_S + 5))
+    arrived_s = arrivals_s(play(plan, seed=1))
+    assert arrived_s[critical.group] - (FLUSH_S + 5) <= 15
+    assert len(arrived_s) == 101
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_service_that_accepts_everything_gets_all_within_a_second_that_its_window_has_room_for(
+    kind: str,
+) -> None:
+    plan = hundred_warnings(Server("chat", kind, answer_s=0.01 if kind in AT_ONCE else 0.2), 1, FLUSH_S + 5)
+    (receiver,) = plan.setup.receivers
+    room = min((window.shared for window in windows_kept(receiver, *receiver.outlets)), default=100)
+    assert room == 100 or kind in COSTLY
+    arrived_s = arrivals_s(play(plan, seed=1))
+    assert sum(at_s <= FLUSH_S + 1 for at_s in arrived_s.values()) >= room

@@ -1,0 +1,256 @@
+"""Each rule accepts a record that is right, and notices when it is doctored."""
+
+from __future__ import annotations
+
+import ast
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from tests.blackbox.draws import SPARE
+from tests.blackbox.plan import Alert, Downtime, Outage, Outlet, Receiver, Server, Setup, Silence
+from tests.blackbox.record import Outcome, Post, Record, Request
+from tests.blackbox.report import report
+from tests.blackbox.rules import violations
+from tests.blackbox.spans import Span
+
+FLUSH_S = 110
+"""Alerts are posted at 100 s unless a test says otherwise, and ``group_wait`` is 10 s."""
+
+
+class Story:
+    """A record that is written by hand. It has one receiver with one integration, and lasts for 1,000 s."""
+
+    def __init__(self, kind: str = "webhook", *, send_resolved: bool = True, **receiver_keys: object) -> None:
+        self.outlet = Outlet(Server("chat", kind, is_strict=True), send_resolved)
+        self.record = Record(Setup(1, (Receiver("ops", "ops", (self.outlet,), **receiver_keys),)), 1000)
+
+    def fires(
+        self, severity: str = "warning", begin_s: float = 100, end_s: float = 9000, group: str = ""
+    ) -> Alert:
+        number = len(self.record.posts)
+        alert = Alert(f"g{number}n0", group or f"g{number}", severity)
+        self.record.posts += [
+            Post(begin_s, alert, begin_s, 9000, (0,)),
+            Post(end_s, alert, begin_s, end_s, (0,)),
+        ]
+        return alert
+
+    def gets(
+        self,
+        at_s: float,
+        alert: Alert,
+        status: str = "firing",
+        outcome: Outcome = "accepted",
+        *,
+        spare: bool = False,
+    ) -> None:
+        firing, resolved = ((alert,), ()) if status == "firing" else ((), (alert,))
+        outlet = SPARE.outlets[0] if spare else self.outlet
+        self.record.requests.append(Request(at_s, 0, outlet, firing, resolved, outcome, at_s + 0.05))
+
+    def fill(self, at_s: float, count: int, severity: str = "warning") -> None:
+        """Have so many other alerts fire, and arrive in time at ``at_s``."""
+        for _ in range(count):
+            self.gets(at_s, self.fires(severity, at_s - 10))
+
+    def is_down(self, begin_s: float, end_s: float, retry_after_s: int = 0) -> None:
+        trouble = "maintenance" if retry_after_s else "refuses"
+        self.record.outages.append(Outage(self.outlet.server, Span(begin_s, end_s), trouble, retry_after_s))
+
+    def broken(self) -> set[str]:
+        self.record.posts.sort(key=lambda post: post.at_s)
+        self.record.requests.sort(key=lambda request: request.at_s)
+        return {violation.rule for violation in violations(self.record)}
+
+
+@pytest.mark.parametrize(("late_s", "rules"), [(0.9, set()), (1.1, {"prompt"}), (6, {"prompt", "flows"})])
+def test_a_first_notification_may_be_a_second_late(late_s: float, rules: set[str]) -> None:
+    story = Story()
+    story.gets(FLUSH_S + late_s, story.fires())
+    assert story.broken() == rules
+
+
+@pytest.mark.parametrize(("at_s", "rules"), [(230, set()), (232, {"prompt"})])
+def test_an_alert_that_joins_a_group_is_due_at_its_next_flush(at_s: float, rules: set[str]) -> None:
+    story = Story()
+    first = story.fires()
+    story.gets(FLUSH_S, first)
+    story.gets(at_s, story.fires(begin_s=200, group=first.group))
+    assert story.broken() == rules
+
+
+def test_a_lost_resolution_and_a_lost_repeat_are_noticed() -> None:
+    story = Story()
+    alert = story.fires(end_s=500)
+    story.gets(FLUSH_S, alert)
+    assert story.broken() == {"flows"}
+    story.gets(530, alert, "resolved")
+    assert story.broken() == set()
+    story.record.setup = replace(story.record.setup, repeat_interval_s=200)
+    assert story.broken() == {"flows"}
+
+
+@pytest.mark.parametrize(("status", "at_s"), [("firing", 202), ("resolved", 170)])
+def test_a_message_that_is_not_true_is_noticed(status: str, at_s: float) -> None:
+    story = Story()
+    alert = story.fires(end_s=200)
+    story.gets(FLUSH_S, alert)
+    story.gets(at_s, alert, status)
+    story.gets(230, alert, "resolved")
+    assert story.broken() == {"true"}
+
+
+def test_a_silence_holds_back_an_alert_until_it_ends() -> None:
+    story = Story()
+    alert = story.fires()
+    story.record.silences.append(Silence("name", alert.name, Span(105, 300)))
+    assert story.broken() == {"prompt", "flows"}
+    story.gets(350, alert)
+    assert story.broken() == set()
+    story.gets(FLUSH_S, alert)
+    assert "true" in story.broken()
+
+
+@pytest.mark.parametrize(("others", "rules"), [("warning", {"urgent"}), ("critical", set())])
+def test_only_other_critical_alerts_may_keep_a_critical_one_from_its_room(
+    others: str, rules: set[str]
+) -> None:
+    story = Story("msteamsv2")
+    story.fill(105, 25, others)
+    story.gets(406, story.fires("critical"))
+    assert story.broken() == rules
+
+
+@pytest.mark.parametrize(("taken", "rules"), [(20, set()), (19, {"prompt", "flows"})])
+def test_a_warning_waits_only_for_a_window_that_is_full(taken: int, rules: set[str]) -> None:
+    story = Story("msteamsv2")
+    story.fill(105, taken)
+    story.gets(406, story.fires())
+    assert story.broken() == rules
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "rules"),
+    [("error", "warning", set()), ("warning", "error", {"order"}), ("info", "sev2", {"order"})],
+)
+def test_what_waits_goes_by_severity(first: str, second: str, rules: set[str]) -> None:
+    story = Story("discord")
+    story.fill(70, 24)
+    story.gets(131, story.fires(first))
+    story.gets(134, story.fires(second))
+    assert story.broken() == rules
+
+
+@pytest.mark.parametrize(("info_since_s", "rules"), [(380, set()), (110, {"order"})])
+def test_long_waiting_raises_the_rank(info_since_s: float, rules: set[str]) -> None:
+    story = Story("msteamsv2")
+    story.fill(105, 20)
+    story.gets(406, story.fires("warning", 390))
+    story.gets(409, story.fires("info", info_since_s))
+    assert story.broken() == rules
+
+
+def test_what_has_resolved_while_it_waited_must_arrive_as_resolved() -> None:
+    story = Story("msteamsv2", send_resolved=False)
+    story.fill(105, 20)
+    alert = story.fires(end_s=200)
+    assert story.broken() == {"flows"}
+    story.gets(406, alert, "resolved")
+    assert story.broken() == set()
+
+
+def test_one_message_too_many_is_noticed_at_a_service_and_under_a_pace() -> None:
+    robot, webhook = Story("dingtalk"), Story(pace=(20, 60))
+    for story, outcome in ((robot, "too often"), (webhook, "accepted")):
+        story.fill(FLUSH_S, 20)
+        assert story.broken() == set()
+        story.gets(150, story.fires(begin_s=140), outcome=outcome)
+        assert "rate" in story.broken()
+
+
+def test_what_was_over_within_an_outage_goes_to_the_fallback_and_not_to_the_service() -> None:
+    story = Story(fallback=SPARE)
+    story.is_down(90, 300)
+    alert = story.fires(end_s=130)
+    assert story.broken() == {"fallback"}
+    story.gets(170, alert, "resolved", spare=True)
+    assert story.broken() == set()
+    story.gets(310, alert, "resolved")
+    assert story.broken() == {"bygone"}
+
+
+@pytest.mark.parametrize(("at_s", "rules"), [(170, set()), (180, {"fallback"})])
+def test_the_fallback_is_told_of_what_waits_for_its_turn(at_s: float, rules: set[str]) -> None:
+    story = Story("msteamsv2", fallback=SPARE)
+    story.fill(105, 20)
+    alert = story.fires()
+    story.gets(at_s, alert, spare=True)
+    story.gets(406, alert)
+    assert story.broken() == rules
+
+
+def test_a_reload_ends_the_pause_after_a_maintenance_page() -> None:
+    story = Story()
+    story.is_down(105, 115, retry_after_s=3600)
+    story.gets(FLUSH_S + 600, story.fires())
+    assert story.broken() == set()
+    story.record.reloads_s.append(200)
+    assert story.broken() == {"flows"}
+
+
+def test_a_copy_is_noticed_unless_a_node_has_ended() -> None:
+    story = Story()
+    alert = story.fires()
+    story.gets(FLUSH_S, alert)
+    story.gets(FLUSH_S + 15, alert)
+    assert story.broken() == {"needless"}
+    story.record.downtimes.append(Downtime(0, Span(FLUSH_S + 0.01, FLUSH_S + 5), is_killed=True))
+    assert story.broken() == set()
+
+
+@pytest.mark.parametrize(
+    ("ended_s", "is_killed", "rules"), [(150, True, set()), (150, False, {"flows"}), (170, True, {"flows"})]
+)
+def test_only_a_kill_within_a_minute_may_lose_what_was_posted_once(
+    ended_s: float, is_killed: bool, rules: set[str]
+) -> None:
+    story = Story()
+    story.record.silences.append(Silence("name", story.fires().name, Span(90, 300)))
+    story.record.downtimes.append(Downtime(0, Span(ended_s, ended_s + 5), is_killed))
+    assert story.broken() == rules
+
+
+def test_a_group_over_the_limit_must_be_notified() -> None:
+    story = Story()
+    story.record.setup = replace(story.record.setup, alerts_of_a_name_max=1)
+    first = story.fires()
+    story.fires(group=first.group)
+    assert story.broken() == {"limited"}
+    story.gets(FLUSH_S, first)
+    assert story.broken() == set()
+
+
+def test_a_report_has_the_command_and_the_time_line() -> None:
+    story = Story()
+    story.gets(FLUSH_S + 2, story.fires())
+    text = report("calm", 7, story.record, violations(story.record))
+    assert text.startswith("python -m tests.blackbox calm --first 7 --seeds 1\n")
+    assert "100.00  g0n0 is posted as firing" in text
+    assert "112.00  node 0 sends +g0n0 to chat (webhook): accepted" in text
+
+
+def test_the_checker_imports_nothing_of_the_node() -> None:
+    modules, waiting = set(), ["tests.blackbox.rules"]
+    while waiting:
+        modules.add(module := waiting.pop())
+        if module.startswith("tests."):
+            tree = ast.parse(
+                Path(__file__).parents[2].joinpath(*module.split(".")).with_suffix(".py").read_text()
+            )
+            waiting += [node.module for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)]
+            waiting += [
+                alias.name for node in ast.walk(tree) if isinstance(node, ast.Import) for alias in node.names
+            ]
+    assert [module for module in modules if module.startswith("amfast")] == []

@@ -1,0 +1,21 @@
+"""Whole nodes keep all rules in some fixed runs of each scenario."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.blackbox.report import SCENARIOS, report, run
+from tests.blackbox.rules import violations
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3, 4])
+@pytest.mark.parametrize("scenario", SCENARIOS)
+def test_no_rule_is_broken(scenario: str, seed: int) -> None:
+    record = run(scenario, seed)
+    if broken := violations(record):
+        pytest.fail(report(scenario, seed, record, broken), pytrace=False)
+    assert any(request.outcome == "accepted" for request in record.requests)
+
+
+def test_a_seed_gives_the_same_run_again() -> None:
+    assert run("restarts", 2) == run("restarts", 2)

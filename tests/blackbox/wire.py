@@ -1,0 +1,195 @@
+"""The way from the integrations of a node to the mocks of the services. It records every message that passes."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from email import message_from_bytes, policy
+from random import Random
+from typing import Any, Final
+from urllib.parse import urlsplit
+
+from amfast.client.answers import BODY_BYTES_MAX, Answer
+from amfast.client.credentials import own_headers
+from amfast.client.errors import HttpError
+from amfast.config.http import HttpConfig
+from amfast.config.receivers.email import EmailConfig
+from amfast.model.notification import ANSWER_S, NotifyError
+from amfast.receivers.mail.client import Format, Mail
+from amfast.receivers.mail.errors import CrowdedError, UnconfirmedError
+from amfast.sim.contract.loop import Process, VirtualLoop
+from tests.blackbox.plan import Outage, Plan, Server
+from tests.blackbox.record import Outcome, Record, Request
+from tests.support.recording_server import Reply
+from tests.support.services import by_kind, robots
+from tests.support.services.base import Call, Service, as_text
+from tests.support.services.jira import JiraService
+from tests.support.services.storm import WebhookService
+
+MAIL_CONNECTIONS_MAX: Final = 20
+"""A strict mail server refuses more connections, as Exim does by default."""
+_MOCKS: Final[Mapping[str, Callable[..., Service]]] = {
+    **by_kind.SERVICES,
+    **robots.SERVICES,
+    "jira": JiraService,
+    "webhook": WebhookService,
+}
+_NAMED: Final = re.compile(r"(firing|resolved)\.([a-z]+\d+n\d+)")
+_DIAL_S: Final = 0.002
+
+Said = list[tuple[str, str]]
+"""This is the status and the name of each alert in a message."""
+
+
+class Outside:
+    """The services of a run."""
+
+    def __init__(self, plan: Plan, record: Record, loop: VirtualLoop, random: Random) -> None:
+        self._record = record
+        self._loop = loop
+        self._random = random
+        self._alerts = {source.alert.name: source.alert for source in plan.sources}
+        self._outlets = [
+            (receiver, outlet) for receiver in plan.setup.receivers for outlet in receiver.outlets
+        ]
+        servers = {outlet.server for _, outlet in self._outlets}
+        self.servers = {
+            "api.pushover.net" if server.kind == "pushover" else server.host: server for server in servers
+        }
+        self._mocks = {
+            server: _MOCKS[server.kind](loop.time if server.is_strict else None)
+            for server in servers
+            if server.kind != "email"
+        }
+        self._connections: Counter[Server] = Counter()
+
+    async def call(self, node: int, server: Server, call: Call) -> Reply:
+        """Take an HTTP request. Raises HttpError."""
+        outage = self._outage(server)
+        with self._recorded(node, server, _said(server, call)) as request:
+            if outage is not None:
+                await self._fail(outage, request)
+                if outage.trouble == "refuses":
+                    raise HttpError("cannot connect: Connection refused")
+                if outage.trouble == "maintenance":
+                    return as_text(503, "Maintenance", {"Retry-After": str(outage.retry_after_s)})
+                return as_text(502, "Bad Gateway")
+            # A request for a token or a search has no alerts, and is never slow.
+            answer_s = server.answer_s if request.firing or request.resolved else _DIAL_S
+            # The service counts the message at some moment before its answer, even if the sender has gone by then.
+            replies: list[Reply] = []
+            self._loop.call_later(
+                answer_s * self._random.uniform(0.1, 0.9), self._handle, server, call, request, replies
+            )
+            await asyncio.sleep(answer_s)
+            return replies[0]
+
+    async def mail(self, node: int, server: Server, text: str) -> None:
+        """Take a mail. Raises NotifyError."""
+        outage = self._outage(server)
+        with self._recorded(node, server, _NAMED.findall(text)) as request:
+            if outage is not None:
+                await self._fail(outage, request)
+                raise NotifyError("the mail server is not available", retry=True)
+            if server.is_strict and self._connections[server] >= MAIL_CONNECTIONS_MAX:
+                request.outcome = "too often"
+                await asyncio.sleep(_DIAL_S)
+                raise CrowdedError("421 Too many concurrent SMTP connections", retry=True)
+            request.outcome = "accepted"
+            self._connections[server] += 1
+            try:
+                await asyncio.sleep(server.answer_s)
+            finally:
+                self._connections[server] -= 1
+
+    def _outage(self, server: Server) -> Outage | None:
+        for outage in self._record.outages:
+            if outage.server == server and outage.span.begin_s <= self._loop.time() < outage.span.end_s:
+                return outage
+        return None
+
+    async def _fail(self, outage: Outage, request: Request) -> None:
+        if outage.trouble == "hangs":
+            await asyncio.Event().wait()
+        request.outcome = "down"
+        await asyncio.sleep(_DIAL_S)
+
+    def _handle(self, server: Server, call: Call, request: Request, replies: list[Reply]) -> None:
+        mock = self._mocks[server]
+        refusals = len(mock.refused)
+        replies.append(mock.handle(call))
+        outcome: Outcome = "accepted"
+        if len(mock.refused) > refusals:
+            outcome = "too often" if mock.refused[-1].cause == "rate" else "invalid"
+        request.outcome = outcome
+
+    @contextmanager
+    def _recorded(self, node: int, server: Server, said: Said) -> Iterator[Request]:
+        firing, resolved = (
+            tuple(self._alerts[name] for status, name in dict.fromkeys(said) if status == wanted_status)
+            for wanted_status in ("firing", "resolved")
+        )
+        teams = {alert.team for alert in (*firing, *resolved)}
+        candidates = [(receiver, outlet) for receiver, outlet in self._outlets if outlet.server == server]
+        _, outlet = max(candidates, key=lambda candidate: candidate[0].team in teams)
+        request = Request(self._loop.time(), node, outlet, firing, resolved)
+        if said:
+            self._record.requests.append(request)
+        try:
+            yield request
+        finally:
+            request.ended_s = self._loop.time()
+
+
+def _said(server: Server, call: Call) -> Said:
+    if server.kind in ("webhook", "incidentio"):
+        return [(alert["status"], alert["labels"]["instance"]) for alert in call.json()["alerts"]]
+    return _NAMED.findall(f"{call.query} {call.body.decode()}")
+
+
+class Clients:
+    """The HTTP client and the mail client of one process. They fail as those with sockets do."""
+
+    def __init__(self, outside: Outside, node: int, process: Process) -> None:
+        self._outside = outside
+        self._node = node
+        self._process = process
+
+    def check(self, _config: HttpConfig) -> None:
+        """Accept all settings."""
+
+    async def close(self) -> None:
+        """Do nothing: there are no connections."""
+
+    async def request(
+        self, method: str, url: str, *, headers: Mapping[str, str], body: bytes | None, **more: Any
+    ) -> Answer:
+        if not self._process.alive:
+            raise HttpError("the process is gone", retry=False)
+        if sign := more.get("sign"):
+            headers = await sign(method, url, headers, body)
+        headers = {**headers, **dict(own_headers(more["config"], is_foreign=False))}
+        server = self._outside.servers[str(urlsplit(url).hostname)]
+        timeout_s = more["timeout_s"] or ANSWER_S.get()
+        try:
+            async with asyncio.timeout(timeout_s):
+                call = Call.of(method, url, headers, body or b"")
+                status, fields, text = await self._outside.call(self._node, server, call)
+        except TimeoutError:
+            raise HttpError(f"no answer within {timeout_s:g} s", lost=True) from None
+        return Answer(status, text.encode()[:BODY_BYTES_MAX], {name.lower(): fields[name] for name in fields})
+
+    async def send(self, config: EmailConfig, mail: Mail) -> Mapping[str, NotifyError]:
+        if not self._process.alive:
+            raise NotifyError("the process is gone", retry=False)
+        message = message_from_bytes(await mail.render(Format()), policy=policy.default)
+        server = self._outside.servers[config.smarthost.host]
+        try:
+            async with asyncio.timeout(ANSWER_S.get()):
+                await self._outside.mail(self._node, server, message.get_body(("plain",)).get_content())
+        except TimeoutError:
+            raise UnconfirmedError("the mail server does not answer", retry=True) from None
+        return {}
