@@ -272,6 +272,26 @@ def fallback(destination: Destination, debts: Sequence[Debt]) -> Iterator[Compla
                 )
 
 
+def spared(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """A fallback first hears that a group fires after ``fallback_after``, and only if the news is still missing."""
+    facts = destination.facts
+    for receiver in facts.setup.routed:
+        if receiver.fallback != destination.receiver:
+            continue
+        primaries = [Destination(facts, receiver, outlet) for outlet in receiver.outlets]
+        for message in (messages[0] for messages in destination.by_group.values() if messages):
+            known_s = message.at_s - PATIENCE_S
+            is_early = message.at_s < facts.posts[message.group][0].at_s + receiver.fallback_after_s
+            is_known = not message.resolved and not any(
+                _is_new(primary, alert, known_s) for primary in primaries for alert in message.firing
+            )
+            if message.firing and (is_early or is_known):
+                why = "before fallback_after" if is_early else "although every integration had it"
+                yield Complaint(
+                    message.at_s, message.firing[0], f"{message.group} went to the fallback {why}"
+                )
+
+
 def _after(begin_s: float, wait_s: float, breaks: Sequence[Span]) -> float:
     """Return when a wait ends that has gone on without a break."""
     return next(
@@ -323,5 +343,5 @@ def _fate(debt: Debt) -> str:
 Rule = Callable[[Destination, Sequence[Debt]], Iterator[Complaint]]
 RULES: Final[Mapping[str, Rule]] = {
     rule.__name__: rule
-    for rule in (true, prompt, urgent, flows, order, rate, bygone, fallback, needless, limited)
+    for rule in (true, prompt, urgent, flows, order, rate, bygone, fallback, spared, needless, limited)
 }

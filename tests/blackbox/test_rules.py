@@ -181,7 +181,7 @@ def test_what_was_over_within_an_outage_goes_to_the_fallback_and_not_to_the_serv
     assert story.broken() == {"bygone"}
 
 
-@pytest.mark.parametrize(("at_s", "rules"), [(170, set()), (180, {"fallback"})])
+@pytest.mark.parametrize(("at_s", "rules"), [(150, {"spared"}), (170, set()), (180, {"fallback"})])
 def test_the_fallback_is_told_of_what_waits_for_its_turn(at_s: float, rules: set[str]) -> None:
     story = Story("msteamsv2", fallback=SPARE)
     story.fill(105, 20)
@@ -189,6 +189,14 @@ def test_the_fallback_is_told_of_what_waits_for_its_turn(at_s: float, rules: set
     story.gets(at_s, alert, spare=True)
     story.gets(406, alert)
     assert story.broken() == rules
+
+
+def test_the_fallback_is_not_told_of_what_has_arrived() -> None:
+    story = Story(fallback=SPARE)
+    alert = story.fires()
+    story.gets(FLUSH_S, alert)
+    story.gets(170, alert, spare=True)
+    assert story.broken() == {"spared"}
 
 
 def test_a_reload_ends_the_pause_after_a_maintenance_page() -> None:
