@@ -12,8 +12,8 @@ from tests.blackbox.spans import Span
 
 BEGIN_S: Final = 70.0
 """By this time a cluster has settled."""
-SEVERITIES: Final = ("critical", "error", "warning", "warning", "sev2", "info")
-"""No node knows ``sev2``."""
+SEVERITIES: Final = ("critical", "error", "warning", "warning", "unheard", "info")
+"""No node knows ``unheard``."""
 SPARE: Final = Receiver("spare", "", (Outlet(Server("spare", "webhook")),))
 PAGER: Final = Outlet(Server("pager", "webhook"))
 

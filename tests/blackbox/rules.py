@@ -310,6 +310,10 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
                 continue
             if touches(facts.unsteady, earlier.at_s, message.at_s):
                 continue
+            # For a fallback it is a change too that a further alert has waited long enough.
+            is_fallback = not destination.receiver.team
+            if is_fallback and any(_is_new(destination, alert, message.at_s) for alert in message.firing):
+                continue
             is_same = (set(message.firing), set(message.resolved)) == (
                 set(earlier.firing),
                 set(earlier.resolved),

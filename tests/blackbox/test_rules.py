@@ -133,7 +133,7 @@ def test_a_warning_waits_only_for_a_window_that_is_full(taken: int, rules: set[s
 
 @pytest.mark.parametrize(
     ("first", "second", "rules"),
-    [("error", "warning", set()), ("warning", "error", {"order"}), ("info", "sev2", {"order"})],
+    [("error", "warning", set()), ("warning", "error", {"order"}), ("info", "unheard", {"order"})],
 )
 def test_what_waits_goes_by_severity(first: str, second: str, rules: set[str]) -> None:
     story = Story("discord")
