@@ -242,6 +242,10 @@ def bygone(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complain
     missed = {
         debt.alert for debt in _missed(destination, debts) if len(destination.facts.firing[debt.alert]) == 1
     }
+    # A request that got no answer may have arrived, and then people have to learn of the end.
+    for request in destination.requests:
+        if request.outcome == "unanswered":
+            missed.difference_update(request.firing)
     for message in destination.messages:
         if missed.issuperset((*message.firing, *message.resolved)):
             alert = (message.firing or message.resolved)[0]
@@ -266,7 +270,7 @@ def fallback(destination: Destination, debts: Sequence[Debt]) -> Iterator[Compla
         elif debt in missed:
             due_s = max(due_s, _after(debt.until_s, facts.setup.group_interval_s + slack_s, facts.unsteady))
             stays_quiet = covers(facts.quiet(debt.alert), debt.until_s, due_s) and due_s < facts.record.end_s
-            if stays_quiet and spare.last_word(debt.alert, due_s) is None:
+            if stays_quiet and not any(told.last_word(debt.alert, due_s) for told in (spare, destination)):
                 yield Complaint(
                     due_s, debt.alert, f"{debt} was over within an outage, and has reached nobody"
                 )

@@ -179,6 +179,8 @@ def test_what_was_over_within_an_outage_goes_to_the_fallback_and_not_to_the_serv
     assert story.broken() == set()
     story.gets(310, alert, "resolved")
     assert story.broken() == {"bygone"}
+    story.gets(FLUSH_S, alert, outcome="unanswered")
+    assert story.broken() == set(), "the service may have taken that request"
 
 
 @pytest.mark.parametrize(("at_s", "rules"), [(150, {"spared"}), (170, set()), (180, {"fallback"})])
