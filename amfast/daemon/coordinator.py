@@ -301,6 +301,7 @@ class Coordinator:
         await dispatcher.record_all()
         if timers:
             dispatcher.resume(timers)
+        parts.context.outbox.on_flushing_again()
         await dispatcher.run()
 
     async def _observe_all(self, inhibitor: Inhibitor) -> None:

@@ -21,6 +21,7 @@ from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.urgency import News, news_of
 
 _NOTHING: frozenset[int] = frozenset()
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
@@ -70,13 +71,7 @@ class Delivery:
             flush, alerts = await renew(flush, alerts)
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
-            if due.entry is None or due.entry.timestamp_ns < flush.now_ns:
-                context.outbox.note(
-                    flush, due
-                )  # No peer has notified the group since these alerts were taken.
-            await context.clock.sleep(stagger_s)
-            flush, alerts = await renew(flush, alerts)
-            due = self._deduplicate(key, flush, alerts)
+            flush, due = await self._stagger(flush, due, renew, stagger_s)
         if due is not None:
             due = await self._notify(flush, due, renew, watch)
         self._settle(flush, key)
@@ -85,6 +80,23 @@ class Delivery:
         if due is not None and due.resolved and (on_disk := context.nflog.settled()) is not None:
             await on_disk
         return context.nflog.pending_resolved.of(key)
+
+    async def _stagger(
+        self, flush: Flush, due: Due, renew: Renew, stagger_s: float
+    ) -> tuple[Flush, Due | None]:
+        """Wait a little longer for the peers, and give what is due then."""
+        context = self._context
+        if due.entry is None or due.entry.timestamp_ns < flush.now_ns:
+            context.outbox.note(flush, due)  # No peer has notified the group since these alerts were taken.
+        had_firing_news = bool(due.newly_firing())
+        await context.clock.sleep(stagger_s)
+        flush, alerts = await renew(flush, due.alerts)
+        fresh = self._deduplicate(due.key, flush, alerts)
+        if fresh is not None and had_firing_news and fresh.missed and news_of(fresh)[0] is News.MISSED:
+            # Only a peer that has tried knows whether the service was down. It says so by its next flush.
+            peer_wait_us = int((context.cluster_wait_s() + stagger_s) * 1e6)
+            context.outbox.note(flush, fresh).not_before_us = (flush.next_us or 0) + peer_wait_us
+        return flush, fresh
 
     async def take_over(self, flush: Flush) -> bool:
         """End what an earlier flush of the group still does to deliver here. False if there is nothing."""

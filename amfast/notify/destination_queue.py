@@ -93,6 +93,8 @@ class DestinationQueue:
         self.window = RateWindow()
         self.announced: Rate | None = None
         self.paused_until_us = 0
+        self.refilled_us = 0
+        """A reload takes all tickets away. Until they are back, the first to return must not get the turns."""
         self._tolerated = 0.0
         """How many attempts may be under way since the service has refused one as too many; 0 if it has not."""
         self.failures = 0
@@ -101,7 +103,8 @@ class DestinationQueue:
         self._probe_us = 0
         self.worked_us = 0
         """When the service last took a message of any node, or refused one only as too many."""
-        self._delivered_us = 0
+        self._own_success_us = 0, 0
+        """When the last attempt of this node that has succeeded began, and when it ended."""
         self.peer_busy_us = self.peer_urgent_us = 0
         """When a peer last delivered something while it had more in line, and while it had something urgent."""
 
@@ -213,7 +216,8 @@ class DestinationQueue:
             ready_us = max(ready_us, free_us if self._tolerated else 0)
         # All nodes are held back until the same moment. So that they do not then send together, a node does its peer
         # wait again from there, unless it is the one that works on the destination.
-        is_own_run = peer_us < self._delivered_us and ready_us < self._delivered_us + _OWN_RUN_US
+        began_us, delivered_us = self._own_success_us
+        is_own_run = peer_us < began_us and ready_us < delivered_us + _OWN_RUN_US
         if ready_us and not is_own_run:
             ready_us += int(self._traffic.peer_wait_s() * 1e6)
         return max(ready_us, self._room_us(pace, now_us))
@@ -223,7 +227,7 @@ class DestinationQueue:
         under_way_us = self.under_way_us
         if len(under_way_us) >= FREE and self._traffic.under_way >= UNDER_WAY_MAX:
             return now_us + HUNG_US
-        room_us = self._probe_us if self.is_dead else 0
+        room_us = max(self.refilled_us, self._probe_us if self.is_dead else 0)
         until_announced = _UNTIL_ANNOUNCED if pace.is_announced and not self.worked_us else 0
         # All nodes try during an outage. If each filled the rate, they would exceed it together at its end.
         while_down = 1 if self.failures and self.rates(pace) else 0
@@ -241,7 +245,7 @@ class DestinationQueue:
         self.under_way_us.append(now_us)
         self._urgent_run = self._urgent_run + 1 if ticket.is_urgent else 0
         if self.window.period_us or ticket.pace.is_announced:
-            self.window.add(now_us + _ARRIVAL_US, now_us)
+            self.window.add(now_us + _ARRIVAL_US)
         if self.is_dead:
             self._probe_us = traffic.next_probe_us = max(traffic.next_probe_us, now_us) + SPACING_US
 
@@ -255,12 +259,13 @@ class DestinationQueue:
 
     def on_delivered(self, ticket: Ticket) -> None:
         """Take into account that the attempt of a ticket has succeeded."""
-        now_us = self._delivered_us = self._clock.monotonic_us()
+        now_us = self._clock.monotonic_us()
+        self._own_success_us = ticket.began_us, now_us
         assumed_us = ticket.began_us + _ARRIVAL_US
         # One message too many can mean a ban, so a rate that is kept in advance allows for the latest possible arrival.
         if self.window.own_us and (now_us < assumed_us or self.rates(ticket.pace)):
             self.window.remove(assumed_us)
-            self.window.add(now_us, now_us)
+            self.window.add(now_us)
         if self._tolerated:
             self._tolerated = self._tolerated + 1 / SUCCESSES_PER_STEP if self.tickets else 0.0
         self.on_working()

@@ -192,9 +192,13 @@ class Fallback:
         stagger_s: float,
         due: Awaitable[str],
     ) -> frozenset[int]:
-        """Notify one integration of the fallback of the whole group, once that is due."""
+        """Notify one integration of the fallback of the whole group once that is due, or of alerts that get lost."""
+        unannounced, key = self._context.nflog.unannounced, delivery.key(flush)
+        owed_before = unannounced.of(key)
         if not (reason := await due):
-            return frozenset()
+            if unannounced.of(key) <= owed_before:
+                return frozenset()
+            return await self._resolve(delivery, *await renew(flush, alerts), renew, stagger_s)
         renew_all = partial(self._renew_all, renew, reason)
         watched = _Watched(delivery)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
@@ -275,4 +279,3 @@ def _owe_lost(
         if owed:
             nflog.unannounced.keep(key, nflog.unannounced.of(key) | owed, flush.next_us)
             context.outbox.waiting.setdefault(key, Waiting(entry, now_us, due_us))
-            flush.group.flush_by(now_us)

@@ -26,6 +26,7 @@ from amfast.runtime.clock import Clock, Timer
 
 DAY_US: Final = 86_400 * 1_000_000
 _SWEPT_FROM: Final = 1000
+_REFILL_US: Final = 250_000
 _REPORT_SPACING_S: Final = 0.1
 """A burst of attempts is reported to the peers with its first one, and then once in this time."""
 
@@ -42,6 +43,8 @@ class Waiting:
     since_us: int
     not_before_us: int = 0
     """Neither a later flush nor its place in line brings it forward, but a new firing alert or a reload does."""
+    queue: DestinationQueue | None = None
+    """Where it has last waited."""
     outage: NotifyError | None = None
     """This is set while the notification has had no chance to arrive, because its destination is down."""
 
@@ -104,6 +107,13 @@ class Outbox:
         self._integrations = integrations
         for waiting in self.waiting.values():
             waiting.not_before_us = 0
+
+    def on_flushing_again(self) -> None:
+        """After a reload: give the notifications that have waited a moment to line up, so that their order holds."""
+        refilled_us = self._clock.monotonic_us() + _REFILL_US
+        for waiting in self.waiting.values():
+            if waiting.queue is not None:
+                waiting.queue.refilled_us = refilled_us
 
     def queue(self, destination: Destination) -> DestinationQueue:
         """The queue of a destination. It must be asked for anew after a wait, as idle queues are forgotten."""

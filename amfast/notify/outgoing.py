@@ -28,6 +28,7 @@ ANSWER_MIN_S: Final = 10.0
 """Every server gets this long to answer, unless the configuration sets a timeout."""
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
+_LINED_UP_US: Final = 400_000
 _FRESH_US: Final = 100_000
 """After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
 
@@ -93,13 +94,18 @@ class Outgoing:
         context, error = self._context, self._error
         if self.is_delivered or context.nflog.peek(self.due.key) is not self.due.entry:
             return None
+        waiting = context.outbox.waiting.get(self.due.key)
+        since_us = self._began_us if waiting is None else waiting.since_us
         if error is not None and self._report.is_failing:
-            return Failure(self._began_us, str(error), self._is_final(error))
-        if context.clock.monotonic_us() - self._began_us < patience_us:
+            return Failure(since_us, str(error), self._is_final(error))
+        # After a reload or a restart it first gets a chance of its own, unless it has to stand in line again.
+        now_us = context.clock.monotonic_us()
+        is_held = self.is_in_line and now_us - self._began_us > _LINED_UP_US
+        if now_us - (since_us if is_held else self._began_us) < patience_us:
             return None
         if self._report.is_unanswered:
-            return Failure(self._began_us, "no answer")
-        return Failure(self._began_us, self.queue.error or "it waits for the rate limit of the service")
+            return Failure(since_us, "no answer")
+        return Failure(since_us, self.queue.error or "it waits for the rate limit of the service")
 
     def _is_final(self, error: NotifyError) -> bool:
         """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""
@@ -205,6 +211,7 @@ class Outgoing:
         context, queue = self._context, self.queue
         if context.nflog.peek(self.due.key) is self.due.entry:
             waiting = context.outbox.note(self.flush, self.due)
+            waiting.queue = queue
             order_us, since_us = waiting.since_us + rank * AGEING_US, waiting.since_us
             ticket = self._ticket = Ticket(
                 self._destination.pace, order_us, rank == NEW_AND_CRITICAL, since_us

@@ -22,7 +22,7 @@ RECEIVER: Final = "(rate)"
 _KEPT_MIN_NS: Final = 60 * 10**9
 _EXACT_ARRIVALS: Final = 50
 """So many arrivals are listed one by one. Older ones are listed in as many batches, which keeps an entry small."""
-_COUNT_BITS: Final = 10
+_COUNT_BITS: Final = 9
 """A listed number is a wall time in milliseconds, followed by this many bits for its count of arrivals."""
 _LISTED_MAX: Final = 3 * _EXACT_ARRIVALS
 _DIGITS_MAX: Final = 15

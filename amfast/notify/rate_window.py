@@ -10,8 +10,8 @@ from amfast.model.rate import Rate
 
 RESERVED_PART: Final = 5
 """One in so many messages of a rate is reserved for new critical alerts."""
-_KEPT_MIN_US: Final = 10_000_000
-"""Arrivals are kept at least this long, because the answer to a request may announce a rate that it counts against."""
+_KEPT_MIN: Final = 20
+"""So many arrivals are always kept, because the answer to a request may announce a rate that it counts against."""
 
 Process = tuple[str, int]
 """The name of a peer, and the number of its process. That is 0 for a peer that does not report its use of rates."""
@@ -25,11 +25,14 @@ class RateWindow:
         self.peers_us: dict[Process, Sequence[int]] = {}
         self.period_us = 0
         """The longest period of any rate that was asked about."""
+        self._kept = _KEPT_MIN
 
     def free_us(self, rate: Rate, *, may_use_reserve: bool = True) -> int:
-        """The time from which the rate has room for another message; 0 if it has not been used up."""
+        """The time from which the rate has room for another message. It may be long past, and is 0 at first."""
         period_us = int(rate.per_s * 1e6)
         self.period_us = max(self.period_us, period_us)
+        # Up to half of the arrivals may be taken back, because their attempts fail.
+        self._kept = max(self._kept, 2 * rate.messages)
         room = rate.messages if may_use_reserve else rate.messages - rate.messages // RESERVED_PART
         latest_us = self.own_us[-room:]
         for arrivals_us in self.peers_us.values():
@@ -38,10 +41,10 @@ class RateWindow:
             return 0
         return sorted(latest_us)[-room] + period_us
 
-    def add(self, arrival_us: int, now_us: int) -> None:
+    def add(self, arrival_us: int) -> None:
         """Count a message of this node."""
-        del self.own_us[: bisect_left(self.own_us, now_us - max(self.period_us, _KEPT_MIN_US))]
         insort(self.own_us, arrival_us)
+        del self.own_us[: -self._kept]
 
     def remove(self, arrival_us: int) -> None:
         """Take back what :meth:`add` has counted."""

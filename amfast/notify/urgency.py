@@ -28,7 +28,7 @@ class News(IntEnum):
 
 def ranking(due: Due) -> Generator[None, None, int]:
     """Work out the rank of a notification, in steps. Only the alerts for which it is sent count."""
-    news, hashes = _news_of(due)
+    news, hashes = news_of(due)
     alerts, urgency = due.alerts, URGENCIES - 1
     for position, alert_hash in enumerate(alerts.hashes):
         if position % STEP_ITEMS == STEP_ITEMS - 1:
@@ -40,12 +40,13 @@ def ranking(due: Due) -> Generator[None, None, int]:
     return news * URGENCIES + urgency
 
 
-def _news_of(due: Due) -> tuple[News, Collection[int]]:
+def news_of(due: Due) -> tuple[News, Collection[int]]:
+    """The most urgent news of a notification, and the hashes of the alerts that it is about."""
     if newly_firing := due.newly_firing():
         return News.FIRING, newly_firing
     if due.reason == REPEAT:
         return News.REPEATED, frozenset(due.firing)
-    newly_resolved = frozenset(due.sent_alerts.resolved).difference(due.known_resolved(), due.missed)
-    if due.missed and not newly_resolved:
+    resolved = frozenset(due.sent_alerts.resolved)
+    if due.missed and resolved.isdisjoint(() if due.entry is None else due.entry.firing):
         return News.MISSED, due.missed
-    return News.RESOLVED, newly_resolved
+    return News.RESOLVED, resolved.difference(due.known_resolved(), due.missed)

@@ -27,8 +27,8 @@ class Feishu(Robot[FeishuConfig]):
 
     service: ClassVar = "Feishu"
     refusals: ClassVar = (
-        Refusal((11232,), robot.TOO_OFTEN, "rateLimited", after_s=10.0),
-        Refusal((), robot.TOO_OFTEN, "rateLimited", ("too many request", "frequency limit"), after_s=10.0),
+        Refusal((11232,), robot.TOO_OFTEN, "rateLimited"),
+        Refusal((), robot.TOO_OFTEN, "rateLimited", ("too many request", "frequency limit")),
         Refusal((19021,), robot.WRONG_SIGNATURE, "authError"),
         Refusal((19022,), robot.WRONG_ADDRESS, "authError"),
         Refusal((19024,), robot.WRONG_KEYWORD, "authError"),

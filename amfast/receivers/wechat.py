@@ -54,8 +54,12 @@ class Wechat(Pager[WechatConfig]):
 
     async def page(self, fallback: FallbackTexts) -> None:
         config, notification = self.config, fallback.texts.notification
+        is_being_fetched = self._token_lock.locked()
         async with self._token_lock:
             if notification.now_ns >= self._token_ends_ns:
+                if is_being_fetched:
+                    # If each asked in turn, the last would send what was true long ago.
+                    raise NotifyError("no token: the request for one has failed", retry=True)
                 self._token = await self._new_token(fallback.texts)
                 self._token_ends_ns = notification.now_ns + _TOKEN_NS
         notification.secrets.add(self._token)

@@ -29,7 +29,7 @@ COSTLY: Final[Mapping[str, tuple[Window, ...]]] = {
     "wecom": (Window(20, 60),),
 }
 """To exceed one of these windows costs a ban, a silent loss or a long pause."""
-AT_ONCE: Final[Mapping[str, int]] = {"pushover": 2, "wecom": 2, "email": 100}
+AT_ONCE: Final[Mapping[str, int]] = {"pushover": 2, "rocketchat": 2, "email": 100}
 """These kinds get only so many requests at the same time."""
 _WITH_MARGIN: Final[Mapping[str, tuple[Window, ...]]] = {"dingtalk": (Window(18, 60),)}
 _ANNOUNCED: Final[Mapping[str, tuple[Window, ...]]] = {"rocketchat": (Window(10, 60),)}

@@ -19,6 +19,8 @@ PROMPT_S: Final = 1.0
 URGENT_S: Final = 15.0
 RANK_S: Final = 60.0
 """Waiting for this long raises a notification by one rank."""
+_ANSWER_GRACE_S: Final = 1.0
+"""A reload waits this long for answers. Alertmanager waits for none."""
 _SEVERITIES: Final = ("critical", "error", "warning", "info", "none")
 _URGENT_MAX: Final = 10
 """A service that takes one message a second has room for this many critical alerts in their time."""
@@ -289,11 +291,25 @@ def spared(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             is_known = not message.resolved and not any(
                 _is_new(primary, alert, known_s) for primary in primaries for alert in message.firing
             )
+            is_known &= not any(
+                _was_abandoned(primary, request)
+                for primary in primaries
+                for request in primary.by_group[message.group]
+            )
             if message.firing and (is_early or is_known):
                 why = "before fallback_after" if is_early else "although every integration had it"
                 yield Complaint(
                     message.at_s, message.firing[0], f"{message.group} went to the fallback {why}"
                 )
+
+
+def _was_abandoned(destination: Destination, message: Request) -> bool:
+    """Return whether a reload or the end of its node came before the answer, so that no node knows of a message."""
+    facts, answered_s = destination.facts, message.at_s + destination.outlet.server.answer_s
+    is_reloaded = any(
+        message.at_s <= reload_s < answered_s - _ANSWER_GRACE_S for reload_s in facts.record.reloads_s
+    )
+    return is_reloaded or touches(facts.unsteady, message.at_s, answered_s)
 
 
 def _after(begin_s: float, wait_s: float, breaks: Sequence[Span]) -> float:
@@ -313,6 +329,12 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             if message.at_s - earlier.at_s >= setup.repeat_interval_s - NEWS_S:
                 continue
             if touches(facts.unsteady, earlier.at_s, message.at_s):
+                continue
+            if _was_abandoned(destination, earlier):
+                continue
+            # All nodes retry during an outage, and two may succeed before either hears of the other.
+            has_crossed = message.node != earlier.node and message.at_s < earlier.ended_s + NEWS_S
+            if has_crossed and touches(destination.troubled, earlier.at_s, message.at_s):
                 continue
             # For a fallback it is a change too that a further alert has waited long enough.
             is_fallback = not destination.receiver.team
