@@ -34,6 +34,10 @@ class AttemptReport:
         self.is_unanswered = False
         """Whether an attempt is under way, or was cut off."""
 
+    def go_on(self, attempt: Attempt) -> None:
+        """Continue the failed attempts of an earlier flush, whose error has been reported."""
+        self.attempt, self._logged_error, self.is_failing = attempt, attempt.error, True
+
     def begin(self, notification: Notification) -> None:
         """Report that an attempt begins."""
         self._counts.requests += 1

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush, FlushedGroup
@@ -16,6 +16,7 @@ from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
 from amfast.notify import rate_log
+from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import Due
 from amfast.notify.destination_queue import DestinationQueue, Traffic
 from amfast.notify.metrics import INTEGRATIONS
@@ -34,6 +35,15 @@ IntegrationKey = tuple[str, str, int]
 """Receiver, integration and its number, as the notification log has them."""
 
 
+class Retrying(NamedTuple):
+    """The attempts of a flush that another has replaced within seconds, and which that one goes on with."""
+
+    began_us: int
+    attempt: Attempt
+    error: NotifyError
+    not_before_us: int
+
+
 @dataclass(slots=True, eq=False)
 class Waiting:
     """What is remembered from flush to flush of a notification that could not be delivered at once."""
@@ -43,6 +53,7 @@ class Waiting:
     since_us: int
     not_before_us: int = 0
     """Neither a later flush nor its place in line brings it forward, but a new firing alert or a reload does."""
+    retrying: Retrying | None = None
     queue: DestinationQueue | None = None
     """Where it has last waited."""
     outage: NotifyError | None = None
@@ -138,7 +149,7 @@ class Outbox:
         unannounced = self._nflog.unannounced.of(due.key)
         if newly_firing := due.newly_firing() - unannounced:
             self._nflog.unannounced.keep(due.key, unannounced | newly_firing, flush.next_us)
-            waiting.not_before_us = 0
+            waiting.not_before_us, waiting.retrying = 0, None
         return waiting
 
     async def take_over(self, key: Key, flush: Flush) -> bool:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final, NamedTuple
 
-from amfast.dispatch.flush import STAGGER, Flush
+from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
 from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.attempt_report import AttemptReport
@@ -14,7 +14,7 @@ from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S, DestinationQueue, Ticket
-from amfast.notify.outbox import DeferredError
+from amfast.notify.outbox import DeferredError, Retrying
 from amfast.notify.urgency import AGEING_US, NEW_AND_CRITICAL, ranking
 from amfast.runtime.slices import in_steps
 
@@ -212,6 +212,10 @@ class Outgoing:
         if context.nflog.peek(self.due.key) is self.due.entry:
             waiting = context.outbox.note(self.flush, self.due)
             waiting.queue = queue
+            if waiting.retrying is not None:
+                self._began_us, attempt, self._error, self._not_before_us = waiting.retrying
+                self._report.go_on(attempt)
+                waiting.retrying = None
             order_us, since_us = waiting.since_us + rank * AGEING_US, waiting.since_us
             ticket = self._ticket = Ticket(
                 self._destination.pace, order_us, rank == NEW_AND_CRITICAL, since_us
@@ -221,8 +225,8 @@ class Outgoing:
             waiting.outage = self._outage(
                 is_down=ticket.has_outlasted_outage or queue.is_down_since(since_us)
             )
-            if has_turn:
-                return True
+            if has_turn or self._ended is not None:
+                return has_turn
             if ticket.has_outlasted_outage:
                 waiting.not_before_us = 0  # The service is back sooner than it has estimated.
         # A peer has delivered, or an outage is over. All nodes learn that together, so they take turns again.
@@ -308,10 +312,17 @@ class Outgoing:
 
     def _leave(self) -> None:
         """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""
-        if self._context.nflog.peek(self.due.key) is self.due.entry:
-            self._context.outbox.note(self.flush, self.due)
-            self._keep_partial()
-            self._report.cut_off(self.due, self._error, is_dead=self.queue.is_dead)
+        context, report = self._context, self._report
+        if context.nflog.peek(self.due.key) is not self.due.entry:
+            return
+        waiting = context.outbox.note(self.flush, self.due)
+        self._keep_partial()
+        # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
+        is_young = context.clock.monotonic_us() + TIMER_RESOLUTION_US < self._began_us + ANSWER_MIN_S * 1e6
+        if is_young and self._ended is not None and self._error is not None and report.is_failing:
+            waiting.retrying = Retrying(self._began_us, report.attempt, self._error, self._not_before_us)
+        else:
+            report.cut_off(self.due, self._error, is_dead=self.queue.is_dead)
 
     def _recall_partial(self) -> None:
         """Leave out the recipients who have got all that the notification has to say."""

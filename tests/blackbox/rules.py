@@ -137,6 +137,7 @@ def order(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint
     ranks = [
         (message, _rank(destination, message), _waited_s(destination, message))
         for message in destination.messages
+        if not _replaces_abandoned(destination, message)
     ]
     for debt in debts:
         own_rank = _rank_of(debt.news, debt.alert)
@@ -154,6 +155,12 @@ def order(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint
                 text = f"{debt} {verb} by {other.name} ({other.severity}, {ORDER[rank // len(_SEVERITIES)]})"
                 yield Complaint(message.at_s, debt.alert, text)
                 break
+
+
+def _replaces_abandoned(destination: Destination, message: Request) -> bool:
+    """Return whether a message is sent in place of one that no node knows of. It has the rank that the first had."""
+    earlier = [other for other in destination.by_group[message.group] if other.at_s < message.at_s]
+    return bool(earlier) and _was_abandoned(destination, earlier[-1])
 
 
 def _is_under_way(destination: Destination, debt: Debt, at_s: float) -> bool:

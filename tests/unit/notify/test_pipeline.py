@@ -303,8 +303,11 @@ def test_a_node_notifies_the_state_at_the_end_of_its_peer_wait() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook, wait_s=15)
-        await node.flush(alert(i="1"), later=(alert(i="1", ends=5),))
-        assert webhook.sent.pop() == (16.5, "all alerts resolved", ["1"]), "it is not announced as firing"
+        with pytest.raises(TimeoutError):
+            await node.flush(alert(i="1"), later=(alert(i="1", ends=5),))
+        assert webhook.sent == [], "it is over, and the first node has until its next flush to say so"
+        await node.flush(alert(i="1", ends=5))
+        assert webhook.sent.pop() == (76.5, "all alerts resolved", ["1"])
         await node.flush(alert(i="1"), later=(alert(i="1"), alert(i="2")))
         node.muted = {"1"}
         await node.flush(alert(i="1"), alert(i="3"), later=(alert(i="1"), alert(i="3")))

@@ -523,3 +523,16 @@ def test_an_alert_that_ends_while_it_waits_is_sent_as_resolved_after_a_restart_t
             (1, 0),
             (0, 1),
         ]
+
+
+def test_flushes_in_quick_succession_neither_restart_the_back_off_nor_count_as_failures() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(clock, config(WEBHOOK, "1s"), {"chat": hook}) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(1))
+            await clock.sleep(35)
+            assert len(hook.calls) < 30
+            assert cluster.nodes[0].metric("alertmanager_notifications_failed_total") == 3
+
+    run_virtual(main)

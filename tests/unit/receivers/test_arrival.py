@@ -319,9 +319,9 @@ def test_a_refusal_under_the_status_200_is_a_failure_with_its_reason(kind: str, 
     assert "because" in str(failure(kind, service))
 
 
-@pytest.mark.parametrize(("kind", "refusals"), [("wechat", 0), ("msteams", 0), ("rocketchat", 40)])
+@pytest.mark.parametrize(("kind", "refusals"), [("wechat", 0), ("msteams", 36), ("rocketchat", 0)])
 def test_every_group_of_a_storm_arrives_at_a_service_with_a_rate(kind: str, refusals: int) -> None:
-    """WeChat would drop messages without an error. Rocket.Chat's rate is a setting, so only its refusals give it."""
+    """WeChat would drop messages without an error. A connector refuses the first burst, which costs only retries."""
     settings = entry(kind, 1, "").replace("127.0.0.1:1", "chat")
     config = f"""
 route: {{receiver: team, group_by: [i], group_wait: 0s}}

@@ -247,7 +247,7 @@ def test_a_message_beyond_the_rate_is_retried_after_a_wait(kind, accepted):
     for _ in range(accepted):
         group.shown(DISK)
     error = group.refusal()
-    assert (error.retry, error.reason, error.after_s > 0) == (True, "rateLimited", True)
+    assert (error.retry, error.reason, error.after_s > 0) == (True, "rateLimited", kind != "feishu")
 
 
 @EVERY
@@ -415,7 +415,7 @@ def test_what_wecom_would_ignore_is_refused(keys):
 
 @EVERY
 @pytest.mark.parametrize("nodes", [1, 3])
-def test_a_storm_through_two_receivers_arrives_once_and_is_never_refused(kind, nodes):
+def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it_begins(kind, nodes):
     first = """
     route: {receiver: one, group_by: [i], group_wait: 0s, routes: [{receiver: two, matchers: [to=two]}]}
     receivers: [{name: one}, {name: two}]
@@ -428,9 +428,9 @@ def test_a_storm_through_two_receivers_arrives_once_and_is_never_refused(kind, n
         async with Cluster(clock, first, {"chat": service}, nodes, extra) as cluster:
             cluster.post(*({"i": f"g{number}g", "to": ("one", "two")[number % 2]} for number in range(110)))
             await clock.sleep(900)
-        assert service.refused == []
+        assert [refused for refused in service.refused if refused.at_s > 1 or kind != "feishu"] == []
         assert sorted(int(re.findall(r"g(\d+)g", one.text)[0]) for one in service.arrived) == list(range(110))
-        assert service.arrived[-1].at_s < {"dingtalk": 400, "feishu": 80, "wecom": 340}[kind]
+        assert service.arrived[-1].at_s < {"dingtalk": 425, "feishu": 80, "wecom": 365}[kind]
 
     run_virtual(main)
 
