@@ -4,14 +4,34 @@ An alert is news if the receiver's last message did not have it with its present
 ``b`` as firing, and now ``a`` fires, ``b`` has resolved and ``c`` has begun, then ``b`` and ``c`` are news. They are
 why the message is sent, so whatever leaves alerts out keeps them longest. In a first message every alert is news, and
 in a repeat none is.
+
+News alone can mislead: if 45 of 60 hosts recover and only those are listed, the outage seems to be over. So a message
+of a group that fires always keeps a firing alert, see :func:`positions_to_keep`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Sequence
+from typing import NamedTuple
 
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Notification
+
+
+class Standing(NamedTuple):
+    """What decides whether a cut message keeps an alert."""
+
+    is_news: bool
+    is_firing: bool
+    urgency: int
+    """See :func:`amfast.model.severity.urgency_of`."""
+
+
+class Listing(NamedTuple):
+    """The alerts that a message lists, and those whose common labels and annotations it has."""
+
+    alerts: Alerts
+    common_of: Alerts
 
 
 def news_in(notification: Notification) -> set[int]:
@@ -21,14 +41,37 @@ def news_in(notification: Notification) -> set[int]:
     return newly_firing | set(alerts.resolved).difference(notification.known_resolved)
 
 
-def news_first(notification: Notification, most: int) -> Alerts:
-    """At most so many alerts, in the order of the group. News is chosen first, and firing before resolved."""
-    alerts = notification.alerts
-    if len(alerts) <= most:
-        return alerts
-    news = news_in(notification)
-    ranked = sorted((*alerts.firing, *alerts.resolved), key=lambda alert_hash: alert_hash not in news)
-    return only(alerts, set(ranked[:most]))
+def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
+    """The positions of at most so many alerts: the new ones, the recoveries, what still fires, and old recoveries.
+
+    Within each of these the worst is first. Two rules keep the message from looking milder than the group is:
+
+    - The worst alert that still fires comes before the recoveries, unless a new one is as bad. If the new alerts do not
+      all fit anyway, it comes right after the first of them.
+    - Recoveries that do not all fit leave up to half of their room to the alerts that still fire.
+    """
+    worst_first = sorted(range(len(standings)), key=lambda position: standings[position].urgency)
+    new: list[int] = []
+    recovered: list[int] = []
+    still_firing: list[int] = []
+    long_over: list[int] = []
+    for position in worst_first:
+        if standings[position].is_firing:
+            (new if standings[position].is_news else still_firing).append(position)
+        else:
+            (recovered if standings[position].is_news else long_over).append(position)
+    leading = new
+    if still_firing and (not new or standings[still_firing[0]].urgency < standings[new[0]].urgency):
+        leading.insert(1 if len(new) > most else len(new), still_firing.pop(0))
+    room = max(0, most - len(leading))
+    if len(recovered) > room:
+        del recovered[room - min(len(still_firing), room // 2) :]
+    return [*leading, *recovered, *still_firing, *long_over][:most]
+
+
+def uncut(notification: Notification) -> Listing:
+    """The listing of a message that has room for all its alerts."""
+    return Listing(notification.alerts, notification.group_alerts)
 
 
 def only(alerts: Alerts, hashes: Container[int]) -> Alerts:

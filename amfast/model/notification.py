@@ -51,6 +51,8 @@ class Notification:
     """The hashes of the alerts that the integration's last message had as firing."""
     known_resolved: Sequence[int] = ()
     """The hashes of the alerts that were resolved in that message already."""
+    repeat_after_ns: int | None = None
+    """The age from which a message is due to be repeated. None means never."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)
@@ -66,6 +68,11 @@ class Notification:
     def group_alerts(self) -> Alerts:
         """The alerts that decide the status of the message, whether it lists them or not."""
         return self.alerts if self.whole_group is None else self.whole_group
+
+    @property
+    def lists_only_recoveries(self) -> bool:
+        """Whether the group fires, although no alert of the message does."""
+        return self.whole_group is not None and bool(self.whole_group.firing) and not self.alerts.firing
 
 
 @lru_cache(1_000)

@@ -263,6 +263,7 @@ class Delivery:
             texts_in(data) if data else {},
             () if due.entry is None else due.entry.firing,
             due.known_resolved(),
+            repeat_after_ns(flush),
         )
 
     async def _refresh(

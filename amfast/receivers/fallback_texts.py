@@ -104,6 +104,15 @@ class FallbackTexts:
             self.note(brief(error))
             return ""
 
+    def loudness(self, template: str) -> str:
+        """Render a priority or a sound as :meth:`word` does. A message of recoveries alone counts as resolved."""
+        if (listed := self.texts.as_listed()) is self.texts:
+            return self.word(template)
+        text, error = listed.as_far_as_it_goes(template)
+        if error:
+            self.note(error)
+        return "" if error else text
+
     def note(self, error: str) -> None:
         """Record an error."""
         if error not in self.errors:

@@ -11,11 +11,10 @@ from typing import Final
 from amfast.config.http import Authorization, HttpConfig
 from amfast.config.kinds import Secret
 from amfast.config.receivers.incidentio import IncidentioConfig
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import news_first
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
+from amfast.receivers.listing import listing_of
 from amfast.receivers.message import message
 from amfast.receivers.pager import Pager, check_accepted
 from amfast.receivers.requests import Request, address, json_body
@@ -40,16 +39,13 @@ class Incidentio(Pager[IncidentioConfig]):
     async def data(self, notification: Notification) -> Data:
         if not self.config.metadata:
             return _NOTHING
-        return await in_steps(data_in_steps(notification, listed=self._included(notification)), self._pause)
+        listing = await listing_of(notification, self.config.max_alerts, self._pause)
+        return await in_steps(data_in_steps(notification, listing=listing), self._pause)
 
     async def page(self, fallback: FallbackTexts) -> None:
         url, http = self._fixed_endpoint or self._endpoint()
         body = await self._message(fallback.texts.notification, _metadata(self.config, fallback))
         check_accepted(await self.ask(Request(url, body, config=http)))
-
-    def _included(self, notification: Notification) -> Alerts:
-        most = self.config.max_alerts
-        return news_first(notification, most) if most else notification.alerts
 
     @cached_property
     def _fixed_endpoint(self) -> tuple[str, HttpConfig] | None:
@@ -63,17 +59,18 @@ class Incidentio(Pager[IncidentioConfig]):
 
     async def _message(self, notification: Notification, metadata: Mapping[str, str]) -> bytes:
         """Write the message with as many alerts as fit, but at least one. Its status is that of all alerts."""
-        included = self._included(notification)
-        wanted = len(included)
+        listing = await listing_of(notification, self.config.max_alerts, self._pause)
+        wanted = len(listing.alerts)
         while True:
-            body = await message(notification, included, _VERSION, self._pause)
-            if len(included) < wanted:
-                body = _with_note(body, notification, len(included))
+            count = len(listing.alerts)
+            body = await message(notification, listing, _VERSION, self._pause)
+            if count < wanted:
+                body = _with_note(body, notification, count)
             if metadata:
                 body = b'%b,"metadata":%b}\n' % (body.removesuffix(b"}\n"), json_body(metadata).rstrip())
-            if len(body) <= _BYTES or len(included) == 1:
+            if len(body) <= _BYTES or count == 1:
                 return body
-            included = news_first(notification, max(1, len(included) * _BYTES // len(body)))
+            listing = await listing_of(notification, max(1, count * _BYTES // len(body)), self._pause)
 
     def _with_token(self) -> HttpConfig:
         """Return the HTTP settings with the token. Basic authentication and OAuth 2 take precedence over it."""

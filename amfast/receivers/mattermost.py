@@ -114,7 +114,7 @@ def _attachment(
 
 def _priority(config: MattermostPriority, fallback: FallbackTexts) -> dict[str, Any]:
     """Build the priority, without the options that Mattermost refuses for its level."""
-    level = fallback.word(config.priority).lower()
+    level = fallback.loudness(config.priority).lower()
     if level not in _PRIORITIES:
         level = _STANDARD
     return filled(

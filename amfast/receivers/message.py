@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from amfast._ext.messages.webhook import webhook_message
 from amfast.model.flush_alerts import Alerts, AlertsJson
+from amfast.model.news import Listing
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
@@ -19,14 +20,14 @@ class _Pieces(NamedTuple):
     common_annotations: bytes
 
 
-async def message(notification: Notification, included: Alerts, version: str, pause: Pause) -> bytes:
-    """Return the message and a newline. It lists the ``included`` alerts, and has the status of the whole group."""
-    written: AlertsJson | _Pieces = await _json_of(included, pause)
-    if notification.whole_group is not None:
-        whole = await _json_of(notification.whole_group, pause)
-        written = _Pieces(written.alerts, whole.common_labels, whole.common_annotations)
+async def message(notification: Notification, listing: Listing, version: str, pause: Pause) -> bytes:
+    """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
+    written: AlertsJson | _Pieces = await _json_of(listing.alerts, pause)
+    if listing.common_of is not listing.alerts:
+        common = await _json_of(listing.common_of, pause)
+        written = _Pieces(written.alerts, common.common_labels, common.common_annotations)
     receiver, is_firing = receiver_seen(notification.receiver), bool(notification.group_alerts.firing)
-    return webhook_message(written, notification, receiver, len(included), is_firing, version)
+    return webhook_message(written, notification, receiver, len(listing.alerts), is_firing, version)
 
 
 async def _json_of(alerts: Alerts, pause: Pause) -> AlertsJson:

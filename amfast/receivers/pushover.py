@@ -93,11 +93,11 @@ def fields(config: PushoverConfig, fallback: FallbackTexts) -> Fields:
         "message": _message(config, fallback).strip() or "(no details)",
         "url": cut_to_chars(word(config.url), _URL_CHARS),
         "url_title": fallback.line(config.url_title, _URL_TITLE_CHARS),
-        "priority": word(config.priority),
+        "priority": fallback.loudness(config.priority),
         "retry": str(config.retry_ns // _NS_PER_S),
         "expire": str(config.expire_ns // _NS_PER_S),
         "device": word(config.device),
-        "sound": word(config.sound),
+        "sound": fallback.loudness(config.sound),
     }
     if config.html:
         found["html"] = "1"
@@ -123,7 +123,7 @@ def acceptable(message: Fields, fallback: FallbackTexts) -> Fields:
     """Return the message without what Pushover may refuse: invalid priorities and times, devices and sounds."""
     priority = message["priority"].strip()
     if priority not in _PRIORITIES:
-        priority = "2" if fallback.texts.is_firing else "0"
+        priority = "2" if fallback.texts.as_listed().is_firing else "0"
     return {
         **message,
         "priority": priority,

@@ -151,7 +151,7 @@ def _fits(refusal: Refusal, code: int, why: str) -> bool:
 
 def mentioned(fallback: FallbackTexts, templates: Sequence[str]) -> list[str]:
     """Render the users to mention. A resolution mentions nobody, as it needs to wake nobody."""
-    if not fallback.texts.is_firing:
+    if not fallback.texts.as_listed().is_firing:
         return []
     texts = map(fallback.word, templates)
     words = dict.fromkeys(_user_of(word) for text in texts for word in _SEPARATED.findall(text))

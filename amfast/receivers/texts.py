@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import hashlib
 from dataclasses import replace
+from functools import cached_property
 from typing import Any
 
 from amfast._ext.template.escape import query_escaped
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
-from amfast.model.news import news_counted
+from amfast.model.news import Standing, news_counted, positions_to_keep
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.severity import urgency_of
 from amfast.receivers.rendered import render_deeply
 from amfast.template import data as seen
 from amfast.template import gotime
@@ -71,10 +71,27 @@ class Texts:
         return alerts_url(self.data.external_url, self.data.receiver)
 
     def of_first(self, count: int, more_route_labels: Labels | None = None) -> Texts:
-        """Return the texts for at most ``count`` of the alerts: news first, then the firing ones, then the worst."""
-        data = replace(self.data, alerts=seen.Alerts(sorted(self.data.alerts, key=_rank)[:count]))
+        """Return the texts for at most ``count`` of the alerts, those that matter most first."""
+        alerts = self.data.alerts
+        kept = seen.Alerts(alerts[position] for position in positions_to_keep(self._standings, count))
+        if isinstance(alerts, seen.Recoveries):
+            kept = seen.Recoveries(kept, alerts.worst_firing)
+        data = replace(self.data, alerts=kept)
         if more_route_labels:
             data = replace(data, route_labels=seen.KeyValues({**data.route_labels, **more_route_labels}))
+        return Texts(self.templates, data, self.notification)
+
+    @cached_property
+    def _standings(self) -> list[Standing]:
+        return [
+            Standing(alert.is_news, alert.status == "firing", alert.urgency) for alert in self.data.alerts
+        ]
+
+    def as_listed(self) -> Texts:
+        """Return the texts for what decides how loud a message is. To them, one of recoveries alone is resolved."""
+        if not self.notification.lists_only_recoveries:
+            return self
+        data = replace(self.data, status="resolved", alerts=seen.Alerts(self.data.alerts))
         return Texts(self.templates, data, self.notification)
 
     def left_out(self, shown: int) -> str:
@@ -91,7 +108,7 @@ class Texts:
         group = self.notification.group_alerts
         if len(self.data.alerts) >= len(group):
             return text
-        listed = sum(alert.status == "firing" for alert in self.data.alerts)
+        listed = len(seen.firing_of(self.data.alerts))
         return text.replace(f"FIRING:{listed}]", f"FIRING:{len(group.firing)}]")
 
     def text(self, template: str) -> str:
@@ -139,7 +156,3 @@ class Texts:
             raise NotifyError(f"{key} is empty", retry=False)
         self.notification.secrets.add(text)
         return text
-
-
-def _rank(alert: seen.Alert) -> tuple[bool, bool, int]:
-    return not alert.is_news, alert.status != "firing", urgency_of(alert.labels.get("severity", ""))

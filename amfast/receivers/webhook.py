@@ -14,9 +14,9 @@ from amfast.config.http import HttpConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
-from amfast.model.news import news_first
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.fallback_texts import SUBJECT, FallbackTexts
+from amfast.receivers.listing import listing_of
 from amfast.receivers.message import message
 from amfast.receivers.notifier import hidden, secrets_of, text_in_file, with_parts
 from amfast.receivers.payload import JSON_HEADERS, Pause, body_text, check_status, members, shown
@@ -56,13 +56,13 @@ class Webhook:
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
         config = self._config
-        alerts = news_first(notification, config.max_alerts) if config.max_alerts else notification.alerts
+        listing = await listing_of(notification, config.max_alerts, self._pause)
         template = self._url_in_file() if self._url is None else self._url
         data: seen.Data | None = None  # Only templates need this, and it is costly to build.
         if config.payload is not None or TEMPLATE_MARK in template:
-            data = await in_steps(seen.data_in_steps(notification, listed=alerts), self._pause)
+            data = await in_steps(seen.data_in_steps(notification, listing=listing), self._pause)
         if config.payload is None or data is None:
-            body = await message(notification, alerts, _VERSION, self._pause)
+            body = await message(notification, listing, _VERSION, self._pause)
         else:
             body = self._payload(Texts(self._templates, data, notification))
         url = self._checked(template if data is None else self._rendered(template, data), template)

@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import repeat
 from typing import Any, ClassVar, Final
 
 from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sorted_values, with_status
 from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels
-from amfast.model.news import news_in
+from amfast.model.news import Listing, news_in, uncut
 from amfast.model.notification import Notification, receiver_seen
+from amfast.model.severity import urgency_of
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.template import gotime
 from amfast.template.values import BOOL, STRING, STRINGS, TYPES, Field, Function, Kind, Type
@@ -103,6 +105,11 @@ class Alert:
     is_news: bool = True
     """See :mod:`amfast.model.news`. Templates get it from a method, so that alerts print and encode as in Go."""
 
+    @property
+    def urgency(self) -> int:
+        """See :func:`amfast.model.severity.urgency_of`."""
+        return urgency_of(self.labels.get("severity", ""))
+
 
 ALERT: Final = Type(
     "template.Alert",
@@ -138,12 +145,33 @@ class Alerts(list[Alert]):
     go_type = ALERTS
 
 
+class Recoveries(Alerts):
+    """The alerts of a message that lists only recoveries while its group still fires, as with ``only_changes``.
+
+    Many templates say that all is over when ``.Alerts.Firing`` is empty, so that has the worst alert that still fires.
+    """
+
+    __slots__ = ("worst_firing",)
+
+    def __init__(self, resolved: Iterable[Alert], worst_firing: Alert) -> None:
+        super().__init__(resolved)
+        self.worst_firing = worst_firing
+
+
+def firing_of(alerts: Alerts) -> PlainAlerts:
+    """Return what templates get from ``.Alerts.Firing``."""
+    if isinstance(alerts, Recoveries):
+        return PlainAlerts([alerts.worst_firing])
+    return PlainAlerts(with_status(alerts, "firing"))
+
+
 def _with_status(status: str) -> Callable[[Iterable[Alert]], PlainAlerts]:
     return lambda alerts: PlainAlerts(with_status(alerts, status))
 
 
 ALERTS.methods.update(
-    Firing=_method("Firing", PLAIN_ALERTS, _with_status("firing")),
+    Firing=_method("Firing", PLAIN_ALERTS, firing_of),
+    ListedFiring=_method("ListedFiring", PLAIN_ALERTS, _with_status("firing")),
     Resolved=_method("Resolved", PLAIN_ALERTS, _with_status("resolved")),
 )
 
@@ -199,26 +227,28 @@ Data.go_type, DataItself.go_type = POINTER, DATA
 
 
 def data_in_steps(
-    notification: Notification, *, listed: FlushAlerts | None = None, route_labels_rendered: bool = True
+    notification: Notification, *, listing: Listing | None = None, route_labels_rendered: bool = True
 ) -> Generator[None, None, Data]:
     """What templates see of a notification. It costs as much as there are alerts: make it when somebody asks.
 
-    ``listed`` are the alerts that ``max_alerts`` leaves. The caller may do other things wherever it yields.
+    ``listing`` is what ``max_alerts`` leaves. The caller may do other things wherever it yields.
     """
-    if listed is None:
-        listed = notification.alerts
+    listed, common_of = listing or uncut(notification)
     news = news_in(notification)
     seen = listed.made(partial(_alert, (alert_hash in news for alert_hash in listed.hashes)))
     while not seen.go_on(STEP_ITEMS):
         yield
     labels: Labels = seen.common_labels
     annotations: Labels = seen.common_annotations
-    if notification.whole_group is not None:
-        labels, annotations = notification.whole_group.common()
+    if common_of is not listed:
+        labels, annotations = common_of.common()
+    alerts = Alerts(seen.made)
+    if notification.lists_only_recoveries:
+        alerts = Recoveries(alerts, (yield from _worst_firing(notification.group_alerts)))
     return Data(
         receiver=receiver_seen(notification.receiver),
         status="firing" if notification.group_alerts.firing else "resolved",
-        alerts=Alerts(seen.made),
+        alerts=alerts,
         notification_reason=notification.reason,
         group_labels=KeyValues(notification.group_labels),
         common_labels=KeyValues(labels),
@@ -227,6 +257,13 @@ def data_in_steps(
         external_url=notification.external_url,
         route_labels_rendered=route_labels_rendered,
     )
+
+
+def _worst_firing(group: FlushAlerts) -> Generator[None, None, Alert]:
+    firing = group.still_firing().made(partial(_alert, repeat(False)))
+    while not firing.go_on(STEP_ITEMS):
+        yield
+    return min(firing.made, key=lambda alert: alert.urgency)
 
 
 class AlertsAsked(Exception):  # noqa: N818 - no error, but a reason to begin anew

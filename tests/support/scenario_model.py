@@ -41,6 +41,7 @@ class _Listed(NamedTuple):
     posts: list[Post]
     truncated: int
     is_firing: bool
+    common_of: list[Post]
 
 
 @dataclass
@@ -121,16 +122,14 @@ class _Node:
         return notifications
 
     def _listed(self, entry: _Entry, webhook: Webhook, posts: list[Post]) -> _Listed:
-        def rank(post: Post) -> tuple[bool, bool]:
-            is_known = identity(post.labels) in (entry.resolved if post.is_resolved else entry.firing)
-            return is_known, post.is_resolved
-
+        most = webhook.max_alerts or len(posts)
         ranked = sorted(posts, key=_order)
         if self._is_amfast:
-            ranked.sort(key=rank)
-        kept = sorted(ranked[: webhook.max_alerts or None], key=_order)
-        is_firing = any(not post.is_resolved for post in (posts if self._is_amfast else kept))
-        return _Listed(kept, len(posts) - len(kept), is_firing)
+            ranked = _as_amfast_keeps(ranked, entry, most)
+        kept = sorted(ranked[:most], key=_order)
+        firing = [post for post in (ranked if self._is_amfast else kept) if not post.is_resolved]
+        worse = [post for post in firing if _is_critical(post) and not any(map(_is_critical, firing[:most]))]
+        return _Listed(kept, len(posts) - len(kept), bool(firing), kept + worse[:1])
 
     def _reason(self, entry: _Entry, webhook: Webhook, firing: frozenset, resolved: frozenset) -> str | None:
         if not firing <= entry.firing:
@@ -145,6 +144,25 @@ class _Node:
         return "all alerts resolved" if resolved and entry.firing else None
 
 
+def _is_critical(post: Post) -> bool:
+    """The other severities of the scenarios are all as urgent as a warning."""
+    return dict(post.labels).get("severity") == "page"
+
+
+def _as_amfast_keeps(posts: list[Post], entry: _Entry, most: int) -> list[Post]:
+    """All alerts, beginning with those that ``max_alerts`` keeps (docs/receivers/README.md)."""
+    posts = sorted(posts, key=lambda post: not _is_critical(post))
+    new = [post for post in posts if not post.is_resolved and identity(post.labels) not in entry.firing]
+    still = [post for post in posts if not post.is_resolved and post not in new]
+    ended = [post for post in posts if post.is_resolved and identity(post.labels) not in entry.resolved]
+    if still and (not new or _is_critical(still[0]) > _is_critical(new[0])):
+        new.insert(1 if len(new) > most else len(new), still.pop(0))
+    room = max(0, most - len(new))
+    shared = still[: room // 2] if len(ended) > room else []
+    chosen = new + shared + ended + still[len(shared) :]
+    return chosen + [post for post in posts if post not in chosen]
+
+
 def _group_key(route: Route, group: tuple) -> str:
     labels = ", ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in group)
     return f"{{}}/{{{','.join(map(repr, sorted(route.matchers)))}}}:{{{labels}}}"
@@ -152,14 +170,15 @@ def _group_key(route: Route, group: tuple) -> str:
 
 def _body(route: Route, group: tuple, listed: _Listed, reason: str) -> str:
     alerts = [_alert(post) for post in listed.posts]
+    common_of = [_alert(post) for post in sorted(listed.common_of, key=_order)]
     message = {
         "receiver": route.receiver,
         "status": "firing" if listed.is_firing else "resolved",
         "alerts": alerts,
         "notification_reason": reason,
         "groupLabels": dict(group),
-        "commonLabels": _common([alert["labels"] for alert in alerts]),
-        "commonAnnotations": _common([alert["annotations"] for alert in alerts]),
+        "commonLabels": _common([alert["labels"] for alert in common_of]),
+        "commonAnnotations": _common([alert["annotations"] for alert in common_of]),
         "routeLabels": {},
         "externalURL": "http://am.example/base",
         "version": "4",

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 import yaml
 
+from amfast.client.answers import Answer
 from amfast.config.load import loads
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
@@ -60,17 +61,32 @@ def receiver_of(kind: str, port: int = 1, *, only_changes: bool = False, **keys:
 
 def seen_by_people(kind: str, sent: Notification, **keys: Any) -> str:
     """Notify a mock of the service, which must refuse nothing, and return the text that has arrived."""
-    return asyncio.run(_mailed(sent, keys) if kind == "email" else _posted(kind, sent, keys))
-
-
-async def _posted(kind: str, sent: Notification, keys: dict[str, Any]) -> str:
+    if kind == "email":
+        return asyncio.run(_mailed(sent, keys))
     service = _SERVICES[kind]()
-    if kind == "jira":
-        keys = {"project": "OPS", "issue_type": "Task"} | keys
-    (integration,) = build(receiver_of(kind, **keys), ServiceHttp(service), SmtpPool(), renderer(), at_once)
-    await integration.notify(sent)
+    asyncio.run(_notify(kind, ServiceHttp(service), sent, keys))
     assert service.refused == []
     return service.arrived[0].text
+
+
+def posted(kind: str, sent: Notification, **keys: Any) -> str:
+    """Notify a mock of the service, and return the URL and the body of the last request."""
+    requests: list[str] = []
+
+    class Recording(ServiceHttp):
+        async def request(self, method: str, url: str, **more: Any) -> Answer:
+            requests.append(f"{url} {more['body'].decode()}")
+            return await super().request(method, url, **more)
+
+    asyncio.run(_notify(kind, Recording(_SERVICES[kind]()), sent, keys))
+    return requests[-1]
+
+
+async def _notify(kind: str, http: ServiceHttp, sent: Notification, keys: dict[str, Any]) -> None:
+    if kind == "jira":
+        keys = {"project": "OPS", "issue_type": "Task"} | keys
+    (integration,) = build(receiver_of(kind, **keys), http, SmtpPool(), renderer(), at_once)
+    await integration.notify(sent)
 
 
 async def _mailed(sent: Notification, keys: dict[str, Any]) -> str:

@@ -81,11 +81,44 @@ def test_news_comes_before_a_worse_alert_that_is_known_and_old_resolutions_come_
     assert [name[-1] for name in ordered.split()] == list("543210")
 
 
-def test_a_cut_message_with_only_resolved_alerts_says_how_many_still_fire() -> None:
-    sent = change(pods(60), [*pods(10), *map(ended, range(10, 60))])
-    text = fitted(sent, "[{{ toUpper .Status }}:{{ len .Alerts.Firing }}]\n" + LIST, 1000)
-    assert text.startswith("[FIRING:10]\nPod shop/checkout-7d9c6b-00010")
-    assert f"\n50 resolved, 10 still firing; {pods_omitted(text)} of 60 alerts not shown" in text
+def mass_recovery(count: int) -> Notification:
+    """Of ``count`` alerts the last three still fire, and the very last one is critical."""
+    firing = [pod(count - 3), pod(count - 2), pod(count - 1, severity="critical")]
+    return change([*pods(count - 3), *firing], [*map(ended, range(count - 3)), *firing])
+
+
+def kept(sent: Notification, count: int) -> list[int]:
+    names = Texts(renderer(), data_of(sent), sent).of_first(count).text(NAMES)
+    return [int(name[-5:]) for name in names.split()]
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_cut_message_about_many_recoveries_names_the_worst_alert_that_fires(kind: str) -> None:
+    text = seen_by_people(kind, mass_recovery(1200), **LISTING_KEYS.get(kind, {}))
+    assert pods_shown(text) < 1200
+    assert "7d9c6b-01199" in text
+    assert "7d9c6b-00000" in text or kind == "pushover"
+
+
+@pytest.mark.parametrize("most", [200, 1000])
+def test_a_cut_message_does_not_read_as_all_clear_and_says_how_many_still_fire(most: int) -> None:
+    template = "{{ with .Alerts.Firing }}[FIRING:{{ len . }}]{{ else }}All resolved{{ end }}\n" + LIST
+    text = fitted(mass_recovery(60), template, most)
+    assert text.startswith("[FIRING:3]\nPod shop/checkout-7d9c6b-00059")
+    assert f"\n57 resolved, 3 still firing; {pods_omitted(text)} of 60 alerts not shown" in text
+
+
+def test_recoveries_that_do_not_all_fit_share_the_room_with_what_still_fires() -> None:
+    sent = change(pods(12), [*map(ended, range(6)), *pods(12)[6:]])
+    assert kept(sent, 1) == [6]
+    assert kept(sent, 6) == [6, 0, 1, 2, 7, 8]
+    assert kept(sent, 7) == [6, 0, 1, 2, 3, 4, 5]
+
+
+def test_a_known_critical_stands_among_new_warnings_unless_it_would_be_why_one_is_missing() -> None:
+    critical = pod(9, severity="critical")
+    sent = change([critical], [*pods(3), critical])
+    assert [kept(sent, count) for count in (1, 2, 3)] == [[0], [0, 9], [0, 1, 2]]
 
 
 def test_the_note_of_a_repeat_counts_no_news() -> None:
@@ -93,17 +126,37 @@ def test_the_note_of_a_repeat_counts_no_news() -> None:
     assert f"\n\n{pods_omitted(text)} of 60 alerts not shown" in text
 
 
-@pytest.mark.parametrize("kind", ["webhook", "incidentio"])
-def test_max_alerts_keeps_the_news_and_the_status_of_the_group(kind: str) -> None:
-    body = json.loads(seen_by_people(kind, change(pods(5), [*pods(4), ended(4)]), max_alerts=1))
-    assert [alert["status"] for alert in body["alerts"]] == ["resolved"]
-    assert (body["status"], body["truncatedAlerts"]) == ("firing", 4)
+WITH_MAX_ALERTS = pytest.mark.parametrize("kind", ["webhook", "incidentio"])
 
 
-def test_a_payload_within_max_alerts_has_the_status_of_the_group() -> None:
-    sent = change(pods(5), [*pods(4), ended(4)])
-    text = seen_by_people("webhook", sent, max_alerts=1, payload="{{ .Status }} " + NAMES)
-    assert text == '"firing checkout-7d9c6b-00004 "\n'
+@WITH_MAX_ALERTS
+@pytest.mark.parametrize(("most", "statuses"), [(1, ["firing"]), (2, ["firing", "resolved"])])
+def test_max_alerts_keeps_a_firing_alert_and_the_news(kind: str, most: int, statuses: list[str]) -> None:
+    body = json.loads(seen_by_people(kind, change(pods(5), [*pods(4), ended(4)]), max_alerts=most))
+    assert [alert["status"] for alert in body["alerts"]] == statuses
+    assert (body["status"], body["truncatedAlerts"]) == ("firing", 5 - most)
+
+
+@WITH_MAX_ALERTS
+def test_max_alerts_keeps_the_worst_of_the_new_alerts(kind: str) -> None:
+    body = json.loads(seen_by_people(kind, notification(*pods(4), pod(4, severity="critical")), max_alerts=1))
+    assert body["commonLabels"] == body["alerts"][0]["labels"]
+    assert body["commonLabels"]["severity"] == "critical"
+
+
+@WITH_MAX_ALERTS
+def test_max_alerts_does_not_make_the_common_severity_milder(kind: str) -> None:
+    critical = pod(9, severity="critical")
+    body = json.loads(seen_by_people(kind, change([critical], [pod(0), critical]), max_alerts=1))
+    assert body["alerts"][0]["labels"]["severity"] == "warning"
+    assert "severity" not in body["commonLabels"]
+
+
+def test_a_payload_within_max_alerts_has_the_status_of_the_group_and_no_milder_severity() -> None:
+    critical = pod(9, severity="critical")
+    payload = "{{ .Status }} ({{ .CommonLabels.severity }}) " + NAMES
+    text = seen_by_people("webhook", change([critical], [pod(0), critical]), max_alerts=1, payload=payload)
+    assert text == '"firing () checkout-7d9c6b-00000 "\n'
 
 
 def test_own_templates_can_tell_news_from_what_is_known() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -14,7 +15,7 @@ from amfast.model.pace import Rate
 from amfast.receivers.only_changes import OnlyChanges
 from tests.support.aws import environment
 from tests.support.http import notification
-from tests.support.services.any_kind import KINDS, change, receiver_of, seen_by_people
+from tests.support.services.any_kind import KINDS, change, posted, receiver_of, seen_by_people
 from tests.support.services.base import as_text
 from tests.support.services.outage import pod, pods, pods_shown
 from tests.support.small_cluster import Cluster, Hook
@@ -172,3 +173,97 @@ def test_the_rate_that_a_service_announces_reaches_the_queue() -> None:
     sent = change(pods(1), pods(2))
     asyncio.run(OnlyChanges(Announcing()).notify(sent))
     assert sent.announced_rate == Rate(10, 60)
+
+
+@pytest.mark.parametrize(("kind", "key"), [("telegram", "message"), ("webhook", "payload")])
+def test_an_own_template_that_asks_for_firing_alerts_does_not_say_all_clear(kind: str, key: str) -> None:
+    template = (
+        "{{ range .Alerts.Firing }}DOWN {{ .Labels.pod }}{{ else }}All resolved{{ end }}"
+        "{{ range .Alerts }} changed {{ .Labels.pod }}{{ end }}"
+    )
+    firing = [*pods(3), pod(3, severity="critical")]
+    sent = change([*firing, pod(7)], [*firing, ENDED])
+    text = seen_by_people(kind, sent, only_changes=True, **{key: template})
+    assert "DOWN checkout-7d9c6b-00003 changed checkout-7d9c6b-00007" in text
+    assert pods_shown(text) == 2
+    last = seen_by_people(kind, change([pod(7)], [ENDED]), only_changes=True, **{key: template})
+    assert "All resolved" in last
+
+
+def test_recoveries_that_are_cut_do_not_say_all_clear_either() -> None:
+    sent = change(pods(400), [pod(0), *(pod(number, starts=-9, ends=-1) for number in range(1, 400))])
+    template = (
+        "{{ if not .Alerts.Firing }}All resolved{{ end }}{{ range .Alerts }} {{ .Labels.pod }}{{ end }}"
+    )
+    text = seen_by_people("telegram", sent, only_changes=True, message=template)
+    assert "not shown" in text
+    assert "All resolved" not in text
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_a_flapping_alert_does_not_suppress_the_reminders_even_over_restarts(nodes: int) -> None:
+    hook = Hook()
+
+    async def main(clock: VirtualClock) -> None:
+        extra = "receivers: {team: {only_changes: true}}"
+        async with Cluster(clock, CONFIG, {"team": hook}, nodes, extra) as cluster:
+            cluster.post({"i": "db"})
+            await clock.sleep(50)
+            for turn in range(8):
+                if turn == 2:
+                    await cluster.restart(0)
+                cluster.post({"i": "db"})
+                cluster.post({"i": "web"}, is_resolved=turn % 2 == 1)
+                await clock.sleep(180)
+
+    run_virtual(main)
+    flapping = ["firing web"] * 3
+    assert hook.texts == ["firing db", "firing web", *flapping, "firing db web", *flapping]
+
+
+def test_a_change_has_all_alerts_if_the_log_does_not_say_when_a_message_last_had() -> None:
+    sent = change(pods(2), pods(3), repeat_after_ns=10**12, kept={"without text": "refused"})
+    assert pods_shown(seen_by_people("webhook", sent, only_changes=True)) == 3
+    following = change(pods(3), pods(4), repeat_after_ns=10**12, kept=sent.kept)
+    assert pods_shown(seen_by_people("webhook", following, only_changes=True)) == 1
+    assert following.kept["without text"] == "refused"
+
+
+@FOR_PEOPLE
+def test_no_kind_forgets_when_a_message_last_had_all_alerts_or_warns_of_that_note(kind: str) -> None:
+    earlier = notification(*pods(2))
+    seen_by_people(kind, earlier, only_changes=True)
+    for count in (2, 3):
+        sent = change(pods(count), pods(count + 1), repeat_after_ns=10**12, kept=earlier.kept)
+        assert pods_shown(seen_by_people(kind, sent, only_changes=True)) == 1
+        assert sent.trouble == ""
+
+
+URGENT_WHILE_FIRING = {"priority": '{{ if eq .Status "firing" }}urgent{{ end }}'}
+
+
+@pytest.mark.parametrize(
+    ("kind", "keys", "alarm"),
+    [
+        ("dingtalk", {"mentions": ["@all"]}, "isAtAll"),
+        ("dingtalk", {"mention_mobiles": ["13800000000"]}, "13800000000"),
+        ("feishu", {"mentions": ["@all"]}, "id=all"),
+        ("wecom", {"mentions": ["bob"]}, "@bob"),
+        ("pushover", {}, "priority=2"),
+        ("pushover", {"priority": "{{ if .Alerts.Firing }}1{{ else }}0{{ end }}"}, "priority=1"),
+        ("pushover", {"priority": "loud"}, "priority=2"),
+        ("pushover", {"sound": '{{ if eq .Status "firing" }}siren{{ end }}'}, "siren"),
+        ("mattermost", {"priority": URGENT_WHILE_FIRING}, "urgent"),
+    ],
+)
+def test_a_recovery_alone_wakes_nobody_but_a_new_alert_does(
+    kind: str, keys: dict[str, Any], alarm: str
+) -> None:
+    assert alarm in posted(kind, change(pods(7), pods(8)), only_changes=True, **keys)
+    assert alarm not in posted(kind, change(pods(8), [*pods(7), ENDED]), only_changes=True, **keys)
+
+
+def test_a_mail_of_recoveries_alone_says_that_the_group_is_partly_resolved() -> None:
+    assert "Partly resolved: " in seen_by_people(
+        "email", change(pods(8), [*pods(7), ENDED]), only_changes=True
+    )

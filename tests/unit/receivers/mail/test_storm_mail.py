@@ -69,10 +69,11 @@ def test_news_comes_first_and_the_banner_says_since_when_the_oldest_alert_fires(
     )
 
 
-def test_a_cut_mail_with_room_for_resolved_alerts_only_still_reads_as_firing() -> None:
+def test_a_cut_mail_about_many_recoveries_lists_the_alert_that_still_fires() -> None:
     ended = [pod(number, starts=-9, ends=-1) for number in range(1, 600)]
     text, _ = text_and_size(change(pods(600), [pod(0), *ended]))
-    assert text.startswith("Partly resolved: ")
+    assert text.startswith("Pod is crash looping.")
+    assert "7d9c6b-00000" in text.partition("Still firing")[2]
     assert "599 resolved, 1 still firing" in text
     assert "Acknowledge" in text
 

@@ -1,0 +1,49 @@
+"""Chooses the alerts of a JSON message that may have only so many, as with ``max_alerts``."""
+
+from __future__ import annotations
+
+from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
+from amfast.model.news import Listing, Standing, news_in, only, positions_to_keep, uncut
+from amfast.model.notification import Notification
+from amfast.model.severity import urgency_of
+from amfast.receivers.payload import Pause
+from amfast.runtime.slices import STEP_ITEMS
+
+
+async def listing_of(notification: Notification, most: int, pause: Pause) -> Listing:
+    """Return at most so many alerts in the order of the group, or all of them if ``most`` is 0.
+
+    As in Alertmanager, the common labels are those of the listed alerts. If a worse one fires unlisted, it counts too,
+    so that a server which goes by the common severity does not take the group for milder than it is.
+    """
+    alerts = notification.alerts
+    if not most or len(alerts) <= most:
+        return uncut(notification)
+    news, firing, hashes = news_in(notification), set(alerts.firing), alerts.hashes
+    standings = [
+        Standing(alert_hash in news, alert_hash in firing, urgency)
+        for alert_hash, urgency in zip(hashes, await _urgencies(alerts, pause), strict=True)
+    ]
+    kept = positions_to_keep(standings, most)
+    kept_hashes = {hashes[position] for position in kept}
+    listed = only(alerts, kept_hashes)
+    if notification.whole_group is not None:
+        return Listing(listed, notification.whole_group)
+    worse = [
+        (standing.urgency, position)
+        for position, standing in enumerate(standings)
+        if standing.is_firing and standing.urgency < standings[kept[0]].urgency
+    ]
+    return Listing(listed, only(alerts, kept_hashes | {hashes[min(worse)[1]]}) if worse else listed)
+
+
+async def _urgencies(alerts: Alerts, pause: Pause) -> list[int]:
+    urgencies = alerts.made(_urgency)
+    while not urgencies.go_on(STEP_ITEMS):
+        await pause()
+    return urgencies.made
+
+
+def _urgency(labels: Labels, *_rest: object) -> int:
+    return urgency_of(labels.get("severity", ""))
