@@ -16,6 +16,8 @@ from contextlib import contextmanager
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.runtime.clock import Clock
 
+NODES_MAX = 100
+"""No more nodes than this count, whatever a peer or a file says."""
 SPARE_ENTRIES = 100
 """A heap is rebuilt when it has this many outdated entries beyond its share."""
 
@@ -31,7 +33,7 @@ class AlertnameLimit:
         self._clock = clock
         self._max = alerts_max
         self.nodes = 1
-        """The most nodes that the cluster has had since the start."""
+        """The most nodes that the cluster is known to have had. It outlasts restarts, as their alerts do."""
         self._is_admitted_before = False
         self._alerts: dict[str, dict[int, StoredAlert]] = {}
         self._ends: dict[str, list[tuple[int, int]]] = {}

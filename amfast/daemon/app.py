@@ -14,7 +14,7 @@ import random
 import socket
 import sys
 import time
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 from typing import Final
 
@@ -38,6 +38,7 @@ from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.mutes import Mutes
 from amfast.daemon.on_call import CHECK_INTERVAL_S, OnCall
 from amfast.daemon.own_alerts import Watchers
+from amfast.daemon.past_mutes import PastMutes
 from amfast.daemon.shared_alerts import SharedAlerts
 from amfast.daemon.status import StatusQueries
 from amfast.events import Event, Recording, Started, Stopped
@@ -142,14 +143,14 @@ class App:
             if self._peer is None or options.cluster_share_alerts is False
             else SharedAlerts(options, self._store, self._peer, self._web_settings, clock, rng, environment)
         )
-        saved = parts.saved_alerts(self._store, self._nflog, self.timers, self.sharing)
+        self._missed = MissedNews(self._nflog)
+        saved = parts.saved_alerts(self._store, self._nflog, self.timers, self.sharing, self._missed, clock)
         self._folder = parts.data_folder(
             options, clock, environment, self._nflog, self._silences, saved, history_store
         )
         self._site: Site | None = None
         self._config_file = ConfigFile(options, environment.read_config, clock)
-        self._run_in_thread = environment.run
-        self._may_block = environment.may_block
+        self._run_in_thread, self._may_block = environment.run, environment.may_block
         self._coordinator: Coordinator | None = None
         self.health: Health
         """This exists once the node has started."""
@@ -193,7 +194,7 @@ class App:
             gc.freeze()
             gc.enable()
         self._answers.begin_recording()
-        missed = MissedNews(self._nflog)
+        self._missed.begin()
         if self._peer is not None:
             self._nflog.on_change = self._peer.add_state("nfl", self._nflog, self._nflog.merging)
             self._silences.on_change = self._peer.add_state(
@@ -210,8 +211,8 @@ class App:
             options.web_external_url, socket.gethostname(), port, is_https=self._server.has_tls
         )
         self._upkeep.trust_clock()  # the times of restored alerts and groups are judged by it
-        restored = await self._restore_alerts(missed)
-        self._coordinator = Coordinator(self._coordinator_parts(url, restored, missed.doubted_ns))
+        restored = await self._restore_alerts(config)
+        self._coordinator = Coordinator(self._coordinator_parts(url, restored))
         self.health = self._build_health(self._coordinator)
         self._site = self._build_site(self._coordinator, url)
         await self._coordinator.apply(config, restored.timers)
@@ -231,12 +232,17 @@ class App:
         await watchers.begin(self._tasks, lambda: self._settled() is None)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
 
-    async def _restore_alerts(self, missed: MissedNews) -> Restored:
+    async def _restore_alerts(self, config: Config) -> Restored:
         """Read the saved alerts, and hold them against what was notified since."""
         restored = await self._folder.restore_alerts()
+        missed, table, clock = self._missed, self._store.table, self._clock
         if restored.alerts:
-            self._tasks.begin(missed.watch(self._store.table, self._clock))
-            await missed.end_resolved(self._store.table, restored.saved_at_ns, self._clock)
+            self._tasks.begin(missed.watch(table, clock))
+            await missed.recall(restored.notified, restored.doubted_ns, clock)
+            await missed.end_resolved(table, restored.saved_at_ns, clock)
+            inhibitor = Inhibitor(config.inhibit_rules, clock)
+            mutes = PastMutes(self._silences, inhibitor, restored.saved_at_ns, clock.now_ns())
+            await missed.doubt_left_out(table, mutes.may_have_muted, clock)
         else:
             missed.close()
         return restored
@@ -246,7 +252,7 @@ class App:
     ) -> tuple[Coordinator, Watchers]:
         """Start only what decides on notifications, for a replay: no files, peers, server or periodic work."""
         url, warm = self._options.web_external_url, Restored(saved_at_ns=self._clock.now_ns())
-        self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, warm, {})))
+        self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, warm)))
         await coordinator.apply(config)
         return coordinator, Watchers(coordinator, self._store, self._queries, None, self._clock, url)
 
@@ -345,9 +351,7 @@ class App:
         variant = "89ab"[int(digits[16], 16) & 3]  # RFC 9562, version 4
         return f"{digits[:8]}-{digits[8:12]}-4{digits[13:16]}-{variant}{digits[17:20]}-{digits[20:]}"
 
-    def _coordinator_parts(
-        self, external_url: str, restored: Restored, doubted_ns: Mapping[int, int]
-    ) -> Parts:
+    def _coordinator_parts(self, external_url: str, restored: Restored) -> Parts:
         context = DeliveryContext(
             clock=self._flush_clock,
             random=self._random,
@@ -358,7 +362,7 @@ class App:
             cluster_settled=self._settled,
             last_peer_wait_s=self._last_peer_wait_s,
             external_url=external_url,
-            restored=RestoredAlerts(restored.pauses, doubted_ns),
+            restored=RestoredAlerts(restored.pauses, self._missed.doubted_ns, self._missed.left_out_ns),
             cold_start=None if restored.saved_at_ns else self._cold_start(),
             tracing=self._tracing,
             recording=self._recording,

@@ -37,6 +37,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.mute.silences import Limits, Silences
 from amfast.notify.nflog import NotificationLog
+from amfast.notify.restored_alerts import MissedNews
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
 from amfast.runtime.clock import Clock
@@ -144,13 +145,26 @@ def saved_alerts(
     nflog: NotificationLog,
     timers: Callable[[], Iterator[tuple[GroupName, int]]],
     sharing: Sharing | None,
+    missed: MissedNews,
+    clock: Clock,
 ) -> Contents:
     """What the file of alerts holds. ``timers`` gives the next flushes of all groups."""
     contents = Contents(store.dump, store.restore, timers, nflog.pending_rows, nflog.restore_pending)
-    contents = replace(contents, recent=store.recent)
+    contents = replace(
+        contents,
+        recent=store.recent,
+        notified=lambda: missed.notified(store.table, clock.now_ns()),
+        doubted=missed.doubted_ns.items,
+    )
     if sharing is None:
         return contents
-    return replace(contents, resolutions=sharing.dump, take_resolutions=sharing.restore)
+    return replace(
+        contents,
+        resolutions=sharing.dump,
+        take_resolutions=sharing.restore,
+        sharing_nodes=store.sharing_nodes,
+        take_sharing_nodes=store.note_sharing_nodes,
+    )
 
 
 def data_folder(

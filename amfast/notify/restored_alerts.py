@@ -3,8 +3,8 @@
 Such an alert may have been resolved while the node was down, and must not be announced as firing then. It may also
 have been posted only once, and nobody will ever confirm it. So it counts like any other alert, with two exceptions:
 
-* The notification log speaks against it: a later entry has it as resolved, or a peer has left it out while this node
-  was down.
+* The notification log speaks against it: a later entry has it as resolved, or it was notified as firing, and a peer
+  or another program has left it out while this node was down, although nothing muted it.
 * It may be one that Prometheus repeats, as it ends within the lease. Then it is doubted for the two minutes in which
   the repeat would come, and once it lives only on the time that the start has lent it.
 
@@ -14,7 +14,7 @@ No entry has the alert as resolved, and Prometheus gives no alert such an end, s
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from amfast._ext.alerts.alert_rows import end_restored
@@ -23,10 +23,12 @@ from amfast._ext.alerts.table import Table
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import LEASE_NS
 from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.cold_start import REPEATED_S
 from amfast.notify.dedup import REPEAT
 from amfast.notify.nflog import NotificationLog
+from amfast.notify.pending_resolved import Key
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import portions
 
@@ -41,26 +43,45 @@ class RestoredAlerts:
     downtimes: Sequence[tuple[int, int]] = ()
     doubted_ns: Mapping[int, int] = field(default_factory=dict)
     """See :attr:`MissedNews.doubted_ns`."""
+    left_out_ns: Mapping[int, int] = field(default_factory=dict)
+    """See :attr:`MissedNews.left_out_ns`."""
 
     def trusted(
         self, alerts: Alerts, entry: EntryFields | None, pending: frozenset[int] = frozenset()
     ) -> Alerts:
         """The alerts that a notification may have.
 
-        An entry that is older than the file says nothing new. Alerts that the entry has as firing always count, and so
-        do those whose resolution is pending.
+        An entry that is older than the file, or than an alert's last report, says nothing against the alert. Alerts
+        that the entry has as firing always count, and so do those whose resolution is pending.
         """
         if entry is None:
             return alerts
         starts_ns = [ended_ns for began_ns, ended_ns in self.downtimes if began_ns < entry.timestamp_ns]
-        if not starts_ns or not (restored := alerts.restored(starts_ns[-1], pending.union(entry.firing))):
+        if not starts_ns:
             return alerts
-        resolved, now_ns, doubted = frozenset(entry.resolved), alerts.now_ns, []
+        notified = pending.union(entry.firing)
+        restored = alerts.restored(starts_ns[-1], notified)
+        doubted = self._resolved_by_others(alerts, notified)
+        resolved, now_ns = frozenset(entry.resolved if restored else ()), alerts.now_ns
         for position, hashed, updated_ns, ends_ns in restored:
             doubted_ns = entry.timestamp_ns if hashed in resolved else self.doubted_ns.get(hashed, 0)
-            if doubted_ns > updated_ns or not self._fires_without_repeat(updated_ns, ends_ns, now_ns):
-                doubted.append(position)
-        return alerts.without(doubted)
+            if doubted_ns > updated_ns or (
+                entry.timestamp_ns > updated_ns
+                and not self._fires_without_repeat(updated_ns, ends_ns, now_ns)
+            ):
+                doubted.add(position)
+        return alerts.without(sorted(doubted)) if doubted else alerts
+
+    def _resolved_by_others(self, alerts: Alerts, notified: frozenset[int]) -> set[int]:
+        """The positions of alerts that had ended before a peer left them out, which has thus dealt with their end."""
+        if not self.left_out_ns or not (left_out := (self.left_out_ns.keys() & alerts.resolved) - notified):
+            return set()
+        left_out.difference_update(hashed for _, hashed, _, _ in alerts.restored(self.downtimes[-1][1], ()))
+        return {
+            position
+            for position, (hashed, alert) in enumerate(zip(alerts.hashes, alerts, strict=True))
+            if hashed in left_out and alert.ends_at_ns < self.left_out_ns[hashed]
+        }
 
     def allows(self, reason: str, alerts: Alerts) -> bool:
         """Whether to notify. A notification is not repeated if all its alerts still wait for their senders."""
@@ -77,7 +98,9 @@ class RestoredAlerts:
         started_ns = self.downtimes[-1][1]
         if ends_ns > started_ns + LEASE_NS:
             return ends_ns > now_ns
-        if now_ns < started_ns + REPEATED_S * NS:
+        # A report that is younger than the file comes from the recent alerts, among which Prometheus has none.
+        is_recent = any(began_ns < updated_ns < ended_ns for began_ns, ended_ns in self.downtimes)
+        if not is_recent and now_ns < started_ns + REPEATED_S * NS:
             return False
         lent_ns = sum(max(ended_ns - max(began_ns, updated_ns), 0) for began_ns, ended_ns in self.downtimes)
         return ends_ns - lent_ns > now_ns
@@ -87,24 +110,64 @@ NOTHING_RESTORED = RestoredAlerts()
 
 
 class MissedNews:
-    """Collects what the notification log says against restored alerts, because each entry replaces the one before.
-
-    Make it after the log is read from disk and before the node joins the cluster.
-    """
+    """Collects what the notification log says against restored alerts, because each entry replaces the one before."""
 
     def __init__(self, nflog: NotificationLog) -> None:
         self._nflog = nflog
         self.doubted_ns: dict[int, int] = {}
         """By the hash of an alert, the time of an entry that speaks against what was known of it before."""
+        self.left_out_ns: dict[int, int] = {}
+        """By the hash of an alert that was notified as firing, the time of an entry of the downtime that lacks it."""
         self._resolved_ns: dict[int, int] = {}
-        self._has_started = False
-        nflog.peer_watchers.append(self._note)
+        self._started_ns: int | None = None
+
+    def begin(self) -> None:
+        """Begin to collect, after the log is read from disk and before the node joins the cluster."""
+        self._nflog.peer_watchers.append(self._note)
 
     def _note(self, entry: EntryFields) -> None:
         _note_latest(self.doubted_ns, entry.resolved, entry.timestamp_ns)
-        if not self._has_started:
+        if self._started_ns is None:
             _note_latest(self._resolved_ns, entry.resolved, entry.timestamp_ns)
-            _note_latest(self.doubted_ns, self._nflog.omitted(entry[:4]), entry.timestamp_ns)
+        if self._started_ns is None or entry.timestamp_ns < self._started_ns:
+            _note_latest(self.left_out_ns, self._nflog.omitted(entry[:4]), entry.timestamp_ns)
+
+    def notified(self, table: Table, now_ns: int) -> Iterator[tuple[Key, list[int]]]:
+        """For the file, at a stop: the alerts with an end beyond the lease that each entry has as firing.
+
+        Alertmanager may replace the entries before the next start, and nothing else would then tell an alert that it
+        has resolved from one that was never notified.
+        """
+        lasting = {alert_hash(stored.labels) for stored in table if stored.ends_at_ns > now_ns + LEASE_NS}
+        for entry in self._nflog.entries() if lasting else ():
+            if hashes := lasting.intersection(entry.firing):
+                yield entry[:4], sorted(hashes)
+
+    async def recall(
+        self, notified: Mapping[Key, Sequence[int]], doubted_ns: Mapping[int, int], clock: Clock
+    ) -> None:
+        """Take over the doubts of the last process, and compare what it had notified with the log as it is now."""
+        self.doubted_ns |= {**doubted_ns, **self.doubted_ns}
+        for keys in portions(notified):
+            for key in keys:
+                if (entry := self._nflog.peek(key)) is not None:
+                    left_out = frozenset(notified[key]).difference(entry.firing, entry.resolved)
+                    _note_latest(self.left_out_ns, left_out, entry.timestamp_ns)
+            await clock.pause()
+
+    async def doubt_left_out(
+        self, table: Table, may_have_muted: Callable[[Labels, int], bool], clock: Clock
+    ) -> None:
+        """Before alerts are routed: doubt those that an entry has left out, unless a mute explains that."""
+        for batch in portions(table if self.left_out_ns else ()):
+            for stored in batch:
+                if left_out_ns := self.left_out_ns.get(hashed := alert_hash(stored.labels)):
+                    if may_have_muted(stored.labels, left_out_ns):
+                        del self.left_out_ns[hashed]
+                    else:
+                        _note_latest(self.doubted_ns, (hashed,), left_out_ns)
+                    await clock.pause()
+            await clock.pause()
 
     async def end_resolved(self, table: Table, saved_at_ns: int, clock: Clock) -> None:
         """Before alerts are routed: end those that were notified as resolved since the file was written.
@@ -120,7 +183,7 @@ class MissedNews:
                     _note_latest(self.doubted_ns, entry.resolved, entry.timestamp_ns)
                     _note_latest(firing_ns, entry.firing, entry.timestamp_ns)
             await clock.pause()
-        self._has_started = True
+        self._started_ns = clock.now_ns()
         resolved_ns, self._resolved_ns, now_ns = self._resolved_ns, {}, clock.now_ns()
         for batch in portions(table if resolved_ns else ()):
             for stored in batch:
@@ -145,6 +208,7 @@ class MissedNews:
         """Collect no more, and forget what was collected."""
         self._nflog.peer_watchers.remove(self._note)
         self.doubted_ns.clear()
+        self.left_out_ns.clear()
 
 
 def _note_latest(times_ns: dict[int, int], hashes: Iterable[int], time_ns: int) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
@@ -34,6 +35,8 @@ SWEEP_SPACING_S: Final = 0.1
 """Searches for alerts that end soon are this far apart, so that one request asks for many."""
 HAND_OVER_S: Final = 2.0
 """A node that stops waits at most this long for the members to get what only it has."""
+NODES_FIELD: Final = "nodes"
+"""Under a limit per alertname, a member announces in this field the most nodes that it knows to have shared alerts."""
 
 _US: Final = 1_000_000
 _FRAME_ENTRIES: Final = 8192
@@ -231,11 +234,15 @@ class Sharing:
         """Begin or end the link to a member, after it or the policy has changed."""
         if (member := self._peer.roster.get(name)) is not None and not self._objection(member):
             self._sharing_names.add(name)
+            with contextlib.suppress(ValueError):
+                self._store.note_sharing_nodes(int(member.fields.get(NODES_FIELD, "1")))
         else:
             self._sharing_names.discard(name)
         self._store.note_sharing_nodes(1 + len(self._sharing_names))
         if not self._is_following:
             return
+        if (nodes := self._store.sharing_nodes()) > 1:
+            self._peer.roster.announce(**{NODES_FIELD: str(nodes)})
         running = self._running.get(name)
         self._log_change(name, member)
         started = None if member is None or self._objection(member) else member.fields.get(STARTED, "")

@@ -2,7 +2,8 @@
 
 The file has a header line, then frames. The first byte of a frame gives its kind: ``M`` has the time of writing, ``P``
 earlier downtimes, ``R`` some rows of the alert table, ``G`` the next flushes of some groups, ``O`` muted alerts whose
-resolved notifications are pending, ``S`` the times of some resolutions, and the empty ``E`` marks the end.
+resolved notifications are pending, ``S`` the times of some resolutions, ``K`` the most nodes that have shared alerts,
+``N`` alerts that were notified, ``D`` alerts against which the log has spoken, and the empty ``E`` marks the end.
 """
 
 from __future__ import annotations
@@ -11,11 +12,11 @@ import contextlib
 import errno
 import json
 import logging
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import BinaryIO, Final
+from typing import BinaryIO, Final, TypeAlias
 
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
@@ -35,6 +36,8 @@ APART: Final = 100
 """After a slow write, the next one waits at least this many times as long as it took."""
 PAUSES_MAX: Final = 100
 """The file remembers this many restarts. An alert that was last repeated before them counts as repeated after."""
+
+LogKey: TypeAlias = tuple[bytes, str, str, int]
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +63,14 @@ class Contents:
     """This restores such a frame. It raises ValueError."""
     recent: RecentRows | None = None
     """These alerts go into a file of their own at once, and ``take_rows`` restores them too."""
+    sharing_nodes: Callable[[], int] = lambda: 1
+    """This returns the number of nodes whose alerts count for the limit per alertname."""
+    take_sharing_nodes: Callable[[int], None] = lambda _count: None
+    """This restores that number, before any alert."""
+    notified: Callable[[], Iterable[tuple[LogKey, list[int]]]] = tuple
+    """This yields keys of the notification log with hashes of firing alerts. Only the last write asks for them."""
+    doubted: Callable[[], Iterable[tuple[int, int]]] = tuple
+    """This yields hashes of alerts, each with the time of an entry that speaks against it."""
 
 
 @dataclass(slots=True)
@@ -72,6 +83,8 @@ class Restored:
     """No process was running between these wall times. Each downtime lasts from a write to the next start."""
     alerts: int = 0
     timers: dict[GroupName, int] = field(default_factory=dict)
+    notified: dict[LogKey, list[int]] = field(default_factory=dict)
+    doubted_ns: dict[int, int] = field(default_factory=dict)
     is_complete: bool = False
 
 
@@ -101,7 +114,7 @@ class AlertsFile:
         )
         self._new: NewFile | None = None
         """This is the file of the latest write."""
-        self._is_failing = False
+        self._is_failing = self._is_finishing = False
         self._errors = 0
         self._damages = 0
         self._size_bytes = 0
@@ -164,13 +177,14 @@ class AlertsFile:
         A matching checksum does not make content valid.
         """
         kind, body = content[:1], content[1:]
+        if restored.saved_at_ns and kind != b"K":
+            self._take_recent(restored)
         if kind == b"M":
             restored.saved_at_ns = _time_of(_read_json(body))
-            self._take_recent(restored)
         elif not restored.saved_at_ns:
             raise ValueError("when it was written is lost")
-        elif kind == b"P":
-            restored.pauses += map(_pause_of, _read_list(body))
+        elif kind == b"K":
+            self._contents.take_sharing_nodes(_count_of(_read_json(body)))
         elif kind == b"R":
             count, lost = self._contents.take_rows(body, restored.saved_at_ns)
             restored.alerts += count
@@ -178,12 +192,22 @@ class AlertsFile:
                 raise ValueError("there are alerts that make no sense")
         elif kind == b"S":
             self._contents.take_resolutions(body)
+        elif kind == b"E":
+            restored.is_complete = True
+        else:
+            self._take_list(kind, body, restored)
+
+    def _take_list(self, kind: bytes, body: bytes, restored: Restored) -> None:
+        if kind == b"P":
+            restored.pauses += map(_pause_of, _read_list(body))
         elif kind == b"G":
             _take_timers(_read_list(body), restored.timers)
         elif kind == b"O":
             self._contents.take_pending_resolved(_read_list(body))
-        elif kind == b"E":
-            restored.is_complete = True
+        elif kind == b"D":
+            restored.doubted_ns.update(map(_doubt_of, _read_list(body)))
+        elif kind == b"N":
+            restored.notified.update(map(_notified_of, _read_list(body)))
 
     def _take_recent(self, restored: Restored) -> None:
         if self.recent is not None:
@@ -219,7 +243,7 @@ class AlertsFile:
 
     async def finish(self) -> bool:
         """Write the file for the last time. Returns False if the disk hangs, and a thread may then still be writing."""
-        errors = self._errors
+        errors, self._is_finishing = self._errors, True
         is_in_time = await self._write(lambda work: in_time(self._run(work)))
         if self.recent is not None and self._errors == errors:
             with contextlib.suppress(OSError):  # The next start ignores it, as it is older.
@@ -286,6 +310,8 @@ class AlertsFile:
 
     def _frames(self) -> Iterator[bytes]:
         yield b"M" + json.dumps(self._clock.now_ns()).encode()
+        if (nodes := self._contents.sharing_nodes()) > 1:
+            yield b"K" + json.dumps(nodes).encode()
         if self._pauses:
             yield b"P" + json.dumps(self._pauses).encode()
         yield from (b"R" + rows for rows in _slices(self._contents.rows))
@@ -296,6 +322,13 @@ class AlertsFile:
         )
         yield from _list_frames(b"G", timers)
         yield from _list_frames(b"O", self._contents.pending_resolved())
+        yield from _list_frames(b"D", iter(list(self._contents.doubted())))
+        if self._is_finishing:
+            notified = (
+                [key[0].decode(errors="replace"), *key[1:], hashes]
+                for key, hashes in self._contents.notified()
+            )
+            yield from _list_frames(b"N", notified)
         yield b"E"
 
     def forget(self) -> None:
@@ -356,6 +389,28 @@ def _pause_of(item: object) -> tuple[int, int]:
         case [began_ns, ended_ns]:
             return _time_of(began_ns), _time_of(ended_ns)
     raise ValueError(f"{item!r:.40} is no pause")
+
+
+def _count_of(value: object) -> int:
+    if not isinstance(value, int) or value < 1:
+        raise ValueError(f"{value!r:.40} is no number of nodes")
+    return value
+
+
+def _notified_of(row: object) -> tuple[LogKey, list[int]]:
+    match row:
+        case [str(group_key), str(receiver), str(integration), int(idx), [*items]]:
+            hashes = [item for item in items if isinstance(item, int)]
+            if len(hashes) == len(items):
+                return (group_key.encode(), receiver, integration, idx), hashes
+    raise ValueError(f"{row!r:.40} is no list of notified alerts")
+
+
+def _doubt_of(row: object) -> tuple[int, int]:
+    match row:
+        case [int(hashed), int(at_ns)]:
+            return hashed, at_ns
+    raise ValueError(f"{row!r:.40} is no alert with a time")
 
 
 def _slices(dump: Callable[[int], tuple[int, bytes]]) -> Iterator[bytes]:

@@ -116,6 +116,7 @@ class Life:
         if before is not None:
             self.nflog.load(before.nflog.marshal())
         missed = MissedNews(self.nflog)
+        missed.begin()
         restored = await self.file.restore()
         await missed.end_resolved(self.store.table, restored.saved_at_ns, self.clock)
         context = DeliveryContext(

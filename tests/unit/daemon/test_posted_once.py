@@ -32,8 +32,8 @@ def cluster(size=1):
 
 @pytest.fixture
 def without_sharing(monkeypatch):
-    usual = Node._options
-    monkeypatch.setattr(Node, "_options", lambda node: replace(usual(node), cluster_share_alerts=False))
+    usual = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=False))
 
 
 def news(nodes, receiver="page"):
@@ -198,6 +198,90 @@ def test_a_resolution_that_a_peer_has_only_on_disk_ends_the_saved_alert():
         assert (firing(nodes, 0), firing(nodes, 1), nodes.notified) == ([], [], [])
 
 
+@pytest.mark.parametrize("first_back", [None, 0, 1])
+def test_a_returning_node_does_not_repeat_a_resolution_that_has_left_the_log(first_back):
+    with cluster(2) as nodes:
+        nodes.post(DB1, only=0)
+        nodes.pass_s(20)
+        stop(nodes, 1)
+        for labels, ends_in_s in ((DB1, 0), (DB2, 100_000), (DB2, 0)):
+            nodes.post(labels, ends_in_s=ends_in_s, began_s=30, only=0)
+            nodes.pass_s(20)
+        assert news(nodes) == [(1, 0), (0, 1)] * 2
+        if first_back is not None:
+            stop(nodes, 0)
+        for index in [1] if first_back is None else [first_back, 1 - first_back]:
+            nodes.start(index)
+        nodes.pass_s(100)
+        assert news(nodes) == []
+
+
+@pytest.mark.usefixtures("without_sharing")
+def test_one_that_a_peer_has_left_out_because_of_a_silence_is_notified_after_that():
+    with cluster(2) as nodes:
+        nodes.post(DB1, only=0)
+        nodes.pass_s(20)
+        nodes.silence("instance=db1", for_s=60)
+        stop(nodes, 0)
+        nodes.post(DB2, only=1)
+        nodes.pass_s(100)
+        nodes.notified.clear()
+        nodes.start(0)
+        nodes.pass_s(30)
+        assert news(nodes)[:1] == [(1, 0)]
+
+
+# Another program on the same folder
+
+
+def run_without_the_saved_alerts(nodes, *reports):
+    """Do what Alertmanager does on the folder: write the log, and leave the file of alerts as it is."""
+    stop(nodes, 0)
+    names = nodes.nodes[0].machine.names
+    saved = names.pop("alerts")
+    nodes.start(0)
+    for labels, ends_in_s in reports:
+        nodes.post(labels, ends_in_s=ends_in_s)
+        nodes.pass_s(20)
+    stop(nodes, 0)
+    nodes.nodes[0].machine.names["alerts"] = saved
+    nodes.notified.clear()
+    nodes.start(0)
+
+
+@pytest.mark.parametrize("restarts", [0, 2])
+def test_one_that_another_program_has_resolved_is_not_announced_again(restarts):
+    with cluster() as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(20)
+        run_without_the_saved_alerts(nodes, (DB1, 1000), (DB1, 0), (DB2, 1000), (DB2, 0))
+        for _ in range(restarts):
+            nodes.pass_s(30)
+            nodes.restart(0)
+        nodes.pass_s(1000)
+        assert news(nodes) == []
+
+
+@pytest.mark.parametrize("silenced_s", [58, 300])
+@pytest.mark.parametrize("was_notified", [False, True])
+def test_one_that_another_program_has_left_out_is_notified_when_its_silence_ends(was_notified, silenced_s):
+    with cluster() as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(25 * was_notified)
+        nodes.silence("instance=db1", for_s=silenced_s)
+        run_without_the_saved_alerts(nodes, (DB2, 1000), (DB2, 0))
+        nodes.pass_s(300)
+        assert news(nodes) == [(1, 0)]
+
+
+def test_one_that_was_never_notified_is_notified_whatever_another_program_has_logged():
+    with cluster() as nodes:
+        nodes.post(DB1)
+        run_without_the_saved_alerts(nodes, (DB2, 1000), (DB2, 0))
+        nodes.pass_s(30)
+        assert news(nodes) == [(1, 0)]
+
+
 # Peers
 
 
@@ -282,6 +366,34 @@ def test_it_is_on_disk_when_its_request_is_answered(has_file, ends_in_s):
         nodes.start(0)
         nodes.pass_s(30)
         assert news(nodes) == [(2, 0)]
+
+
+@pytest.mark.parametrize("has_file", [False, True])
+@pytest.mark.parametrize("down_s", [0, 600])
+def test_one_without_an_end_that_joins_a_notified_group_before_a_crash_is_notified_at_once(has_file, down_s):
+    with cluster() as nodes:
+        nodes.pass_s(35 * has_file)
+        nodes.post(DB1)
+        nodes.pass_s(5)
+        confirm(nodes, DB2)
+        lose_power(nodes)
+        nodes.pass_s(down_s)
+        nodes.start(0)
+        nodes.pass_s(15)
+        assert news(nodes) == [(1, 0), (2, 0)]
+
+
+def test_one_without_an_end_waits_for_no_repeat_if_the_last_notification_before_a_crash_lacked_it():
+    with cluster() as nodes:
+        nodes.pass_s(35)
+        nodes.silence("instance=db2", for_s=10)
+        confirm(nodes, DB2)
+        nodes.post(DB1)
+        nodes.pass_s(5)
+        lose_power(nodes)
+        nodes.start(0)
+        nodes.pass_s(15)
+        assert news(nodes) == [(1, 0), (2, 0)]
 
 
 def test_its_resolution_is_on_disk_when_that_request_is_answered():

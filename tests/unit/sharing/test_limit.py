@@ -17,8 +17,8 @@ LIMIT = 5
 @pytest.fixture
 def nodes(monkeypatch):
     """Three nodes, each of which has admitted other alerts at the same moment."""
-    usual = Node._options
-    monkeypatch.setattr(Node, "_options", lambda node: replace(usual(node), alerts_per_alertname_limit=LIMIT))
+    usual = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), alerts_per_alertname_limit=LIMIT))
     with Nodes(CONFIG, 3) as cluster:
         for index in range(3):
             cluster.post(*batch(index), only=index)
@@ -68,3 +68,25 @@ def test_nodes_agree_after_restarts_and_replacements(nodes):
     nodes.pass_s(300)
     assert agreed(nodes) == before
     assert len(nodes.notified) == 1
+
+
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "restart 0",
+        "replace 0",
+        "crash 0, start 0",
+        "stop 0, stop 1, start 0, start 1",
+        "replace 0, replace 1",
+    ],
+)
+def test_nodes_agree_after_restarts_while_a_member_is_away(nodes, steps):
+    before = agreed(nodes)
+    for step in f"stop 2, {steps}".split(", "):
+        change, index = step.split()
+        if change == "stop":
+            nodes.loop.at(nodes.loop.now_us, nodes.nodes[int(index)].stop, lambda: None)
+        else:
+            getattr(nodes, change)(int(index))
+        nodes.pass_s(20)
+    assert [{stored.labels["pod"] for stored in node.app.store} for node in nodes.nodes[:2]] == [before] * 2
