@@ -118,11 +118,6 @@ class NotifyError(Exception):
         """Whether the service works, and asks the node to slow down."""
         return self.retry and self.reason == "rateLimited"
 
-    @property
-    def counts_against_rate(self) -> bool:
-        """Whether the service may have counted the attempt. One that is down or turns it away as too many has not."""
-        return self.is_unanswered or self.reason == "clientError"
-
 
 class Integration(Protocol):
     """One destination of a receiver, such as its first webhook."""

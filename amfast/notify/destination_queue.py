@@ -39,6 +39,11 @@ _ARRIVAL_US: Final = 500_000
 """A service counts arrivals, not departures. Until its answer, a request is taken to arrive after this time."""
 _OWN_RUN_US: Final = 5_000_000
 """A node that can send again this soon after its own success is the one that works on the destination."""
+_NOTICED_US: Final = 2_000_000
+"""A destination that is down shows that within this time. What has waited longer before has waited for its turn."""
+_DROPS_COUNTED: Final = 2
+_IDLE_US: Final = 2_000_000
+"""Nothing waits any more if the queue has been empty this long. A reload empties it for a shorter time."""
 _UNTIL_ANNOUNCED: Final = 2
 """So many attempts may be under way while the first answer, which may name a rate, has not come."""
 
@@ -64,7 +69,9 @@ class Ticket:
     is_urgent: bool = False
     """Whether it is for a new critical alert."""
     since_us: int = 0
-    """When the notification was first due."""
+    """When the notification first came to this queue."""
+    awaits_estimate: bool = False
+    """Whether it waits only because a 5xx has named a time. Any success ends that wait."""
     has_outlasted_outage: bool = False
     """Whether its wait has ended because the destination works again, for the first time since ``since_us``."""
     answer: asyncio.Future[bool] | None = None
@@ -100,6 +107,10 @@ class DestinationQueue:
         self.failures = 0
         """How many attempts have failed since the destination last worked."""
         self.error = ""
+        self._down_us = 0
+        """When the first of those failed attempts began."""
+        self._left_us = 0
+        """When a ticket last left the queue, or its attempt ended."""
         self._probe_us = 0
         self.worked_us = 0
         """When the service last took a message of any node, or refused one only as too many."""
@@ -117,8 +128,15 @@ class DestinationQueue:
         return self._head(self._urgent) is not None
 
     def is_down_since(self, time_us: int) -> bool:
-        """Whether attempts fail, and none has worked since a time."""
-        return self.failures > 0 and self.worked_us < time_us
+        """Whether attempts have failed from about a time on, and none has worked since."""
+        return self.failures > 0 and self.worked_us < time_us and self._down_us <= time_us + _NOTICED_US
+
+    def counts_unanswered(self, ticket: Ticket) -> bool:
+        """Whether an attempt that has ended without an answer counts against the rates.
+
+        The service may have taken the message. But one that drops connection after connection at once is down.
+        """
+        return self.failures < _DROPS_COUNTED or self._clock.monotonic_us() - ticket.began_us >= _NOTICED_US
 
     def rates(self, pace: Pace) -> tuple[Rate, ...]:
         """The rates that are kept in advance."""
@@ -129,6 +147,7 @@ class DestinationQueue:
     def begin_at_once(self, ticket: Ticket) -> bool:
         """Give a ticket its turn if that needs neither a wait nor its rank."""
         now_us = self._clock.monotonic_us()
+        self._forget_refusal_if_idle()
         if self.in_line or self._ready_us(ticket.pace, now_us, is_urgent=False) > now_us:
             return False
         self._begin(ticket, now_us)
@@ -138,6 +157,7 @@ class DestinationQueue:
         """Wait for a turn, which has to be followed by :meth:`end`. False if :meth:`wake` has come first."""
         answer: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
         ticket.answer = answer
+        self._forget_refusal_if_idle()
         self.tickets[ticket] = None
         back_off_us = not_before_us - self._clock.monotonic_us()
         if back_off_us > 0:
@@ -164,6 +184,11 @@ class DestinationQueue:
             self._timer.cancel()
         self._timer = self._clock.call_later(after_us / 1e6, self._give_turns) if self.in_line else None
 
+    def _forget_refusal_if_idle(self) -> None:
+        is_empty = not (self.tickets or self.under_way_us)
+        if self._tolerated and is_empty and self._clock.monotonic_us() - self._left_us > _IDLE_US:
+            self._tolerated = 0.0
+
     def _line_up(self, ticket: Ticket) -> None:
         line = self._urgent if ticket.is_urgent else self._ordinary
         if len(line) > 2 * self.in_line:
@@ -177,6 +202,7 @@ class DestinationQueue:
 
     def _take_out(self, ticket: Ticket, *, has_turn: bool) -> None:
         del self.tickets[ticket]
+        self._left_us = self._clock.monotonic_us()
         if ticket.back_off is None:
             self.in_line -= 1
         else:
@@ -252,6 +278,7 @@ class DestinationQueue:
     def end(self, ticket: Ticket, *, is_counted: bool) -> None:
         """End a turn. ``is_counted`` says whether the service may have counted a message against its rate."""
         self._traffic.under_way -= 1
+        self._left_us = self._clock.monotonic_us()
         self.under_way_us.remove(ticket.began_us)
         if not is_counted:
             self.window.remove(ticket.began_us + _ARRIVAL_US)
@@ -273,16 +300,18 @@ class DestinationQueue:
     def on_working(self) -> None:
         """Take into account that some node has delivered. After an outage, all that have waited for its end go on."""
         if self.failures:
-            for ticket in [ticket for ticket in self.tickets if self.is_down_since(ticket.since_us)]:
-                ticket.has_outlasted_outage = True
-                self._take_out(ticket, has_turn=False)
+            for ticket in list(self.tickets):
+                ticket.has_outlasted_outage = self.is_down_since(ticket.since_us)
+                if ticket.has_outlasted_outage or ticket.awaits_estimate:
+                    self._take_out(ticket, has_turn=False)
             self.failures, self.error = 0, ""
             self.reconsider()
         self.worked_us = self._clock.monotonic_us()
 
-    def on_failed(self, error: NotifyError) -> bool:
+    def on_failed(self, error: NotifyError, began_us: int = 0) -> bool:
         """Take into account that an attempt has failed, after its :meth:`end`. True if that begins a pause."""
         if not error.is_too_many:
+            self._down_us = min(self._down_us, began_us) if self.failures else began_us
             self.failures += 1
             self.error = str(error)
             return False

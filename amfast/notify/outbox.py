@@ -53,6 +53,10 @@ class Waiting:
     since_us: int
     not_before_us: int = 0
     """Neither a later flush nor its place in line brings it forward, but a new firing alert or a reload does."""
+    estimate_us: int = 0
+    """The time that a 5xx has named. It holds like ``not_before_us``, but any success ends it too."""
+    queued_us: int = 0
+    """When it first came to the queue of its destination, which is after the peer wait."""
     retrying: Retrying | None = None
     queue: DestinationQueue | None = None
     """Where it has last waited."""
@@ -117,7 +121,7 @@ class Outbox:
         """Take the destination and ``send_resolved`` of the integrations in force. A reload may have mended them."""
         self._integrations = integrations
         for waiting in self.waiting.values():
-            waiting.not_before_us = 0
+            waiting.not_before_us = waiting.estimate_us = 0
 
     def on_flushing_again(self) -> None:
         """After a reload: give the notifications that have waited a moment to line up, so that their order holds."""
@@ -149,7 +153,7 @@ class Outbox:
         unannounced = self._nflog.unannounced.of(due.key)
         if newly_firing := due.newly_firing() - unannounced:
             self._nflog.unannounced.keep(due.key, unannounced | newly_firing, flush.next_us)
-            waiting.not_before_us, waiting.retrying = 0, None
+            waiting.not_before_us, waiting.estimate_us, waiting.retrying = 0, 0, None
         return waiting
 
     async def take_over(self, key: Key, flush: Flush) -> bool:

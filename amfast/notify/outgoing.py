@@ -208,7 +208,7 @@ class Outgoing:
 
     async def _wait(self, rank: int) -> bool:
         """Stand in the destination's queue. False if the wait has ended without a turn."""
-        context, queue = self._context, self.queue
+        context, queue, earliest_us = self._context, self.queue, 0
         if context.nflog.peek(self.due.key) is self.due.entry:
             waiting = context.outbox.note(self.flush, self.due)
             waiting.queue = queue
@@ -216,22 +216,27 @@ class Outgoing:
                 self._began_us, attempt, self._error, self._not_before_us = waiting.retrying
                 self._report.go_on(attempt)
                 waiting.retrying = None
-            order_us, since_us = waiting.since_us + rank * AGEING_US, waiting.since_us
-            ticket = self._ticket = Ticket(
-                self._destination.pace, order_us, rank == NEW_AND_CRITICAL, since_us
-            )
+            since_us = waiting.queued_us = waiting.queued_us or self._began_us
+            order_us, is_urgent = waiting.since_us + rank * AGEING_US, rank == NEW_AND_CRITICAL
+            ticket = self._ticket = Ticket(self._destination.pace, order_us, is_urgent, since_us)
+            ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
             waiting.outage = self._outage(is_down=queue.is_down_since(since_us))
-            has_turn = await queue.turn(ticket, max(self._not_before_us, waiting.not_before_us))
+            has_turn = await queue.turn(
+                ticket, max(self._not_before_us, waiting.not_before_us, waiting.estimate_us)
+            )
             waiting.outage = self._outage(
                 is_down=ticket.has_outlasted_outage or queue.is_down_since(since_us)
             )
             if has_turn or self._ended is not None:
                 return has_turn
-            if ticket.has_outlasted_outage:
-                waiting.not_before_us = 0  # The service is back sooner than it has estimated.
+            waiting.estimate_us = 0
+            if ticket.awaits_estimate and not ticket.has_outlasted_outage:
+                earliest_us = (
+                    self._not_before_us
+                )  # The service may refuse only this message, so it keeps its back-off.
         # A peer has delivered, or an outage is over. All nodes learn that together, so they take turns again.
         peer_wait_s = (1 + STAGGER) * context.cluster_wait_s()
-        self._not_before_us = context.clock.monotonic_us() + int(peer_wait_s * 1e6)
+        self._not_before_us = max(earliest_us, context.clock.monotonic_us() + int(peer_wait_s * 1e6))
         return False
 
     def _outage(self, *, is_down: bool) -> NotifyError | None:
@@ -284,11 +289,12 @@ class Outgoing:
             failure = error.with_traceback(None)
         finally:
             queue.announced = notification.announced_rate or queue.announced
-            queue.end(self._ticket, is_counted=failure is None or failure.counts_against_rate)
+            is_counted = failure is None or (failure.is_unanswered and queue.counts_unanswered(self._ticket))
+            queue.end(self._ticket, is_counted=is_counted)
             self._report.end(failure, is_delivered=is_delivered)
         if failure is None:
             queue.on_delivered(self._ticket)
-        elif queue.on_failed(failure):
+        elif queue.on_failed(failure, self._ticket.began_us):
             self._report.paused(failure)
         outbox.report_use(self._destination, is_delivered=is_delivered)
         return failure
@@ -301,14 +307,16 @@ class Outgoing:
         wait_s = (
             min(FIRST_BACKOFF_S * BACKOFF_GROWTH ** min(number - 1, _GROWTHS_MAX), BACKOFF_MAX_S) * jitter
         )
-        if not error.is_too_many:
-            self._not_before_us = now_us + int(max(wait_s, min(error.after_s, PAUSE_MAX_S)) * 1e6)
-            if error.reason == "serverError" and error.after_s:
-                context.outbox.note(self.flush, self.due).not_before_us = self._not_before_us
+        asked_us = now_us + int(min(error.after_s, PAUSE_MAX_S) * 1e6)
+        if error.reason == "serverError" and error.after_s:
+            self._not_before_us = now_us + int(wait_s * 1e6)
+            context.outbox.note(self.flush, self.due).estimate_us = asked_us
+        elif not error.is_too_many:
+            self._not_before_us = max(now_us + int(wait_s * 1e6), asked_us)
         elif number > 1:
             # The service may refuse only this message, so after the pause another one gets the first turn.
             self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
-        self._report.failed(self.due, error, max(self._not_before_us, paused_until_us, now_us))
+        self._report.failed(self.due, error, max(self._not_before_us, paused_until_us, asked_us))
 
     def _leave(self) -> None:
         """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""

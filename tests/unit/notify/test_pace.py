@@ -461,7 +461,7 @@ def test_attempts_that_a_service_did_not_take_leave_its_rate_untouched(outage: s
     run_virtual(main)
 
 
-def test_a_request_whose_answer_is_lost_counts_against_the_rate() -> None:
+def test_a_request_whose_answer_does_not_come_counts_against_the_rate() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
         async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
@@ -469,7 +469,8 @@ def test_a_request_whose_answer_is_lost_counts_against_the_rate() -> None:
 
             async def unanswered(*what: str, **more: object) -> Answer:
                 await request(*what, **more)
-                raise HttpError("the server closed the connection", lost=True)
+                await clock.sleep(3)
+                raise HttpError("no answer within 3 s", lost=True)
 
             cluster.nodes[0].request = unanswered
             cluster.post(*alerts(10, severity="critical"))

@@ -8,6 +8,7 @@ import random
 import pytest
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.client.errors import HttpError
 from amfast.events import Delivered, NotNotified
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
@@ -25,6 +26,7 @@ from tests.unit.notify.test_pace import (
     SLACK,
     SLACK_RESOLVED,
     TEAMS,
+    TELEGRAM,
     WEBHOOK,
     Chat,
     StrictSlack,
@@ -534,5 +536,99 @@ def test_flushes_in_quick_succession_neither_restart_the_back_off_nor_count_as_f
             await clock.sleep(35)
             assert len(hook.calls) < 30
             assert cluster.nodes[0].metric("alertmanager_notifications_failed_total") == 3
+
+    run_virtual(main)
+
+
+def test_messages_that_a_service_refuses_for_their_content_leave_its_rate_to_the_others() -> None:
+    class Picky(Chat):
+        def answer(self, call):
+            return as_text(400, "Bad Request") if b"bad" in call.body else super().answer(call)
+
+    async def main(clock: VirtualClock) -> None:
+        chat = Picky(clock, Rate(20, 60))
+        async with Cluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
+            cluster.post(*[{"i": f"bad{number}", "severity": "critical"} for number in range(4)])
+            await clock.sleep(15)
+            cluster.post(*alerts(1, severity="critical"))
+            await clock.sleep(1)
+            assert groups(chat) == [0]
+
+    run_virtual(main)
+
+
+def test_retries_whose_connections_are_dropped_at_once_do_not_spend_the_window() -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+            request = cluster.nodes[0].request
+
+            async def dropped(*_what: str, **_more: object) -> None:
+                raise HttpError("the server closed the connection", lost=True)
+
+            cluster.nodes[0].request = dropped
+            cluster.post(*alerts(6, severity="critical"))
+            await clock.sleep(8)
+            cluster.nodes[0].request = request
+            await clock.sleep(12)
+            assert sorted(groups(teams)) == list(range(6))
+
+    run_virtual(main)
+
+
+def test_a_success_ends_the_estimate_of_a_503_also_if_the_service_was_never_down_for_all() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(1))
+            await clock.sleep(0.15)
+            hook.outage = None
+            cluster.post(*alerts(1, 1))
+            await clock.sleep(0.15)
+            hook.outage = as_text(503, "", {"Retry-After": "120"})
+            await clock.sleep(10)
+            hook.outage = None
+            cluster.post(*alerts(1, 2))
+            await clock.sleep(3)
+            assert sorted(groups(hook)) == [0, 1, 2]
+
+    run_virtual(main)
+
+
+def test_a_refusal_slows_down_no_later_storm_if_the_refused_notification_was_never_sent() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack()
+        rules = "inhibit_rules: [{source_matchers: [i=source], target_matchers: [i=muted]}]"
+        async with Cluster(clock, config(SLACK, other=NOTHING_ELSE) + rules, {"chat": slack}) as cluster:
+            slack.outage = as_text(429, "", {"Retry-After": "5"})
+            cluster.post({"i": "muted"})
+            await clock.sleep(1)
+            slack.outage = None
+            cluster.post({"i": "source", "to": "two"})
+            await clock.sleep(60)
+            cluster.post(*alerts(40))
+            await clock.sleep(0.2)
+            assert len(slack.arrived) == 40
+
+    run_virtual(main)
+
+
+def test_a_short_fault_does_not_discard_what_has_ended_while_it_waited_for_its_turn() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        extra = "receivers: {one: {pace: 5/1m}}"
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, extra=extra) as cluster:
+            cluster.post(*alerts(4))
+            await clock.sleep(1)
+            cluster.post({"i": "waits"})
+            await clock.sleep(5)
+            cluster.post({"i": "waits"}, is_resolved=True)
+            hook.outage = as_text(502)
+            cluster.post({"i": "page", "severity": "critical"})
+            await clock.sleep(0.2)
+            hook.outage = None
+            await clock.sleep(100)
+            assert (hook.texts[4:], never_arrived(cluster)) == (["firing page", "resolved waits"], [])
 
     run_virtual(main)
