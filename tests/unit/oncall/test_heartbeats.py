@@ -50,9 +50,9 @@ def missing(nodes: Nodes, node: int = 0) -> list[dict]:
 @pytest.fixture
 def sharing(request, monkeypatch):
     """Have the nodes share their alerts, or not."""
-    options = Node._options
+    options = Node.options
     monkeypatch.setattr(
-        Node, "_options", lambda node: replace(options(node), cluster_share_alerts=request.param)
+        Node, "options", lambda node: replace(options(node), cluster_share_alerts=request.param)
     )
 
 

@@ -23,9 +23,9 @@ PASSWORDS = "basic_auth_users: {night: '$2b$04$" + "a" * 53 + "'}\n"
 @pytest.fixture
 def flags(monkeypatch):
     """More options for all nodes, or by the index of one."""
-    more, usual = {}, Node._options
+    more, usual = {}, Node.options
     monkeypatch.setattr(
-        Node, "_options", lambda node: replace(usual(node), **more.get(node.index, more.get("all", {})))
+        Node, "options", lambda node: replace(usual(node), **more.get(node.index, more.get("all", {})))
     )
     return more
 
