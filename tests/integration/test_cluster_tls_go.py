@@ -163,6 +163,8 @@ def test_an_orderly_leave_is_noticed_in_both_directions(pair_up, world, file, ca
         our = await start_our(tls=load_cluster_tls(file("ours")))
         go = await start_go([our.peer.address], flags(file("go")))
         await until(lambda: len(our.members) == 2)
+        # Alertmanager 0.25 answers requests before it handles signals, and would die without leaving.
+        await until_true(lambda: pinged_and_healthy(go, 2))
         go.process.terminate()
         await until(lambda: len(our.members) == 1)
 

@@ -104,7 +104,7 @@ def test_a_snapshot_has_what_the_plain_twin_has(count: int) -> None:
             assert made.common_annotations == twins.common_annotations, SEED
 
 
-def test_restored_alerts_count_from_a_time_on_and_those_posted_to_this_process_always() -> None:
+def test_the_restored_alerts_are_those_from_disk_that_were_last_received_before_a_time() -> None:
     before = OneGroup()
     for number in range(6):
         before.post(alert(i=str(number), ends=9000), now_ns=START_NS + number)
@@ -112,7 +112,8 @@ def test_restored_alerts_count_from_a_time_on_and_those_posted_to_this_process_a
     group.post(alert(i="1", ends=9000), now_ns=START_NS - 10**18)
     alerts = group.snapshot().alerts()
     also = {one_hash for one, one_hash in zip(alerts, alerts.hashes, strict=True) if one.labels["i"] == "2"}
-    assert {one.labels["i"] for one in alerts.received_since(START_NS + 4, also)} == {"1", "2", "4", "5"}
+    positions = [restored[0] for restored in alerts.restored(START_NS + 4, also)]
+    assert {alerts.labels_at(position)["i"] for position in positions} == {"0", "3"}
 
 
 def test_what_alerts_have_in_common_an_absent_annotation_is_as_good_as_an_empty_one() -> None:
@@ -189,7 +190,7 @@ def test_a_snapshot_gives_no_alerts_before_all_are_read_and_no_more_than_was_ask
     with pytest.raises(ValueError, match="not all alerts"):
         snapshot.alerts()
     assert snapshot.read(1, with_texts=False)
-    for ask in (list, lambda it: it.firing, lambda it: it.json(), lambda it: it.received_since(0, ())):
+    for ask in (list, lambda it: it.firing, lambda it: it.json(), lambda it: it.restored(0, ())):
         with pytest.raises(ValueError, match="no texts"):
             ask(snapshot.alerts())
 
