@@ -335,7 +335,7 @@ def test_our_killed_node_is_noticed_by_go_and_found_again(world):
 
 async def pinged_and_healthy(go, count):
     """Whether ours has answered the Go node that often, and its health is good. A stall lowers that for a while."""
-    (pings,) = await go.metric('alertmanager_cluster_pings_seconds_count{peer="ours"}')
+    pings = sum(await go.metric('alertmanager_cluster_pings_seconds_count{peer="ours"}'))
     return pings >= count and await go.metric("alertmanager_cluster_health_score") == [0]
 
 

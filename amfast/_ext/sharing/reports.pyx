@@ -30,6 +30,8 @@ cdef enum:
     REMEMBERED_MAX = 1000000
 
 cdef int64_t HOUR_US = 3600000000
+# Prometheus moves an end by a minute or two at a time. A longer step may be the last that anybody makes.
+cdef int64_t PROLONGED_US = HOUR_US // 12
 cdef int64_t LONG_AGO_US = 100000 * HOUR_US
 
 
@@ -192,7 +194,7 @@ cdef class Reports(Watcher):
         return self._schedule(number, now)
 
     cdef bint _note_posted(self, Entry* entry, Report* reported, Instant* ended, Instant* now) noexcept:
-        """Update the times of an entry, and return whether the report begins, ends or shortens the alert."""
+        """Update the times of an entry, and return whether the report begins, ends, shortens or prolongs the alert."""
         cdef Instant* ends = &self.table.rows[entry.row].ends
         cdef bint has_fired = ended != NULL and is_before(now, ended)
         cdef bint is_news = ended == NULL or entry.reported_us == NEVER
@@ -214,10 +216,10 @@ cdef class Reports(Watcher):
             entry.flags &= ~ASKED
         elif entry.reported_us == NEVER:  # The alert fires, but its end is still the one from disk.
             entry.reported_us = self.now_us - LONG_AGO_US
-        return is_news or not has_fired
+        return is_news or not has_fired or us_between(ended, ends) > PROLONGED_US
 
     cdef bint _note_copy(self, Entry* entry, Instant* ended, Instant* now) noexcept:
-        """Give an entry the times of a copy, and return whether that begins, ends or shortens the alert."""
+        """Give an entry the times of a copy, and return whether that begins, ends, shortens or prolongs the alert."""
         cdef Copy* copy = self.copy
         cdef Row* row = &self.table.rows[entry.row]
         cdef bint has_fired = ended != NULL and is_before(now, ended)
@@ -235,7 +237,7 @@ cdef class Reports(Watcher):
         entry.flags &= ~ASKED
         if copy.reported_us > self.now_us - LONG_AGO_US // 2:
             row.updated = us_later(now, min(copy.reported_us - self.now_us, 0))
-        return is_news
+        return is_news or us_between(ended, &row.ends) > PROLONGED_US
 
     cdef int moved(self, uint32_t row) except -1:
         if self.table.rows[row].entry != NOTHING:
