@@ -348,6 +348,7 @@ class _Explainer:
             last=last,
             next=coming,
             attempt=self._attempt(delivery.attempts.of(where[0]), self._logged(key).writer.at_ns),
+            has_waited=about.hash in self._parts.nflog.unannounced.of(key),
             is_refusing=queue is not None and queue.is_dead,
             is_waiting=queue is not None and not queue.is_dead,
             paused_until_ns=self._wall_ns(queue.paused_until_us) if queue and is_paused else None,

@@ -118,6 +118,8 @@ class Integration:
     """Whether the group's notification waits for the pace of its destination."""
     paused_until_ns: int | None = None
     """The end of the pause for which the notification waits, if its destination has asked for one."""
+    has_waited: bool = False
+    """Whether the first notification of the alert has had to wait for its destination, and is not sent yet."""
     has_missed: bool = False
     """Whether the alert is over, and it is certain that the integration was not notified while it fired."""
 
@@ -192,6 +194,8 @@ class Past:
     notified: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of each integration that had the alert as firing."""
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
+    ended_in_line: set[tuple[str, str]] = field(default_factory=set)
+    """The integrations that got only its resolution, because it ended while the notification waited."""
     mutes: list[str] = field(default_factory=list)
     """What has muted it, in words such as ``silenced by ada``."""
     was_muted_earlier: bool = False

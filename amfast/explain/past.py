@@ -13,7 +13,7 @@ from amfast.matching.matcher import Matcher
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
 from amfast.model.timestamp import parse_rfc3339
-from amfast.notify.missed import NEVER_ARRIVED
+from amfast.notify.missed import ENDED_IN_LINE, NEVER_ARRIVED
 
 AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
 
@@ -76,13 +76,18 @@ def _note(past: Past, entry: Any, alert: Any) -> None:  # noqa: ANN401 - JSON
         past.ends_at_ns = past.ends_at_ns or _ns(alert["endsAt"])
     elif kind in ("silenced", "inhibited"):
         past.mutes = list(dict.fromkeys([*_mute(kind, entry["by"]), *past.mutes]))
-    elif alert["state"] == "firing":
-        receiver, integration = entry["group"]["receiver"]["name"], entry["integration"]
-        key = receiver, f"{integration['name']}[{integration['index']}]"
-        if kind == "failed":
-            past.errors.setdefault(key, entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
-        else:
-            past.notified[key] = LastNotification(fires=True, at_ns=_ns(entry["at"]))
+    elif alert["state"] != "firing":
+        if entry.get("reason", "").endswith(ENDED_IN_LINE):
+            past.ended_in_line.add(_integration(entry))
+    elif kind == "failed":
+        past.errors.setdefault(_integration(entry), entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
+    else:
+        past.notified[_integration(entry)] = LastNotification(fires=True, at_ns=_ns(entry["at"]))
+
+
+def _integration(entry: Any) -> tuple[str, str]:  # noqa: ANN401 - JSON
+    integration = entry["integration"]
+    return entry["group"]["receiver"]["name"], f"{integration['name']}[{integration['index']}]"
 
 
 def _mute(kind: str, by: Any) -> Iterator[str]:  # noqa: ANN401 - JSON

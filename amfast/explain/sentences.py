@@ -155,6 +155,8 @@ def _past(about: Explanation) -> Iterator[str]:
 def _why_not(about: Explanation, past: Past, group: Group, one: Integration) -> str:
     if error := past.errors.get((group.receiver, one.name)):
         return f"{one.name} failed ({error})"
+    if one.has_waited or (group.receiver, one.name) in past.ended_in_line:
+        return "it ended while its notification waited in line"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
     if past.mutes:
@@ -270,16 +272,22 @@ def _resolution(one: Integration, name: str) -> str:
     coming, last = one.next, one.last
     if last is not None and not last.fires:
         return f"{name} was notified{_at(last)}"
+    if coming is not None:
+        return _coming_resolution(one, coming, name)
     if not one.send_resolved:
         return f"{name} gets no notifications of ends"
-    if coming is not None and one.attempt is not None:
-        what = "it does not know yet that the alert fired" if coming.fires else "it does not know yet"
-        return f"{name} {_attempt(one.attempt)}, so {what}"
-    if coming is not None:
-        return f"{name} is notified at {_when(coming)}"
     if last is not None:
         return f"{name} is notified when nothing mutes the alert any more"
     return f"{name} has no notification to come"
+
+
+def _coming_resolution(one: Integration, coming: NextNotification, name: str) -> str:
+    if one.attempt is not None:
+        what = "it does not know yet that the alert fired" if coming.fires else "it does not know yet"
+        return f"{name} {_attempt(one.attempt)}, so {what}"
+    if line := _line(one):
+        return f"{name} is notified of that when its turn comes: {line}"
+    return f"{name} is notified at {_when(coming)}"
 
 
 def _trouble(about: Explanation, group: Group, one: Integration) -> str:

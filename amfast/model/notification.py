@@ -51,8 +51,8 @@ class Notification:
     """The hashes of the alerts that the integration's last message had as firing."""
     known_resolved: Sequence[int] = ()
     """The hashes of the alerts that were resolved in that message already."""
-    repeat_after_ns: int | None = None
-    """The age from which a message is due to be repeated. None means never."""
+    is_repeat_due: bool = False
+    """Whether the last message that listed all alerts is older than the repeat interval."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)
@@ -61,6 +61,8 @@ class Notification:
     """A warning for the log about an attempt that has succeeded nevertheless. It shows no secret."""
     announced_rate: Rate | None = None
     """The rate limit that the service has named in its answer."""
+    has_left_out: bool = False
+    """Whether the message has listed only changes, so that it does not count as a repeat of the other alerts."""
     whole_group: Alerts | None = None
     """All alerts, if ``alerts`` has only those that have changed."""
 

@@ -31,6 +31,8 @@ class Due(NamedTuple):
     """The alerts of the message. Without ``send_resolved`` there may be none, and the entry is written all the same."""
     missed: frozenset[int] = frozenset()
     """The hashes of the alerts that have resolved while their first notification waited for its turn."""
+    is_repeat_due: bool = False
+    """Whether the repeat interval is over, whatever else the reason is."""
 
     def known_resolved(self) -> Sequence[int]:
         """The hashes of the alerts that were resolved at the last notification, and have not fired again since."""

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.dispatch.flush import Flush
+from amfast.dispatch.flush import MARGIN_US, Flush
 from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
@@ -16,11 +16,11 @@ from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.missed import Missed, sort_out
+from amfast.notify.missed import ENDED_IN_LINE, Missed, sort_out
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.receiver_data import ALL_LISTED_AT, all_listed_ns, texts_in, with_texts
 from amfast.notify.urgency import News, news_of
 
 _NOTHING: frozenset[int] = frozenset()
@@ -148,8 +148,13 @@ class Delivery:
         entry = nflog.peek(key)
         if entry is None:
             return None
-        left_ns = flush.repeat_interval_ns - nflog.age_ns(key, entry, flush.now_ns)
+        left_ns = flush.repeat_interval_ns - self._listed_ago_ns(key, entry, flush.now_ns)
         return flush.now_ns + left_ns + 1 if left_ns >= 0 else None
+
+    def _listed_ago_ns(self, key: Key, entry: EntryFields, now_ns: int) -> int:
+        """The age of the last message that listed all alerts, from which the repeat interval counts."""
+        age_ns = self._context.nflog.age_ns(key, entry, now_ns)
+        return age_ns + entry.timestamp_ns - all_listed_ns(entry) if entry.receiver_data else age_ns
 
     def notified(self, flush: Flush) -> frozenset[int]:
         """The alerts that the integration has got as firing, or that wait for its destination."""
@@ -180,6 +185,8 @@ class Delivery:
         firing, resolved = alerts.firing, alerts.resolved
         if not firing and self._has_muted_resolution(flush):
             resolved += flush.muted_resolved
+        interval_ns = flush.repeat_interval_ns if acknowledged is None else repeat_after_ns(flush)
+        age_ns = 0 if entry is None else self._listed_ago_ns(key, entry, flush.now_ns)
         reason = reason_to_notify(
             entry,
             firing,
@@ -187,8 +194,8 @@ class Delivery:
             nflog.omitted(key),
             send_resolved=send_resolved,
             acknowledged=_NOTHING if acknowledged is None else acknowledged.hashes,
-            repeat_interval_ns=flush.repeat_interval_ns if acknowledged is None else repeat_after_ns(flush),
-            age_ns=0 if entry is None else nflog.age_ns(key, entry, flush.now_ns),
+            repeat_interval_ns=interval_ns,
+            age_ns=age_ns,
         )
         missed = self._missed(key, flush, alerts) if nflog.unannounced else _NOTHING
         if reason is None and missed:
@@ -200,7 +207,7 @@ class Delivery:
         sent_alerts = alerts
         if resolved and not send_resolved:
             sent_alerts = _without(alerts, frozenset(resolved) - missed) if missed else alerts.still_firing()
-        return Due(key, entry, alerts, firing, resolved, reason, sent_alerts, missed)
+        return Due(key, entry, alerts, firing, resolved, reason, sent_alerts, missed, age_ns > interval_ns)
 
     def _choose_alerts(self, key: Key, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> Alerts:
         """The alerts that a message may have, given those that have passed the stages."""
@@ -213,10 +220,19 @@ class Delivery:
             )
             alerts = with_acknowledged(alerts, acknowledged, notified)
         if restored.downtimes:
-            alerts = restored.trusted(alerts, entry, nflog.pending_resolved.of(key))
+            alerts = self._without_doubted(key, flush, alerts, entry)
         if flush.maybe_inhibited:
             alerts = _without_new(alerts, flush.maybe_inhibited, entry)
         return alerts
+
+    def _without_doubted(self, key: Key, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> Alerts:
+        """Leave out the alerts from disk that may have resolved, and have the group look again when that is known."""
+        context = self._context
+        trusted = context.restored.trusted(alerts, entry, context.nflog.pending_resolved.of(key))
+        left_ns = context.restored.doubted_until_ns - context.clock.now_ns()
+        if len(trusted) < len(alerts) and left_ns > 0:
+            flush.group.flush_by(context.clock.monotonic_us() + left_ns // 1000 + MARGIN_US)
+        return trusted
 
     def _missed(self, key: Key, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """The alerts that have resolved before the integration was notified of them, and that it still has to get."""
@@ -244,6 +260,8 @@ class Delivery:
                 return None
             flush, due, notification = outgoing.flush, outgoing.due, outgoing.notification
         data, kept = _receiver_data(due), notification.kept
+        if notification.has_left_out and due.entry is not None:
+            kept = {**kept, ALL_LISTED_AT: str(all_listed_ns(due.entry))}
         at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us)
         if notification.alerts:
             self._record(flush, due, notification, at_ns)
@@ -251,6 +269,8 @@ class Delivery:
 
     def _notification(self, flush: Flush, due: Due) -> Notification:
         data = _receiver_data(due)
+        kept = texts_in(data) if data else {}
+        kept.pop(ALL_LISTED_AT, None)
         return Notification(
             flush.receiver,
             flush.group_key,
@@ -260,10 +280,10 @@ class Delivery:
             due.reason,
             self._context.external_url,
             flush.now_ns,
-            texts_in(data) if data else {},
+            kept,
             () if due.entry is None else due.entry.firing,
             due.known_resolved(),
-            repeat_after_ns(flush),
+            due.is_repeat_due,
         )
 
     async def _refresh(
@@ -311,9 +331,11 @@ class Delivery:
                 )
             )
         if recording.keep is not None:
-            reason = (
-                f"{due.reason}, as the fallback of {flush.fallback_for}" if self.logged_as else due.reason
-            )
+            reason = due.reason
+            if self.logged_as:
+                reason += f", as the fallback of {flush.fallback_for}"
+            elif due.missed:
+                reason += ENDED_IN_LINE
             resolved = due.resolved if integration.send_resolved else tuple(sorted(due.missed))
             attempt = self.attempts.of(flush.group_key)
             whom, attempts = (integration.kind, integration.index), 1 if attempt is None else attempt.number

@@ -18,6 +18,8 @@ from amfast.notify.outbox import DAY_US
 from amfast.notify.pending_resolved import Key
 
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"
+ENDED_IN_LINE: Final = ", with alerts that ended while it waited in line"
+"""The history has this after the reason of a notification, and explain looks for it."""
 _NOTHING: Final[frozenset[int]] = frozenset()
 _KEPT_NS: Final = 3600 * 10**9
 

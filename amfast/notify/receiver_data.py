@@ -9,9 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-# These two read and write a text and bytes, which is also the form of a field here, and of a text value.
-from amfast._ext.codec.pb import decode_part, encode_part
+# A part is a text and bytes, which is also the form of a field here, and of a text value.
+from amfast._ext.codec.pb import EntryFields, decode_part, encode_part
 
+ALL_LISTED_AT: Final = "only_changes.all_listed_ns"
+"""After a message that listed only changes, this text has the time of the last one that listed all alerts."""
+_TIME_DIGITS_MAX: Final = 20
 _FIELD: Final = b"\x42"
 """The tag of each field of the entry."""
 _TEXT: Final = b"\x0a"
@@ -22,6 +25,13 @@ _MORE: Final = 0x80
 def texts_in(data: bytes) -> dict[str, str]:
     """The texts of an entry by name."""
     return {name: decode_part(value)[0] for name, value in _values(data).items() if value[:1] == _TEXT}
+
+
+def all_listed_ns(entry: EntryFields) -> int:
+    """The time of the last message that listed all alerts, up to the message of an entry."""
+    text = texts_in(entry.receiver_data).get(ALL_LISTED_AT, "")
+    is_time = text.isdecimal() and len(text) <= _TIME_DIGITS_MAX
+    return min(int(text), entry.timestamp_ns) if is_time else entry.timestamp_ns
 
 
 def with_texts(data: bytes, texts: Mapping[str, str]) -> bytes:

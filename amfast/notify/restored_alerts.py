@@ -6,7 +6,8 @@ have been posted only once, and nobody will ever confirm it. So it counts like a
 * The notification log speaks against it: a later entry has it as resolved, or it was notified as firing, and a peer
   or another program has left it out while this node was down, although nothing muted it.
 * It may be one that Prometheus repeats, as it ends within the lease. Then it is doubted for the two minutes in which
-  the repeat would come, and once it lives only on the time that the start has lent it.
+  the repeat would come, and once it lives only on the time that the start has lent it. The group flushes when the two
+  minutes are over, as the alert may not live until its next regular flush.
 
 For example, a script posts an alert for eight hours while a silence holds. The node is restarted, and the silence ends.
 No entry has the alert as resolved, and Prometheus gives no alert such an end, so it is notified.
@@ -34,6 +35,8 @@ from amfast.runtime.slices import portions
 
 WATCH_S = 900.0
 """Peers may notify for this long after the start of a resolution that they received before it."""
+_SHORT_LIVED_NS = 200 * NS
+"""Prometheus gives an alert four minutes at least. One with less than this is somebody else's, and cannot wait."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +86,11 @@ class RestoredAlerts:
             if hashed in left_out and alert.ends_at_ns < self.left_out_ns[hashed]
         }
 
+    @property
+    def doubted_until_ns(self) -> int:
+        """The time by which Prometheus has repeated all alerts that still fire."""
+        return self.downtimes[-1][1] + int(REPEATED_S * NS)
+
     def allows(self, reason: str, alerts: Alerts) -> bool:
         """Whether to notify. A notification is not repeated if all its alerts still wait for their senders."""
         if reason != REPEAT or not self.downtimes:
@@ -100,10 +108,9 @@ class RestoredAlerts:
             return ends_ns > now_ns
         # A report that is younger than the file comes from the recent alerts, among which Prometheus has none.
         is_recent = any(began_ns < updated_ns < ended_ns for began_ns, ended_ns in self.downtimes)
-        if not is_recent and now_ns < started_ns + REPEATED_S * NS:
-            return False
-        lent_ns = sum(max(ended_ns - max(began_ns, updated_ns), 0) for began_ns, ended_ns in self.downtimes)
-        return ends_ns - lent_ns > now_ns
+        ends_ns -= sum(max(ended_ns - max(began_ns, updated_ns), 0) for began_ns, ended_ns in self.downtimes)
+        may_be_repeated = not is_recent and ends_ns - updated_ns > _SHORT_LIVED_NS
+        return ends_ns > now_ns and not (may_be_repeated and now_ns < self.doubted_until_ns)
 
 
 NOTHING_RESTORED = RestoredAlerts()

@@ -4,8 +4,8 @@ This happens behind deduplication, so the notification log, the history and the 
 The status and the common labels stay those of the whole group too: one resolution must not read as the end of all, and
 a channel or a recipient that a template takes from the common labels must not change from message to message.
 
-Every message restarts ``repeat_interval``, so one flapping alert could keep the others out of sight for ever. Therefore
-the notification log keeps the time of the last message with all alerts, and a change has all when that is too long ago.
+``repeat_interval`` counts from the last message with all alerts, whose time the notification log keeps. Otherwise one
+flapping alert could keep the others out of sight for ever.
 """
 
 from __future__ import annotations
@@ -19,8 +19,6 @@ from amfast.receivers.texts import firing_labels
 
 STILL_FIRING_LABEL: Final = "amfast_still_firing"
 """This route label counts the firing alerts that a message about a change does not list."""
-_ALL_LISTED_AT: Final = "only_changes.all_listed_ns"
-"""This key of ``Notification.kept`` has the time of the last message that listed all alerts."""
 
 
 class OnlyChanges:
@@ -38,15 +36,10 @@ class OnlyChanges:
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
         changes = self._changes(notification)
-        # An integration takes everything in ``kept`` for its own, and may clear it.
-        listed_at = notification.kept.pop(_ALL_LISTED_AT, None)
+        notification.has_left_out = len(changes.alerts) < len(notification.alerts)
         try:
             await self._integration.notify(changes)
-            if len(changes.alerts) == len(notification.alerts):
-                listed_at = str(notification.now_ns)
         finally:
-            if listed_at is not None:
-                notification.kept[_ALL_LISTED_AT] = listed_at
             # The other notes of an attempt are containers, which the copy shares.
             notification.trouble, notification.announced_rate = changes.trouble, changes.announced_rate
 
@@ -55,21 +48,10 @@ class OnlyChanges:
             # The log has resolutions that were never sent. One that is handed over all the same is news.
             notification = replace(notification, known_resolved=())
         news = news_in(notification)
-        if not (news and notification.known_firing) or _is_reminder_due(notification):
+        if not (news and notification.known_firing) or notification.is_repeat_due:
             return notification
         whole = notification.alerts
         changed = only(whole, news)
         counts = firing_labels(whole) | {STILL_FIRING_LABEL: str(len(whole.firing) - len(changed.firing))}
         route_labels = dict(sorted({**notification.route_labels, **counts}.items()))
         return replace(notification, alerts=changed, whole_group=whole, route_labels=route_labels)
-
-
-def _is_reminder_due(notification: Notification) -> bool:
-    """Whether the last message with all alerts is too old. It is if its time is unknown, or from a clock far ahead."""
-    if notification.repeat_after_ns is None:
-        return False
-    try:
-        listed_ns = int(notification.kept[_ALL_LISTED_AT])
-    except (KeyError, ValueError):
-        return True
-    return abs(notification.now_ns - listed_ns) > notification.repeat_after_ns

@@ -129,6 +129,20 @@ def test_it_is_notified_when_its_inhibition_ends():
         assert (1, 1) in news(nodes)
 
 
+@pytest.mark.usefixtures("without_sharing")
+@pytest.mark.parametrize("ends_in_s", [120, 280])
+def test_one_that_a_peer_never_had_is_notified_before_it_expires(ends_in_s):
+    config = CONFIG.replace("group_interval: 10s", "group_interval: 5m").replace("wait: 1s", "wait: 30s")
+    with Nodes(config, 2, "page lead", EXTRA, peer_timeout_s=2.0, settle_timeout_s=3.0) as nodes:
+        nodes.post(DB2, only=1)
+        nodes.pass_s(20)
+        nodes.post(DB1, ends_in_s=ends_in_s, only=0)
+        stop(nodes, 0)
+        nodes.start(0)
+        nodes.pass_s(ends_in_s - 20)
+        assert len(news(nodes)) == 2
+
+
 # What must stay over
 
 
@@ -310,6 +324,19 @@ def test_a_saved_later_end_reaches_a_peer_that_has_saved_the_earlier_one():
         nodes.start(0)
         nodes.pass_s(700)
         assert firing(nodes, 0) == firing(nodes, 1) == [MAINTENANCE]
+
+
+@pytest.mark.parametrize("first_ends_in_s", [200, 3600])
+def test_one_that_is_prolonged_at_a_node_that_then_dies_fires_on_at_the_others(first_ends_in_s):
+    with cluster(3) as nodes:
+        nodes.post(DB1, ends_in_s=first_ends_in_s, only=0)
+        nodes.pass_s(20)
+        nodes.post(DB1, ends_in_s=8 * 3600, only=0)
+        nodes.pass_s(5)
+        nodes.crash(0)
+        nodes.pass_s(first_ends_in_s + 60)
+        assert firing(nodes, 1) == firing(nodes, 2) == [DB1]
+        assert set(news(nodes)) == {(1, 0)}
 
 
 @pytest.mark.parametrize("first_ends_in_s", [0, 5])

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.support.nodes import Nodes
 from tests.unit.explain.test_explain import HOST_A, explained
 
@@ -41,3 +43,27 @@ def test_a_notification_that_waits_for_the_rate_of_its_destination_is_explained(
         assert sentence.startswith(
             "pager/webhook[0] has not been notified yet: it waits in line, as its destination"
         )
+
+
+@pytest.mark.parametrize("send_resolved", ["true", "false"])
+def test_an_alert_that_has_ended_while_it_waited_in_line_is_explained_by_that(send_resolved, tmp_path):
+    config = CONFIG.replace("http://page/", f"http://page/, send_resolved: {send_resolved}")
+    with Nodes(config, 1, "page log", "receivers: {pager: {pace: 1/1m}}").with_histories(tmp_path) as nodes:
+        nodes.post(*[{**HOST_A, "instance": str(number), "severity": "critical"} for number in range(3)])
+        nodes.pass_s(1)
+        nodes.post(HOST_A)
+        nodes.pass_s(40)
+        nodes.post(HOST_A, ends_in_s=0, began_s=40)
+        nodes.pass_s(1)
+        why_not = "Nobody was notified that it fired: it ended while its notification waited in line."
+        end, reason = _sentences(nodes)
+        assert "pager/webhook[0] is notified of that when its turn comes: it waits in line" in end
+        assert reason == why_not
+        nodes.pass_s(200)
+        assert len(nodes.notified) == 4
+        assert why_not in _sentences(nodes)
+
+
+def _sentences(nodes):
+    _total, (alert,) = nodes.explain('instance="a"', step_s=0.01)
+    return alert["sentences"]

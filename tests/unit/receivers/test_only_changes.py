@@ -217,26 +217,44 @@ def test_a_flapping_alert_does_not_suppress_the_reminders_even_over_restarts(nod
                 await clock.sleep(180)
 
     run_virtual(main)
-    flapping = ["firing web"] * 3
-    assert hook.texts == ["firing db", "firing web", *flapping, "firing db web", *flapping]
+    flapping = ["firing web"] * 4
+    assert hook.texts[:10] == ["firing db", *flapping, "firing db", *flapping[1:], "firing db web"]
 
 
-def test_a_change_has_all_alerts_if_the_log_does_not_say_when_a_message_last_had() -> None:
-    sent = change(pods(2), pods(3), repeat_after_ns=10**12, kept={"without text": "refused"})
-    assert pods_shown(seen_by_people("webhook", sent, only_changes=True)) == 3
-    following = change(pods(3), pods(4), repeat_after_ns=10**12, kept=sent.kept)
-    assert pods_shown(seen_by_people("webhook", following, only_changes=True)) == 1
-    assert following.kept["without text"] == "refused"
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_a_message_about_a_change_does_not_put_off_the_repeat_of_the_others(nodes: int) -> None:
+    hook = Hook()
+
+    async def main(clock: VirtualClock) -> None:
+        extra = "receivers: {team: {only_changes: true}}"
+        async with Cluster(clock, CONFIG, {"team": hook}, nodes, extra) as cluster:
+            cluster.post({"i": "db"})
+            await clock.sleep(500)
+            cluster.post({"i": "web"})
+            await clock.sleep(200)
+            assert hook.texts == ["firing db", "firing web", "firing db web"]
+            await clock.sleep(500)
+            assert len(hook.texts) == 3
+
+    run_virtual(main)
 
 
-@FOR_PEOPLE
-def test_no_kind_forgets_when_a_message_last_had_all_alerts_or_warns_of_that_note(kind: str) -> None:
-    earlier = notification(*pods(2))
-    seen_by_people(kind, earlier, only_changes=True)
-    for count in (2, 3):
-        sent = change(pods(count), pods(count + 1), repeat_after_ns=10**12, kept=earlier.kept)
-        assert pods_shown(seen_by_people(kind, sent, only_changes=True)) == 1
-        assert sent.trouble == ""
+def test_a_receiver_that_gives_up_only_changes_gets_one_repeat_and_no_more() -> None:
+    hook = Hook()
+
+    async def main(clock: VirtualClock) -> None:
+        extra = "receivers: {team: {only_changes: true}}"
+        async with Cluster(clock, CONFIG, {"team": hook}, 1, extra) as cluster:
+            cluster.post({"i": "db"})
+            await clock.sleep(500)
+            cluster.post({"i": "web"})
+            await clock.sleep(60)
+            cluster.extra = ""
+            await cluster.nodes[0].coordinator.reload()
+            await clock.sleep(600)
+            assert hook.texts == ["firing db", "firing web", "firing db web"]
+
+    run_virtual(main)
 
 
 URGENT_WHILE_FIRING = {"priority": '{{ if eq .Status "firing" }}urgent{{ end }}'}
