@@ -249,7 +249,7 @@ class Delivery:
     async def _notify(self, flush: Flush, due: Due, renew: Renew, watch: Watch | None) -> Due | None:
         """Notify and write the log. Gives what was due in the end, or None if a wait has left nothing."""
         context = self._context
-        due_us = context.clock.monotonic_us()
+        due_us = sent_us = context.clock.monotonic_us()
         context.counts.of(self.integration.kind, flush.receiver).notifications += 1
         notification = self._notification(flush, due)
         if notification.alerts:
@@ -259,10 +259,11 @@ class Delivery:
             if not await self._attempt(outgoing, partial(self._refresh, renew)):
                 return None
             flush, due, notification = outgoing.flush, outgoing.due, outgoing.notification
+            sent_us = outgoing.attempt_began_us or context.clock.monotonic_us()
         data, kept = _receiver_data(due), notification.kept
         if notification.has_left_out and due.entry is not None:
             kept = {**kept, ALL_LISTED_AT: str(all_listed_ns(due.entry))}
-        at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us)
+        at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us, sent_us)
         if notification.alerts:
             self._record(flush, due, notification, at_ns)
         return due
@@ -300,12 +301,16 @@ class Delivery:
     def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> Awaitable[bool]:
         return outgoing.run(refresh)
 
-    def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int) -> int:
-        is_on_time = (self._context.clock.monotonic_us() - due_us) * 1000 < COLLISION_NS
-        interval_ns = flush.repeat_interval_ns
+    def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int, sent_us: int) -> int:
+        is_on_time = (sent_us - due_us) * 1000 < COLLISION_NS
+        nflog, interval_ns = self._context.nflog, flush.repeat_interval_ns
+        latest = nflog.peek(due.key)
+        if is_on_time and latest is not None and latest is not due.entry:
+            # A peer has delivered while this node waited for its answer.
+            nflog.note_collision(latest, sent_us)
         if self.logged_as:
             interval_ns = max(interval_ns, FALLBACK_KEPT_NS)
-        return self._context.nflog.record(
+        return nflog.record(
             due.key, due.firing, due.resolved, interval_ns, receiver_data, is_on_time=is_on_time
         )
 

@@ -142,7 +142,7 @@ class NotificationLog:
     ) -> int:
         """Write the entry of a notification, and return the time that all nodes will show for it.
 
-        ``is_on_time`` says that it was delivered right after the peer wait.
+        ``is_on_time`` says that it was sent right after the peer wait, however long its answer took.
 
         The entry is stamped later than the one that it replaces, even if that came from a peer whose clock is ahead.
         Alertmanager keeps the peer's entry then, which goes on deduplicating against an outdated state.
@@ -296,6 +296,11 @@ class NotificationLog:
 
     # Collisions
 
+    def note_collision(self, entry: EntryFields, at_us: int) -> None:
+        """Note that the notification of an entry has crossed one that this node sent at a monotonic time."""
+        self._collided_us = at_us
+        self._collided.add(entry.group_key)
+
     def has_collision(self, group_key: str) -> bool:
         """Whether a peer has notified a group at the same moment as this node, since :meth:`take_collision`."""
         return bool(self._collided) and group_key.encode() in self._collided
@@ -359,9 +364,8 @@ class NotificationLog:
                     watch(entry)
                 changed += 1
             if logged is not None and 0 < abs(entry.timestamp_ns - logged.notified_ns) < COLLISION_NS:
-                self._collided_us = self._clock.monotonic_us() - (now_ns - logged.notified_ns) // 1000
+                self.note_collision(entry, self._clock.monotonic_us() - (now_ns - logged.notified_ns) // 1000)
                 logged.notified_ns = 0
-                self._collided.add(entry.group_key)
                 if old is not None and abs(entry.timestamp_ns - old.timestamp_ns) < COLLISION_NS:
                     self._drop_contradictions(key, old, entry)
         return changed

@@ -86,6 +86,11 @@ class Outgoing:
         """Whether it waits for nothing but its turn."""
         return self._ticket.answer is not None and self._ticket.back_off is None
 
+    @property
+    def attempt_began_us(self) -> int:
+        """When the latest attempt began; 0 if the last wait has ended without one."""
+        return self._ticket.began_us
+
     def failure(self, patience_us: int) -> Failure | None:
         """Why the notification is not delivered; None if a peer has delivered it, or it is too early to say.
 

@@ -92,13 +92,13 @@ class _TracedDelivery(Delivery):
                 span.fail(str(error))
                 raise
 
-    def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int) -> int:
+    def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int, sent_us: int) -> int:
         with self._context.tracing.span(
             "notify.SetNotifiesStage.Exec", _attributes(flush, due.alerts)
         ) as span:
             span.set("alerting.alerts.firing.count", len(due.firing))
             span.set("alerting.alerts.resolved.count", len(due.resolved))
-            return super()._write_log(flush, due, receiver_data, due_us)
+            return super()._write_log(flush, due, receiver_data, due_us, sent_us)
 
 
 class _TracedIntegration:

@@ -614,6 +614,21 @@ def test_a_refusal_slows_down_no_later_storm_if_the_refused_notification_was_nev
     run_virtual(main)
 
 
+def test_nodes_that_notify_a_slow_service_at_the_same_moment_notice_that_they_have_collided() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, 2) as cluster:
+            cluster.latency_s[hook] = 3.0
+            cluster.nodes[1].post(*alerts(1))
+            await clock.sleep(16)
+            cluster.nodes[0].post(*alerts(1))
+            await clock.sleep(5)
+            assert len(hook.arrived) == 2
+            assert cluster.nodes[1].nflog.collided_us()
+
+    run_virtual(main)
+
+
 def test_a_short_fault_does_not_discard_what_has_ended_while_it_waited_for_its_turn() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
