@@ -14,6 +14,8 @@ alertmanager:
     # Without this, the operator makes minReadySeconds the start delay. After a rollout that does not wait, all pods
     # would be in that delay together, and nobody would be notified.
     - {name: dispatch.start-delay, value: 0s}
+    # Without this, a new pod gets no alerts from the old ones if the same upgrade changes the configuration.
+    - {name: cluster.share-alerts}
   # These files go into the Secret of the configuration, whose changes the operator's sidecar reloads.
   templateFiles:
     amfast.yml: |

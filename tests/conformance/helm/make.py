@@ -69,7 +69,7 @@ def operator_pod(chart: Path, *options: str) -> dict:
             *(f"--cluster.peer={peer}" for peer in peers),
             "--cluster.reconnect-timeout=5m",
             "--web.config.file=/etc/alertmanager/web_config/web-config.yaml",
-            *(f"--{arg['name']}={arg['value']}" for arg in spec.get("additionalArgs", ())),
+            *("--" + "=".join(arg.values()) for arg in spec.get("additionalArgs", ())),
         ],
         "probes": ["/-/healthy", "/-/ready"],
         "watched": ["/etc/alertmanager/config"],

@@ -1,12 +1,14 @@
 """The examples for Kubernetes, rolled out as fast as any version of Kubernetes does it, on virtual time."""
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 import yaml
 
 from amfast.cli.flags import parse
+from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 
 ROOT = Path(__file__).parents[3]
@@ -38,4 +40,20 @@ def test_an_alert_is_notified_right_after_a_rollout_that_ignores_min_ready_secon
             nodes.pass_s(READY_S)
         nodes.post({"alertname": "DatabaseDown"})
         nodes.pass_s(15)
+        assert len(nodes.notified) == 1
+
+
+def test_pods_without_volumes_keep_their_alerts_in_an_upgrade_that_changes_the_configuration(monkeypatch):
+    sharing = [argument for argument in arguments_of("kube-prometheus-stack") if "share-alerts" in argument]
+    usual, shares = Node.options, parse(sharing).cluster_share_alerts
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=shares))
+    with Nodes(CONFIG, 3) as nodes:
+        nodes.silence("alertname=BackupFailed", for_s=100)
+        nodes.post({"alertname": "BackupFailed"}, only=0)
+        nodes.pass_s(5)
+        nodes.config = CONFIG.replace("1s", "2s")
+        for index in (2, 1, 0):
+            nodes.replace(index)
+            nodes.pass_s(READY_S)
+        nodes.pass_s(400)
         assert len(nodes.notified) == 1
