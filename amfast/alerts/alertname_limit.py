@@ -2,8 +2,8 @@
 
 Nodes that share alerts must come to the same ones, or each would notify of those that the others lack, without end.
 They admit posted alerts at the same moment, though, and none can take back an alert that it may have notified. So a
-node also keeps what its peers have admitted. Each admits an alert only while fewer than the limit fire, which bounds
-the total by the limit times the number of nodes.
+node also keeps all that its peers have admitted. Each admits an alert only while it knows of fewer than the limit, so
+a process adds at most the limit to the total.
 """
 
 from __future__ import annotations
@@ -16,8 +16,6 @@ from contextlib import contextmanager
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.runtime.clock import Clock
 
-NODES_MAX = 100
-"""No more nodes than this count, whatever a peer or a file says."""
 SPARE_ENTRIES = 100
 """A heap is rebuilt when it has this many outdated entries beyond its share."""
 
@@ -32,8 +30,6 @@ class AlertnameLimit:
     def __init__(self, table: Table, clock: Clock, alerts_max: int) -> None:
         self._clock = clock
         self._max = alerts_max
-        self.nodes = 1
-        """The most nodes that the cluster is known to have had. It outlasts restarts, as their alerts do."""
         self._is_admitted_before = False
         self._alerts: dict[str, dict[int, StoredAlert]] = {}
         self._ends: dict[str, list[tuple[int, int]]] = {}
@@ -56,8 +52,10 @@ class AlertnameLimit:
         """Return whether another alert can be stored. If necessary, resolved ones are removed for it."""
         name = new.labels.get("alertname", "")
         alerts = self._alerts.setdefault(name, {})
-        while len(alerts) >= (self._max * self.nodes if self._is_admitted_before else self._max):
+        while len(alerts) >= self._max:
             ended = self._ended(name)
+            if ended is None and self._is_admitted_before:
+                break
             if ended is None:
                 self.refused[name] += 1
                 return False

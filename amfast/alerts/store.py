@@ -14,7 +14,7 @@ from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
 from amfast._ext.runtime.allocator import give_back
-from amfast.alerts.alertname_limit import NODES_MAX, AlertnameLimit
+from amfast.alerts.alertname_limit import AlertnameLimit
 from amfast.alerts.recent import RecentAlerts
 from amfast.model.alert import LEASE_NS, Alert, make_alert
 from amfast.model.metric import Family, Summary, single
@@ -195,15 +195,6 @@ class AlertStore:
         if posted.needs_follow_up:
             self._put_off(self._follow_up(posted))
         return len(posted.complaints or ())
-
-    def note_sharing_nodes(self, count: int) -> None:
-        """Note how many nodes may admit alerts under the limit per alertname, this one included."""
-        if self._alertname_limit is not None:
-            self._alertname_limit.nodes = max(self._alertname_limit.nodes, min(count, NODES_MAX))
-
-    def sharing_nodes(self) -> int:
-        """The highest count that was noted; 1 without a limit."""
-        return 1 if self._alertname_limit is None else self._alertname_limit.nodes
 
     def _admitted_before(self) -> AbstractContextManager[None]:
         return nullcontext() if self._alertname_limit is None else self._alertname_limit.admitted_before()

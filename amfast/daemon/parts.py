@@ -158,13 +158,7 @@ def saved_alerts(
     )
     if sharing is None:
         return contents
-    return replace(
-        contents,
-        resolutions=sharing.dump,
-        take_resolutions=sharing.restore,
-        sharing_nodes=store.sharing_nodes,
-        take_sharing_nodes=store.note_sharing_nodes,
-    )
+    return replace(contents, resolutions=sharing.dump, take_resolutions=sharing.restore)
 
 
 def data_folder(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
@@ -35,8 +34,6 @@ SWEEP_SPACING_S: Final = 0.1
 """Searches for alerts that end soon are this far apart, so that one request asks for many."""
 HAND_OVER_S: Final = 2.0
 """A node that stops waits at most this long for the members to get what only it has."""
-NODES_FIELD: Final = "nodes"
-"""Under a limit per alertname, a member announces in this field the most nodes that it knows to have shared alerts."""
 
 _US: Final = 1_000_000
 _FRAME_ENTRIES: Final = 8192
@@ -92,8 +89,6 @@ class Sharing:
         self.watch_clock: Callable[[], Awaitable[None]] = clock.pause
         """Corrects the ends that this node has given to alerts if its clock was set. They are sent as time left."""
         self._running: dict[str, _Running] = {}
-        self._sharing_names: set[str] = set()
-        """The members that share alerts with this node. They are known before the links begin."""
         self._objections: dict[str, str] = {}
         self._tasks = Tasks(clock)
         self._begun, self._ready = Gate(), Gate()
@@ -120,6 +115,7 @@ class Sharing:
 
     def begin(self, settle_left_s: float) -> None:
         """Begin to exchange alerts, once the saved ones are restored and routing is in place."""
+        self._note_recent_resolutions()
         self._reports.on_news, self._reports.on_due = self._note_news, self._is_due.set
         self._is_following = True
         self._begun.set()
@@ -166,6 +162,13 @@ class Sharing:
     def restore(self, data: bytes) -> None:
         """Load the resolutions of one frame, after all alerts. Raises ValueError."""
         saved.restore(self._reports, data, self._clock.monotonic_us(), self._clock.now_ns())
+
+    def _note_recent_resolutions(self) -> None:
+        """Count the resolutions that only the file of recent alerts has, or the peers' older files would undo them."""
+        for stored in self._store.table.recent:
+            _, _, _, (ends_ns, _), (updated_ns, _), _, _ = stored.fields()
+            if stored.is_restored and ends_ns <= updated_ns:
+                saved.add(self._reports, stored, updated_ns)
 
     # Learning at the start
 
@@ -232,17 +235,9 @@ class Sharing:
 
     def _review_member(self, name: str) -> None:
         """Begin or end the link to a member, after it or the policy has changed."""
-        if (member := self._peer.roster.get(name)) is not None and not self._objection(member):
-            self._sharing_names.add(name)
-            with contextlib.suppress(ValueError):
-                self._store.note_sharing_nodes(int(member.fields.get(NODES_FIELD, "1")))
-        else:
-            self._sharing_names.discard(name)
-        self._store.note_sharing_nodes(1 + len(self._sharing_names))
         if not self._is_following:
             return
-        if (nodes := self._store.sharing_nodes()) > 1:
-            self._peer.roster.announce(**{NODES_FIELD: str(nodes)})
+        member = self._peer.roster.get(name)
         running = self._running.get(name)
         self._log_change(name, member)
         started = None if member is None or self._objection(member) else member.fields.get(STARTED, "")

@@ -1,3 +1,4 @@
+from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.sharing.reports import Reports
 
 def dump(reports: Reports, start: int, count: int, now_us: int, now_ns: int) -> tuple[int, bytes]:
@@ -5,3 +6,6 @@ def dump(reports: Reports, start: int, count: int, now_us: int, now_ns: int) -> 
 
 def restore(reports: Reports, data: bytes, now_us: int, now_ns: int) -> None:
     """Take the resolutions that are still needed, after the alerts were restored. Raises MessageError."""
+
+def add(reports: Reports, stored: StoredAlert, at_ns: int) -> None:
+    """Note that a restored alert was resolved at a wall time, unless that resolution is known."""

@@ -7,12 +7,16 @@ and for how many hours a copy from before may exist.
 
 from libc.stdint cimport INT64_MAX, UINT16_MAX, int64_t, uint8_t, uint16_t, uint32_t, uint64_t
 
+from amfast._ext.alerts.table cimport StoredAlert
 from amfast._ext.codec.protobuf cimport append
 from amfast._ext.containers.slots cimport NOTHING
 from amfast._ext.sharing.records cimport NUMBER_BYTES_MAX, Cursor, cursor_of, put_number, read_number
 from amfast._ext.sharing.reports cimport NEVER, Entry, Reports
 
 from amfast._ext.sharing.records import MessageError
+
+cdef enum:
+    SAME_RESOLUTION_US = 100000
 
 
 def dump(Reports reports not None, uint32_t start, uint32_t count, int64_t now_us, int64_t now_ns):
@@ -52,3 +56,17 @@ def restore(Reports reports not None, bytes data not None, int64_t now_us, int64
         entry.saved_us, entry.shortenings, entry.keep_h = wall_us, <uint16_t>shortenings, <uint16_t>keep_h
         if entry.row == NOTHING:
             reports.keep_or_remove(number)
+
+
+def add(Reports reports not None, StoredAlert stored not None, int64_t at_ns):
+    cdef uint32_t number = stored.table.rows[stored.row].entry
+    cdef Entry* entry
+    if stored.table is not reports.table:
+        raise ValueError("the alert is not of this table")
+    if number == NOTHING:
+        return
+    entry = &reports.entries[number]
+    # The file of all alerts may have the same resolution, with a time that is a little off.
+    if entry.saved_us + SAME_RESOLUTION_US < at_ns // 1000:
+        entry.saved_us = at_ns // 1000
+        entry.shortenings += entry.shortenings < UINT16_MAX

@@ -212,6 +212,22 @@ def test_a_resolution_that_a_peer_has_only_on_disk_ends_the_saved_alert():
         assert (firing(nodes, 0), firing(nodes, 1), nodes.notified) == ([], [], [])
 
 
+@pytest.mark.parametrize("order", [(0, 1, 2), (2, 1, 0)])
+def test_a_resolution_that_was_confirmed_just_before_all_nodes_crash_holds(order):
+    with cluster(3) as nodes:
+        nodes.post(DB1, only=0)
+        nodes.pass_s(203)
+        confirm(nodes, DB1, startsAt=in_s(nodes, -203), endsAt=in_s(nodes, 0))
+        for index in range(3):
+            lose_power(nodes, index)
+        for index in order:
+            nodes.start(index)
+        nodes.pass_s(1300)
+        assert [firing(nodes, index) for index in range(3)] == [[]] * 3
+        first, *others = news(nodes)
+        assert (first, set(others)) == ((1, 0), {(0, 1)})
+
+
 @pytest.mark.parametrize("first_back", [None, 0, 1])
 def test_a_returning_node_does_not_repeat_a_resolution_that_has_left_the_log(first_back):
     with cluster(2) as nodes:

@@ -70,6 +70,22 @@ def test_nodes_agree_after_restarts_and_replacements(nodes):
     assert len(nodes.notified) == 1
 
 
+def test_nodes_agree_however_many_replacements_admit_alerts_before_they_have_learnt_the_others(nodes):
+    for turn in range(6):
+        index = turn % 3
+        nodes.crash(index)
+        nodes.nodes[index].machine.lose("everything")
+        nodes.nodes[index].start()
+        while not nodes.nodes[index].serving:
+            nodes.pass_s(0.0001)
+        nodes.post(*batch(f"replacement {turn}"), only=index)
+        nodes.pass_s(70)
+    assert len(agreed(nodes)) > 3 * LIMIT
+    pages = len(nodes.notified)
+    nodes.pass_s(600)
+    assert len(nodes.notified) == pages
+
+
 @pytest.mark.parametrize(
     "steps",
     [
