@@ -124,6 +124,10 @@ class Content:
             page, error = fallback.texts.as_far_as_it_goes(template, html=True)
             if not error and (_DEFAULT_MARK not in page or self._size_with(page) <= DEFAULT_BYTES_MAX):
                 return page
+            shortened = fallback.texts.of_first(count, {"amfast_shortened": "true"})
+            page, error = shortened.as_far_as_it_goes(template, html=True)
+            if not error and _DEFAULT_MARK in page and self._size_with(page) <= DEFAULT_BYTES_MAX:
+                return page
 
         @cache
         def default_of_first(listed: int) -> str:

@@ -54,6 +54,16 @@ def test_the_mail_stays_below_100_kb_and_every_alert_is_shown_or_counted(count: 
     assert sent.trouble == ""
 
 
+@pytest.mark.parametrize("step", ["step: check the thing\n", "请检查网络和电源。\n"])
+def test_values_in_the_table_are_cut_only_if_the_mail_has_no_room_for_them(step: str) -> None:
+    def page(steps: int) -> str:
+        alerts = [pod(number, f"{number}\n{step * steps}THE-END") for number in range(6)]
+        return mailed(notification(*alerts)).part("html")
+
+    assert page(100).count("THE-END") == page(100).count('white-space:pre-line"') == 6
+    assert (page(2000).count("THE-END"), pods_shown(page(2000))) == (0, 6)
+
+
 def test_one_alert_that_is_too_large_for_the_mail_is_cut() -> None:
     assert len(mailed(notification(pod(1, "x" * 200_000))).content) < 100_000
 
