@@ -53,6 +53,8 @@ class Notification:
     """The hashes of the alerts that were resolved in that message already."""
     is_repeat_due: bool = False
     """Whether the last message that listed all alerts is older than the repeat interval."""
+    has_unasked_resolutions: bool = False
+    """Whether it has resolved alerts although the integration is set to get none, as they ended while it waited."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)

@@ -69,6 +69,8 @@ class Delivery:
         context, key = self._context, self.key(flush)
         if await self.take_over(flush):
             flush, alerts = await renew(flush, alerts)
+        if flush.number == 1:
+            context.outbox.inherit(key, flush, alerts)
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
             flush, due = await self._stagger(flush, due, renew, stagger_s)
@@ -285,6 +287,7 @@ class Delivery:
             () if due.entry is None else due.entry.firing,
             due.known_resolved(),
             due.is_repeat_due,
+            bool(due.missed) and not self.integration.send_resolved,
         )
 
     async def _refresh(

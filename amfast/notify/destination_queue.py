@@ -6,6 +6,7 @@ All groups and receivers that notify a destination share its queue. See the pack
 from __future__ import annotations
 
 import asyncio
+from bisect import bisect_right
 from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import heapify, heappop, heappush
@@ -42,6 +43,12 @@ _OWN_RUN_US: Final = 5_000_000
 _NOTICED_US: Final = 2_000_000
 """A destination that is down shows that within this time. What has waited longer before has waited for its turn."""
 _DROPS_COUNTED: Final = 2
+_UNANSWERED_PART: Final = 3
+"""Retries that get no answer slow down to one in so many messages of a rate, which leaves room for the recovery."""
+_DOUBTED_US: Final = 60_000_000
+"""While a peer gets no answers, an attempt of this node has this long to show that the service gives them."""
+_POSITION_KNOWN_US: Final = 1_000_000
+"""A node that waits for its peers looks this often whether it has moved up, as it does when another restarts."""
 _IDLE_US: Final = 2_000_000
 """Nothing waits any more if the queue has been empty this long. A reload empties it for a shorter time."""
 _UNTIL_ANNOUNCED: Final = 2
@@ -118,6 +125,12 @@ class DestinationQueue:
         """When the last attempt of this node that has succeeded began, and when it ended."""
         self.peer_busy_us = self.peer_urgent_us = 0
         """When a peer last delivered something while it had more in line, and while it had something urgent."""
+        self.is_doubted = False
+        """Whether a peer gets no answers, so that nobody knows how much of the rate it has used."""
+        self._unanswered_us = 0
+        """When the first attempt began after the last one that got an answer."""
+        self._drops = 0
+        """How many attempts have counted against the rates since then, and have ended without an answer."""
 
     @property
     def is_dead(self) -> bool:
@@ -137,6 +150,18 @@ class DestinationQueue:
         The service may have taken the message. But one that drops connection after connection at once is down.
         """
         return self.failures < _DROPS_COUNTED or self._clock.monotonic_us() - ticket.began_us >= _NOTICED_US
+
+    def hangs_from_us(self) -> int:
+        """The time from which this node counts as getting no answers; 0 if its last attempt has got one."""
+        return self._unanswered_us and self._unanswered_us + HUNG_US
+
+    def arrivals_for_peers(self, *, is_hanging: bool) -> list[int]:
+        """The arrivals of this node that peers have to leave room for.
+
+        Requests that hang may be stuck in this node's own proxy, and must not keep healthy nodes from notifying.
+        """
+        own_us = self.window.own_us
+        return own_us[: bisect_right(own_us, self._unanswered_us)] if is_hanging else own_us
 
     def rates(self, pace: Pace) -> tuple[Rate, ...]:
         """The rates that are kept in advance."""
@@ -229,6 +254,8 @@ class DestinationQueue:
                 break
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
+        if self._traffic.peer_wait_s():
+            left_us = min(left_us, _POSITION_KNOWN_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
 
     def _ready_us(self, pace: Pace, now_us: int, *, is_urgent: bool) -> int:
@@ -260,6 +287,12 @@ class DestinationQueue:
         for most in (pace.at_once, int(self._tolerated), until_announced, while_down):
             if 0 < most <= len(under_way_us):
                 room_us = max(room_us, under_way_us[-most] + HUNG_US)
+        for rate in self.rates(pace):
+            if self._drops * _UNANSWERED_PART >= rate.messages and self.window.own_us:
+                spacing_us = int(_UNANSWERED_PART * rate.per_s / rate.messages * 1e6)
+                room_us = max(room_us, self.window.own_us[-1] + spacing_us)
+        if self.is_doubted and under_way_us:
+            room_us = max(room_us, under_way_us[-1] + _DOUBTED_US)
         return room_us
 
     # Attempts
@@ -267,6 +300,7 @@ class DestinationQueue:
     def _begin(self, ticket: Ticket, now_us: int) -> None:
         traffic = self._traffic
         ticket.began_us = now_us
+        self._unanswered_us = self._unanswered_us or now_us
         traffic.under_way += 1
         self.under_way_us.append(now_us)
         self._urgent_run = self._urgent_run + 1 if ticket.is_urgent else 0
@@ -275,11 +309,15 @@ class DestinationQueue:
         if self.is_dead:
             self._probe_us = traffic.next_probe_us = max(traffic.next_probe_us, now_us) + SPACING_US
 
-    def end(self, ticket: Ticket, *, is_counted: bool) -> None:
+    def end(self, ticket: Ticket, *, is_counted: bool, is_unanswered: bool = False) -> None:
         """End a turn. ``is_counted`` says whether the service may have counted a message against its rate."""
         self._traffic.under_way -= 1
         self._left_us = self._clock.monotonic_us()
         self.under_way_us.remove(ticket.began_us)
+        if is_unanswered:
+            self._drops += is_counted
+        else:
+            self._unanswered_us, self._drops = self._left_us if self.under_way_us else 0, 0
         if not is_counted:
             self.window.remove(ticket.began_us + _ARRIVAL_US)
         self.reconsider()
@@ -288,6 +326,8 @@ class DestinationQueue:
         """Take into account that the attempt of a ticket has succeeded."""
         now_us = self._clock.monotonic_us()
         self._own_success_us = ticket.began_us, now_us
+        if now_us - ticket.began_us < HUNG_US:
+            self.is_doubted = False
         assumed_us = ticket.began_us + _ARRIVAL_US
         # One message too many can mean a ban, so a rate that is kept in advance allows for the latest possible arrival.
         if self.window.own_us and (now_us < assumed_us or self.rates(ticket.pace)):
@@ -304,7 +344,7 @@ class DestinationQueue:
                 ticket.has_outlasted_outage = self.is_down_since(ticket.since_us)
                 if ticket.has_outlasted_outage or ticket.awaits_estimate:
                     self._take_out(ticket, has_turn=False)
-            self.failures, self.error = 0, ""
+            self.failures, self.error, self._drops = 0, "", 0
             self.reconsider()
         self.worked_us = self._clock.monotonic_us()
 

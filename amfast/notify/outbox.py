@@ -12,6 +12,7 @@ from typing import Final, NamedTuple, Protocol
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush, FlushedGroup
+from amfast.model.flush_alerts import Alerts
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
@@ -92,6 +93,8 @@ class _Known:
     urgent_us: int = 0
     next_report: Timer | None = None
     is_reported: bool = True
+    hang_watch: Timer | None = None
+    """Reports again when the attempts under way count as hanging."""
 
 
 class Outbox:
@@ -111,6 +114,7 @@ class Outbox:
         self.sending: dict[Key, dict[FlushedGroup, Sending]] = {}
         """Two routes with the same matchers and receiver have one key, so there may be more than one group."""
         self.waiting: dict[Key, Waiting] = {}
+        self._unannounced_before: dict[IntegrationKey, set[int]] = {}
         self._integrations: Mapping[IntegrationKey, tuple[Destination, bool]] = {}
         for entry in nflog.entries():
             if entry.receiver == rate_log.RECEIVER:
@@ -122,6 +126,18 @@ class Outbox:
         self._integrations = integrations
         for waiting in self.waiting.values():
             waiting.not_before_us = waiting.estimate_us = 0
+        self._unannounced_before = {}
+        for key, hashes in self._nflog.unannounced.items():
+            self._unannounced_before.setdefault(key[1:], set()).update(hashes)
+
+    def inherit(self, key: Key, flush: Flush, alerts: Alerts) -> None:
+        """At a group's first flush: take over what ended in line before a reload, which may have renamed the group."""
+        if not (before := self._unannounced_before.get(key[1:])):
+            return
+        unannounced, entry = self._nflog.unannounced, self._nflog.peek(key)
+        ended = before.intersection(alerts.resolved).difference(() if entry is None else entry.resolved)
+        before.difference_update(alerts.hashes, flush.muted)
+        unannounced.keep(key, unannounced.of(key) | ended, flush.next_us)
 
     def on_flushing_again(self) -> None:
         """After a reload: give the notifications that have waited a moment to line up, so that their order holds."""
@@ -203,7 +219,7 @@ class Outbox:
 
     def report_use(self, destination: Destination, *, is_delivered: bool = False) -> None:
         """Tell the peers of an attempt that has begun or ended, if they have to leave room for it."""
-        known = self._known[destination.digest]
+        known = self._known_as(destination.kind, destination.digest)
         queue = known.queue
         if is_delivered and queue.in_line:
             known.busy_us = self._clock.monotonic_us()
@@ -221,12 +237,27 @@ class Outbox:
             return
         known.is_reported, queue = True, known.queue
         self._process = self._process or self._random.getrandbits(30) + 1
-        arrivals_us = queue.window.own_us if queue.rates(destination.pace) else ()
-        use = rate_log.RateUse(arrivals_us, known.busy_us, known.urgent_us, queue.announced)
+        arrivals_us, is_hanging = [], False
+        if queue.rates(destination.pace):
+            is_hanging = self._watch_for_hanging(destination, known)
+            arrivals_us = queue.arrivals_for_peers(is_hanging=is_hanging)
+        use = rate_log.RateUse(arrivals_us, known.busy_us, known.urgent_us, queue.announced, is_hanging)
         rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.window.period_us)
         known.next_report = self._clock.call_later(
             _REPORT_SPACING_S, partial(self._report, destination, known)
         )
+
+    def _watch_for_hanging(self, destination: Destination, known: _Known) -> bool:
+        """Return whether the node gets no answers. If that may yet come about, have it reported then."""
+        if known.hang_watch is not None:
+            known.hang_watch.cancel()
+        if not (from_us := known.queue.hangs_from_us()):
+            return False
+        left_us = from_us - self._clock.monotonic_us()
+        if left_us > 0:
+            after_s = left_us / 1e6 + _REPORT_SPACING_S
+            known.hang_watch = self._clock.call_later(after_s, partial(self.report_use, destination))
+        return left_us <= 0
 
     def _on_peer_entry(self, entry: EntryFields) -> None:
         if entry.receiver == rate_log.RECEIVER:
@@ -260,6 +291,14 @@ class Outbox:
             queue = self._known_as(entry.integration, bytes.fromhex(entry.group_key.decode())).queue
             use, name = rate_log.read_use(entry, self._clock), writer_of(entry).name
             queue.window.peers_us.pop((name, 0), None)
+            if use.is_hanging and len(use.arrivals_us) < len(
+                queue.window.peers_us.get((name, entry.idx), ())
+            ):
+                queue.is_doubted = True
+                if (
+                    queue.in_line
+                ):  # All nodes that were held back get room together, so they take turns from now.
+                    queue.peer_busy_us = queue.peer_urgent_us = self._clock.monotonic_us()
             queue.window.set_peer((name, entry.idx), use.arrivals_us, self._clock.monotonic_us() - DAY_US)
             queue.peer_busy_us = max(queue.peer_busy_us, use.busy_us)
             queue.peer_urgent_us = max(queue.peer_urgent_us, use.urgent_us)

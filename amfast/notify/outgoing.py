@@ -295,7 +295,14 @@ class Outgoing:
         finally:
             queue.announced = notification.announced_rate or queue.announced
             is_counted = failure is None or (failure.is_unanswered and queue.counts_unanswered(self._ticket))
-            queue.end(self._ticket, is_counted=is_counted)
+            if failure is None:
+                # An attempt that is cut off early, as by a stop, does not show that the node gets no answers.
+                is_unanswered = (
+                    not is_delivered and self._context.clock.monotonic_us() >= queue.hangs_from_us()
+                )
+            else:
+                is_unanswered = failure.is_unanswered
+            queue.end(self._ticket, is_counted=is_counted, is_unanswered=is_unanswered)
             self._report.end(failure, is_delivered=is_delivered)
         if failure is None:
             queue.on_delivered(self._ticket)

@@ -37,6 +37,8 @@ class RateUse(NamedTuple):
     urgent_us: int
     """When it last did so while a new critical alert waited."""
     announced: Rate | None
+    is_hanging: bool = False
+    """Whether its latest attempts get no answer. The arrivals lack them then."""
 
 
 def record_use(
@@ -49,6 +51,8 @@ def record_use(
         "urgent": use.urgent_us and use.urgent_us + shift_us,
     }
     texts = {name: str(time_us // 1000) for name, time_us in numbers.items() if time_us}
+    if use.is_hanging:
+        texts["hanging"] = "1"
     if use.announced is not None:
         texts |= {"messages": str(use.announced.messages), "seconds": str(round(use.announced.per_s))}
     listed: list[int] = []
@@ -82,9 +86,8 @@ def read_use(entry: EntryFields, clock: Clock) -> RateUse:
     announced = None
     if numbers.get("messages") and numbers.get("seconds"):
         announced = Rate(numbers["messages"], numbers["seconds"])
-    return RateUse(
-        arrivals_us, monotonic_us(numbers.get("busy", 0)), monotonic_us(numbers.get("urgent", 0)), announced
-    )
+    busy_us, urgent_us = (monotonic_us(numbers.get(name, 0)) for name in ("busy", "urgent"))
+    return RateUse(arrivals_us, busy_us, urgent_us, announced, "hanging" in numbers)
 
 
 def _shift_us(clock: Clock) -> int:

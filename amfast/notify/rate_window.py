@@ -9,7 +9,7 @@ from typing import Final
 from amfast.model.rate import Rate
 
 RESERVED_PART: Final = 5
-"""One in so many messages of a rate is reserved for new critical alerts."""
+"""One in so many messages of a rate is reserved for new critical alerts, and at least one."""
 _KEPT_MIN: Final = 20
 """So many arrivals are always kept, because the answer to a request may announce a rate that it counts against."""
 
@@ -33,7 +33,8 @@ class RateWindow:
         self.period_us = max(self.period_us, period_us)
         # Up to half of the arrivals may be taken back, because their attempts fail.
         self._kept = max(self._kept, 2 * rate.messages)
-        room = rate.messages if may_use_reserve else rate.messages - rate.messages // RESERVED_PART
+        reserve = 0 if may_use_reserve else max(rate.messages // RESERVED_PART, 1)
+        room = max(rate.messages - reserve, 1)
         latest_us = self.own_us[-room:]
         for arrivals_us in self.peers_us.values():
             latest_us += arrivals_us[-room:]

@@ -10,11 +10,12 @@ from typing import Final
 
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
+from amfast.config.receivers.email import EmailConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.pace import UNPACED, Destination, DestinationOf, Pace
+from amfast.model.pace import Destination, DestinationOf, Pace
 from amfast.receivers.notifier import secrets_of, text_in_file
 from amfast.template import data as seen
 from amfast.template.errors import TemplateError
@@ -31,8 +32,13 @@ def destination_of(config: IntegrationConfig, templates: Renderer, pace: Pace | 
     texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
     if pace is None:
         pace = config.pace()
-    elif pace == UNPACED:
-        texts.append("off")  # It must not stand in line behind another receiver that keeps the pace.
+    else:
+        # A receiver with another pace must neither hold this one up nor wait for it.
+        texts.append(" ".join(f"{rate.messages}/{rate.per_s:g}" for rate in pace.rates))
+        if isinstance(config, EmailConfig):
+            texts.append(
+                config.to
+            )  # Most receivers share one server, but a pace is meant for their recipients.
     if any(TEMPLATE_MARK in text for text in texts):
         return partial(_rendered, config.kind, texts, pace, templates)
     return _destination(config.kind, texts, pace)

@@ -20,8 +20,13 @@ SUBJECT: Final = '{{ template "__subject" . }}'
 class FallbackTexts:
     """Renders the texts of one message, and puts a remark into each text whose template fails."""
 
-    def __init__(self, texts: Texts) -> None:
+    def __init__(self, texts: Texts, *, is_for_people: bool = True) -> None:
         self.texts = texts
+        self._mark = ""
+        notification = texts.notification
+        # Templates that were written for neither of these show no status beside an alert.
+        if is_for_people and (notification.has_unasked_resolutions or notification.lists_only_recoveries):
+            self._mark = "PARTLY RESOLVED: " if texts.is_firing else "RESOLVED: "
         self._text = texts.rendered
         self._fixed = texts.fixed
         """The texts of templates that need no rendering."""
@@ -31,9 +36,9 @@ class FallbackTexts:
     def text(self, template: str, instead: str = "") -> str:
         """Render a text for people. If it fails before it has any output, the template ``instead`` is rendered."""
         if (fixed := self._fixed.get(template)) is not None:
-            return fixed
+            return self._marked(fixed, instead)
         try:
-            return self._text(template)
+            return self._marked(self._text(template), instead)
         except TemplateError as error:
             self.note(brief(error))
             text = error.written if error.written.strip() else self._attempt(instead)
@@ -57,7 +62,7 @@ class FallbackTexts:
         ``required`` means that the service refuses a blank text, which is therefore replaced by ``instead``.
         """
         text = self._fixed.get(template)
-        if text is None or required:
+        if text is None or required or self._mark:
             text = self._unlimited(template, instead, required)
         if not text or limit.size(text) <= limit.most:
             return text
@@ -128,7 +133,18 @@ class FallbackTexts:
             if not text.strip():
                 text = self._default(instead) if required else self._attempt(instead)
             return f"{text.rstrip()} {FAILED}".lstrip()
-        return self.instead_of_blank(instead) if required and (not text or text.isspace()) else text
+        if required and (not text or text.isspace()):
+            return self.instead_of_blank(instead)
+        return self._marked(text, instead)
+
+    def _marked(self, text: str, instead: str) -> str:
+        """Put a word before a main text that would make a resolution read as a failure.
+
+        Only titles and bodies have a default ``instead``. One that is JSON is meant for a program.
+        """
+        if not (self._mark and instead and text.strip()) or text.lstrip()[0] == "{":
+            return text
+        return text if "resolved" in text.lower() else self._mark + text
 
     def _fit(self, text: str, template: str, limit: Limit, instead: str, required: bool) -> str:
         def render(fewer: Texts) -> str:

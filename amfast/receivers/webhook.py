@@ -93,7 +93,7 @@ class Webhook:
 
     def _payload(self, texts: Texts) -> bytes:
         """Render the payload. A text that fails gets a remark, unless it is the whole payload and so its structure."""
-        payload, fallback = self._config.payload, FallbackTexts(texts)
+        payload, fallback = self._config.payload, FallbackTexts(texts, is_for_people=False)
         render = texts.text if isinstance(payload, str) else lambda text: fallback.text(text, SUBJECT)
         try:
             value = render_deeply(payload, render)

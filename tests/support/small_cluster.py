@@ -60,6 +60,7 @@ class Member:
     def __init__(self, cluster: Cluster, position: int, logged: bytes = b"") -> None:
         clock = cluster.clock
         self._cluster = cluster
+        self.position = position
         self.services = dict(cluster.services)
         """What this node reaches under each host name."""
         self.store = make_store(clock)
@@ -74,7 +75,7 @@ class Member:
             log=LOG,
             nflog=self.nflog,
             counts=Counts(),
-            cluster_wait_s=lambda: position * PEER_TIMEOUT_S,
+            cluster_wait_s=lambda: self.position * PEER_TIMEOUT_S,
             last_peer_wait_s=lambda: (cluster.size - 1) * PEER_TIMEOUT_S,
             external_url="http://am:9093",
         )

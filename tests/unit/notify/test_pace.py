@@ -473,7 +473,7 @@ def test_a_request_whose_answer_does_not_come_counts_against_the_rate() -> None:
                 raise HttpError("no answer within 3 s", lost=True)
 
             cluster.nodes[0].request = unanswered
-            cluster.post(*alerts(10, severity="critical"))
+            cluster.post(*alerts(22, severity="critical"))
             await clock.sleep(200)
             assert (len(teams.arrived), teams.refused) == (25, [])
 

@@ -9,6 +9,7 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.client.errors import HttpError
+from amfast.config.load import loads
 from amfast.events import Delivered, NotNotified
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
@@ -16,11 +17,13 @@ from amfast.notify import rate_log
 from amfast.notify.missed import NEVER_ARRIVED
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import with_texts
+from amfast.receivers.destinations import destination_of
 from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, as_text
 from tests.support.services.on_call import PagerdutyService
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
+from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.test_pace import (
     SLACK,
@@ -572,6 +575,138 @@ def test_retries_whose_connections_are_dropped_at_once_do_not_spend_the_window()
             cluster.nodes[0].request = request
             await clock.sleep(12)
             assert sorted(groups(teams)) == list(range(6))
+
+    run_virtual(main)
+
+
+def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_window() -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+            request = cluster.nodes[0].request
+
+            async def dropped(*_what: str, **_more: object) -> None:
+                await clock.sleep(3)
+                raise HttpError("the server closed the connection", lost=True)
+
+            cluster.nodes[0].request = dropped
+            cluster.post(*alerts(6, severity="critical"))
+            await clock.sleep(75)
+            cluster.nodes[0].request = request
+            await clock.sleep(10)
+            cluster.post(*alerts(1, 6, severity="critical"))
+            await clock.sleep(30)
+            assert sorted(groups(teams)) == list(range(7))
+
+    run_virtual(main)
+
+
+def test_a_first_node_whose_requests_hang_holds_back_no_other() -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, 3) as cluster:
+
+            async def hanging(*_what: str, **_more: object) -> None:
+                await clock.sleep(150)
+                raise HttpError("no answer within 150 s", lost=True)
+
+            cluster.nodes[0].request = hanging
+            cluster.post(*alerts(12))
+            await clock.sleep(5)
+            cluster.post(*alerts(8, 12, severity="critical"))
+            await clock.sleep(20)
+            assert sorted(groups(teams)) == list(range(20))
+            await clock.sleep(20)
+            cluster.post(*alerts(1, 20, severity="critical"))
+            await clock.sleep(20)
+            assert sorted(groups(teams)) == list(range(21))
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("latency_s", [20, 40])
+def test_a_service_that_answers_all_nodes_very_late_bans_none(latency_s: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
+            for node in cluster.nodes:
+                node.request = answering_late(clock, node.request, latency_s)
+            cluster.post(*alerts(40, severity="critical"))
+            await clock.sleep(900)
+            assert (set(groups(robot)), robot.causes["rate"]) == (set(range(40)), 0)
+
+    run_virtual(main)
+
+
+def test_a_node_that_moves_up_while_it_waits_for_the_rate_goes_by_its_new_position() -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 2, DINGTALK) as cluster:
+            cluster.post(*alerts(45))
+            await clock.sleep(20)
+            await cluster.restart(0)
+            cluster.nodes[0].position, cluster.nodes[1].position = 1, 0
+            cluster.nodes[0].post(*alerts(45))
+            await clock.sleep(300)
+            assert (sorted(groups(robot)), robot.causes["rate"]) == (list(range(45)), 0)
+
+    run_virtual(main)
+
+
+def test_a_pace_of_a_few_messages_has_a_reserve_too() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(
+            clock, config(WEBHOOK), {"chat": hook}, 1, "receivers: {one: {pace: 4/1m}}"
+        ) as cluster:
+            cluster.post(*alerts(6))
+            await clock.sleep(4)
+            cluster.post(*alerts(1, 6, severity="critical"))
+            await clock.sleep(1)
+            assert groups(hook)[3:] == [6]
+
+    run_virtual(main)
+
+
+def test_the_pace_of_one_receiver_holds_up_no_other_with_the_same_server() -> None:
+    def destination(to: str, pace: str) -> object:
+        mail = f"email_configs: [{{to: {to}, from: am@x.example, smarthost: 'mail:25'}}]"
+        extra = f"receivers: {{one: {{pace: {pace}}}}}" if pace else None
+        receiver = loads(config(mail), "am.yml", extra=extra).receivers[0]
+        return destination_of(receiver.integrations[0], renderer(), receiver.extra.pace).digest
+
+    paced = destination("sms@x.example", "5/1m")
+    assert paced == destination("sms@x.example", "5/1m")
+    assert paced not in (destination("team@x.example", ""), destination("team@x.example", "5/1m"))
+    assert destination("team@x.example", "") == destination("sms@x.example", "")
+
+
+def test_an_alert_that_ended_in_line_says_so_also_in_a_template_that_shows_no_status() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack(lambda: clock.elapsed_s)
+        own = SLACK.replace("}]", ", title: '{{ .CommonLabels.i }} is firing'}]")
+        async with Cluster(clock, config(own), {"chat": slack}) as cluster:
+            cluster.post(*alerts(2))
+            await clock.sleep(0.5)
+            cluster.post(*alerts(2), is_resolved=True)
+            await clock.sleep(10)
+            assert [arrived.text.partition(" ")[0] for arrived in slack.arrived] == ["g0g", "RESOLVED:"]
+
+    run_virtual(main)
+
+
+def test_an_alert_that_ended_in_line_is_still_sent_after_a_reload_that_renames_its_group() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        quiet = config(WEBHOOK.replace("}]", ", send_resolved: false}]"))
+        async with Cluster(clock, quiet, {"chat": hook}, 1, "receivers: {two: {pace: 1/10s}}") as cluster:
+            cluster.post(*alerts(3, to="two"))
+            await clock.sleep(1)
+            cluster.post(*alerts(3, to="two"), is_resolved=True)
+            cluster.config = quiet.replace("to=two", "'to=~two|three'")
+            await cluster.nodes[0].coordinator.reload()
+            await clock.sleep(60)
+            assert sorted(hook.texts) == ["firing g0g", "resolved g1g", "resolved g2g"]
 
     run_virtual(main)
 

@@ -55,6 +55,12 @@ def test_one_resolution_does_not_read_as_the_end_of_the_group(kind: str) -> None
     assert "FIRING:0]" not in text
 
 
+def test_a_recovery_does_not_read_as_a_failure_in_a_template_that_shows_no_status() -> None:
+    text = "{{ range .Alerts }}Alert: {{ .Labels.pod }}{{ end }}"
+    recovery = seen_by_people("slack", change(pods(8), [*pods(7), ENDED]), only_changes=True, text=text)
+    assert recovery.startswith("PARTLY RESOLVED: [FIRING:7]")
+
+
 @FOR_PEOPLE
 def test_the_last_resolution_counts_no_others(kind: str) -> None:
     assert "still firing" not in seen_by_people(kind, change([pod(7)], [ENDED]), only_changes=True)
