@@ -138,6 +138,7 @@ class Group:
         "_pending",
         "_running",
         "_shared",
+        "_undelivered",
         "ages",
         "flushed_us",
         "has_failed",
@@ -169,6 +170,8 @@ class Group:
         """The latest comes last. The others deliver."""
         self._pending = _NONE
         """The hashes of resolved alerts that stay in the group because their resolution is pending."""
+        self._undelivered = _NONE
+        """The hashes of the resolved alerts of a flush that has begun to deliver and has not succeeded."""
         self.ages = NO_AGES
         self._watch_joins(is_over=False)
 
@@ -245,7 +248,8 @@ class Group:
             self.members.muted_by = old.members.muted_by
         self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
         self._pending = old._pending
-        self._watch_joins(is_over=old.members.on_fire_again is not None)
+        self._undelivered = old._undelivered
+        self._watch_joins(is_over=old._is_over)
         if at_once and self.flushed_us is not None:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
@@ -339,6 +343,8 @@ class Group:
             return
         latest = self._running[-1]
         latest.due_us = None
+        if latest.snapshot is not None:
+            self._undelivered = frozenset(latest.snapshot.alerts().resolved) or _NONE
         if self.state is GroupState.OVERDUE:
             self._begin_flush(self._shared.context.clock.monotonic_us())
             return
@@ -354,8 +360,16 @@ class Group:
         self.members.on_fire_again = self._wait_as_new if is_over else None
         self.members.on_join = self._on_join if is_over or self._shared.pipeline.min_age_ns else None
 
+    @property
+    def _is_over(self) -> bool:
+        return self.members.on_fire_again == self._wait_as_new
+
+    def _flush_for_relapse(self) -> None:
+        self.members.on_fire_again = None
+        self.flush_by(self._shared.context.clock.monotonic_us() + self.route.options.group_wait_ns // 1000)
+
     def _on_join(self) -> None:
-        if self.members.on_fire_again is not None:
+        if self._is_over:
             self._wait_as_new()
         if min_age_ns := self._shared.pipeline.min_age_ns:
             self._flush_when_old_enough(min_age_ns)
@@ -403,6 +417,8 @@ class Group:
             self._log(logging.DEBUG, "Flushing", alerts=len(self.members))
         flush, snapshot = await self._prepare(now_ns, running.deadline_us, running.began_us, running.number)
         running.snapshot, alerts = snapshot, snapshot.alerts()
+        if self._undelivered:
+            flush = flush._replace(lingering=self._undelivered)
         pending = await self._shared.pipeline(flush, alerts)
         if context.on_flushed is not None:
             await context.on_flushed(self, flush, alerts)
@@ -411,12 +427,17 @@ class Group:
                 other.held += self.members.stored()
         self._forget_resolved(flush, snapshot, pending)
 
-    async def renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
+    async def renew(self, flush: Flush, before: Alerts) -> tuple[Flush, Alerts]:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
-        flush, snapshot = await self._prepare(
+        renewed, snapshot = await self._prepare(
             self._shared.context.clock.now_ns(), flush.deadline_us, flush.began_us, flush.number
         )
-        return flush, snapshot.alerts()
+        alerts = snapshot.alerts()
+        has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
+        if has_ended and self.members.on_fire_again is None and not self.is_halted:
+            # Alertmanager would have sent it as firing. If it fires again, it must not wait for a whole interval.
+            self.members.on_fire_again = self._flush_for_relapse
+        return renewed._replace(lingering=flush.lingering), alerts
 
     def mark_muted(self, intervals: tuple[str, ...]) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
@@ -483,7 +504,7 @@ class Group:
                     if its_hash not in self._pending:
                         record(AlertResolved(alert, self.info))
             pending = pending.intersection(resolved.hashes)
-        self._pending = pending or _NONE
+        self._pending, self._undelivered = pending or _NONE, _NONE
         snapshot.forget_resolved(pending)
         if pending and len(pending) == len(self.members):
             self._watch_joins(is_over=True)

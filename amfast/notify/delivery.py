@@ -221,6 +221,8 @@ class Delivery:
                 *(nflog.omitted(key) if send_resolved else ()),
             )
             alerts = with_acknowledged(alerts, acknowledged, notified)
+        if flush.lingering:
+            alerts = _without(alerts, flush.lingering.intersection(alerts.resolved) - self.notified(flush))
         if restored.downtimes:
             alerts = self._without_doubted(key, flush, alerts, entry)
         if flush.maybe_inhibited:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from heapq import heapify, heappop, heappush
 from itertools import count
@@ -16,7 +16,7 @@ from typing import Final
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
-from amfast.notify.rate_window import RateWindow
+from amfast.notify.rate_window import Process, RateWindow
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import MANY
 
@@ -88,6 +88,10 @@ class Ticket:
     began_us: int = 0
 
 
+_Line = list[tuple[int, int, Ticket]]
+"""A heap of tickets by their order, and then by their arrival."""
+
+
 class DestinationQueue:
     """The attempts to one destination. Times are monotonic, and 0 means never."""
 
@@ -97,8 +101,8 @@ class DestinationQueue:
         self.tickets: dict[Ticket, None] = {}
         self.in_line = 0
         """How many of the tickets wait for nothing but their turn."""
-        self._urgent: list[tuple[int, int, Ticket]] = []
-        self._ordinary: list[tuple[int, int, Ticket]] = []
+        self._lines: dict[tuple[bool, Pace], _Line] = {}
+        """Urgent tickets stand apart from others. So do those of a receiver with a pace of its own."""
         self._numbers = count()
         self._urgent_run = 0
         self._timer: Timer | None = None
@@ -125,8 +129,8 @@ class DestinationQueue:
         """When the last attempt of this node that has succeeded began, and when it ended."""
         self.peer_busy_us = self.peer_urgent_us = 0
         """When a peer last delivered something while it had more in line, and while it had something urgent."""
-        self.is_doubted = False
-        """Whether a peer gets no answers, so that nobody knows how much of the rate it has used."""
+        self.doubted: set[Process] = set()
+        """The peers that get no answers, so that nobody knows how much of the rate they have used."""
         self._unanswered_us = 0
         """When the first attempt began after the last one that got an answer."""
         self._drops = 0
@@ -138,7 +142,7 @@ class DestinationQueue:
 
     @property
     def has_urgent(self) -> bool:
-        return self._head(self._urgent) is not None
+        return any(ticket.is_urgent for ticket in self._heads())
 
     def is_down_since(self, time_us: int) -> bool:
         """Whether attempts have failed from about a time on, and none has worked since."""
@@ -215,7 +219,7 @@ class DestinationQueue:
             self._tolerated = 0.0
 
     def _line_up(self, ticket: Ticket) -> None:
-        line = self._urgent if ticket.is_urgent else self._ordinary
+        line = self._lines.setdefault((ticket.is_urgent, ticket.pace), [])
         if len(line) > 2 * self.in_line:
             line[:] = [place for place in line if place[-1] in self.tickets]
             heapify(line)
@@ -236,21 +240,32 @@ class DestinationQueue:
             ticket.answer.set_result(has_turn)
         ticket.answer = ticket.back_off = None
 
-    def _head(self, line: list[tuple[int, int, Ticket]]) -> Ticket | None:
-        while line and line[0][-1] not in self.tickets:
-            heappop(line)
-        return line[0][-1] if line else None
+    def _heads(self) -> Iterator[Ticket]:
+        for line in self._lines.values():
+            while line and line[0][-1] not in self.tickets:
+                heappop(line)
+            if line:
+                yield line[0][-1]
+
+    def _next(self, now_us: int) -> tuple[Ticket | None, int]:
+        """The ticket whose turn it is, or else how long it is until the next turn; that is 0 if none waits."""
+        heads = sorted(self._heads(), key=lambda ticket: (not ticket.is_urgent, ticket.order_us))
+        starving = None
+        if self._urgent_run >= URGENT_RUN_MAX:
+            starving = next((head for head in heads if not head.is_urgent and head.order_us < now_us), None)
+        waits_us = []
+        for ticket in heads if starving is None else (starving, *heads):
+            ready_us = self._ready_us(ticket.pace, now_us, is_urgent=ticket.is_urgent or ticket is starving)
+            if ready_us <= now_us:
+                return ticket, 0
+            waits_us.append(ready_us - now_us)
+        return None, min(waits_us, default=0)
 
     def _give_turns(self) -> None:
         now_us, left_us = self._clock.monotonic_us(), 0
         for _ in range(MANY):
-            ordinary = self._head(self._ordinary)
-            is_starving = bool(ordinary and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us)
-            ticket = ordinary if is_starving else self._head(self._urgent) or ordinary
+            ticket, left_us = self._next(now_us)
             if ticket is None:
-                break
-            left_us = self._ready_us(ticket.pace, now_us, is_urgent=ticket.is_urgent or is_starving) - now_us
-            if left_us > 0:
                 break
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
@@ -291,7 +306,7 @@ class DestinationQueue:
             if self._drops * _UNANSWERED_PART >= rate.messages and self.window.own_us:
                 spacing_us = int(_UNANSWERED_PART * rate.per_s / rate.messages * 1e6)
                 room_us = max(room_us, self.window.own_us[-1] + spacing_us)
-        if self.is_doubted and under_way_us:
+        if self.doubted and under_way_us:
             room_us = max(room_us, under_way_us[-1] + _DOUBTED_US)
         return room_us
 
@@ -327,7 +342,7 @@ class DestinationQueue:
         now_us = self._clock.monotonic_us()
         self._own_success_us = ticket.began_us, now_us
         if now_us - ticket.began_us < HUNG_US:
-            self.is_doubted = False
+            self.doubted.clear()
         assumed_us = ticket.began_us + _ARRIVAL_US
         # One message too many can mean a ban, so a rate that is kept in advance allows for the latest possible arrival.
         if self.window.own_us and (now_us < assumed_us or self.rates(ticket.pace)):

@@ -291,13 +291,13 @@ class Outbox:
             queue = self._known_as(entry.integration, bytes.fromhex(entry.group_key.decode())).queue
             use, name = rate_log.read_use(entry, self._clock), writer_of(entry).name
             queue.window.peers_us.pop((name, 0), None)
-            if use.is_hanging and len(use.arrivals_us) < len(
-                queue.window.peers_us.get((name, entry.idx), ())
-            ):
-                queue.is_doubted = True
-                if (
-                    queue.in_line
-                ):  # All nodes that were held back get room together, so they take turns from now.
+            withdrawn = len(queue.window.peers_us.get((name, entry.idx), ())) - len(use.arrivals_us)
+            if not use.is_hanging:
+                queue.doubted.discard((name, entry.idx))
+            elif withdrawn > 1:  # A single attempt is that of a node which has had doubts itself.
+                queue.doubted.add((name, entry.idx))
+                if queue.in_line:
+                    # All nodes that were held back get room together, so they take turns from now.
                     queue.peer_busy_us = queue.peer_urgent_us = self._clock.monotonic_us()
             queue.window.set_peer((name, entry.idx), use.arrivals_us, self._clock.monotonic_us() - DAY_US)
             queue.peer_busy_us = max(queue.peer_busy_us, use.busy_us)

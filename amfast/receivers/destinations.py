@@ -10,7 +10,6 @@ from typing import Final
 
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
-from amfast.config.receivers.email import EmailConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
@@ -30,15 +29,12 @@ def destination_of(config: IntegrationConfig, templates: Renderer, pace: Pace | 
     ``pace`` is what ``amfast.yml`` sets in place of the limits of the service.
     """
     texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
+    of_service = config.pace()
     if pace is None:
-        pace = config.pace()
-    else:
-        # A receiver with another pace must neither hold this one up nor wait for it.
+        pace = of_service
+    elif not (pace.rates and (of_service.rates or of_service.is_announced)):
+        # Where the service bans nobody, a receiver with another pace must neither hold this one up nor wait for it.
         texts.append(" ".join(f"{rate.messages}/{rate.per_s:g}" for rate in pace.rates))
-        if isinstance(config, EmailConfig):
-            texts.append(
-                config.to
-            )  # Most receivers share one server, but a pace is meant for their recipients.
     if any(TEMPLATE_MARK in text for text in texts):
         return partial(_rendered, config.kind, texts, pace, templates)
     return _destination(config.kind, texts, pace)

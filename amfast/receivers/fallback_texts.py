@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Final
 
@@ -13,6 +14,7 @@ from amfast.template.rendering import brief
 
 _UNFINISHED_CHARS: Final = 3000
 """The output of a failed template is cut to this length, because the template may have failed by being endless."""
+_SAYS_RESOLVED: Final = re.compile(r"\W*(\w+\W+)?resolved", re.IGNORECASE)
 FAILED: Final = "(the template failed, see the log)"
 SUBJECT: Final = '{{ template "__subject" . }}'
 
@@ -138,13 +140,14 @@ class FallbackTexts:
         return self._marked(text, instead)
 
     def _marked(self, text: str, instead: str) -> str:
-        """Put a word before a main text that would make a resolution read as a failure.
+        """Mark a text if it is a title or a body. Only those have a default ``instead``."""
+        return self.marked(text) if self._mark and instead else text
 
-        Only titles and bodies have a default ``instead``. One that is JSON is meant for a program.
-        """
-        if not (self._mark and instead and text.strip()) or text.lstrip()[0] == "{":
+    def marked(self, text: str) -> str:
+        """Put a word before a text that would make a resolution read as a failure. JSON is meant for a program."""
+        if not (self._mark and text.strip()) or text.lstrip()[0] == "{" or _SAYS_RESOLVED.match(text):
             return text
-        return text if "resolved" in text.lower() else self._mark + text
+        return self._mark + text
 
     def _fit(self, text: str, template: str, limit: Limit, instead: str, required: bool) -> str:
         def render(fewer: Texts) -> str:

@@ -178,6 +178,9 @@ def message(config: SlackConfig, fallback: FallbackTexts) -> dict[str, Any]:
         link_names=config.link_names,
         text=fallback.fitted(config.message_text, _MESSAGE_TEXT),
     )
+    if not attachment.get("title", "").strip():
+        attachment["text"] = fallback.marked(attachment["text"])
+        head |= filled(text=fallback.marked(head.get("text", "")))
     if not (attachment.get("title", "").strip() or _shows_something(head, attachment)):
         attachment["title"] = cut_to_chars(fallback.instead_of_blank(_TITLE), _TITLE_CHARS)
     return head | {"attachments": [attachment]}

@@ -95,8 +95,8 @@ def message(config: TelegramConfig, fallback: FallbackTexts, *, count_markup: bo
     limit = _limit(config.parse_mode, count_markup=count_markup)
     if config.parse_mode == "HTML":
         try:
-            page = fallback.texts.html(config.message)
-            text = fit(fallback.texts, page, lambda fewer: fewer.html(config.message), limit)
+            page = fallback.marked(fallback.texts.html(config.message))
+            text = fit(fallback.texts, page, lambda fewer: fallback.marked(fewer.html(config.message)), limit)
         except NotifyError as error:
             fallback.note(str(error))
             text = ""

@@ -676,9 +676,87 @@ def test_the_pace_of_one_receiver_holds_up_no_other_with_the_same_server() -> No
         return destination_of(receiver.integrations[0], renderer(), receiver.extra.pace).digest
 
     paced = destination("sms@x.example", "5/1m")
-    assert paced == destination("sms@x.example", "5/1m")
-    assert paced not in (destination("team@x.example", ""), destination("team@x.example", "5/1m"))
-    assert destination("team@x.example", "") == destination("sms@x.example", "")
+    assert paced == destination("team@x.example", "5/1m")
+    assert paced not in (destination("team@x.example", ""), destination("team@x.example", "60/1m"))
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_a_gentler_pace_of_one_receiver_neither_overruns_the_service_nor_holds_up_the_other(
+    nodes: int,
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        extra = "receivers: {one: {pace: 10/5m}}"
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes, extra) as cluster:
+            cluster.post(*alerts(12, severity="critical"))
+            await clock.sleep(2)
+            cluster.post(*alerts(20, 12, to="two"))
+            await clock.sleep(2)
+            cluster.post(*alerts(1, 32, to="two", severity="critical"))
+            await clock.sleep(2)
+            assert (len(teams.arrived), groups(teams)[-1]) == (21, 32)
+            await clock.sleep(1000)
+            assert (sorted(groups(teams)), teams.refused) == (list(range(33)), [])
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("others", [0, 1])
+def test_an_alert_that_fires_again_after_a_retry_has_dropped_it_waits_only_group_wait(
+    nodes: int, others: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        text = config(WEBHOOK).replace("[i], group_wait: 0s", "[], group_wait: 30s")
+        async with Cluster(clock, text, {"chat": hook}, nodes) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(1 + others))
+            await clock.sleep(75)
+            cluster.post(*alerts(1), is_resolved=True)
+            await clock.sleep(15)
+            hook.outage = None
+            await clock.sleep(90)
+            cluster.post(*alerts(1))
+            await clock.sleep(31)
+            statuses = {alert["labels"]["i"]: alert["status"] for alert in hook.arrived[-1].message["alerts"]}
+            assert statuses["g0g"] == "firing"
+
+    run_virtual(main)
+
+
+def test_a_resolution_that_waits_for_the_chat_is_not_in_the_pagers_later_messages() -> None:
+    async def main(clock: VirtualClock) -> None:
+        pager, chat = Hook(), Hook()
+        both = "webhook_configs: [{url: 'http://pager/'}, {url: 'http://chat/'}]"
+        text = config(both, "1m").replace("[i]", "[]")
+        async with Cluster(clock, text, {"pager": pager, "chat": chat}) as cluster:
+            cluster.post({"i": "old"})
+            await clock.sleep(10)
+            chat.outage = DOWN
+            cluster.post({"i": "old"}, is_resolved=True)
+            await clock.sleep(120)
+            cluster.post({"i": "new"})
+            await clock.sleep(5)
+            chat.outage = None
+            await clock.sleep(300)
+            assert pager.texts == ["firing old", "resolved old", "firing new"]
+            assert chat.texts == ["firing old", "firing new old"]
+
+    run_virtual(main)
+
+
+def test_three_nodes_keep_up_with_one_where_answers_take_longer_than_the_peer_wait() -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
+            for node in cluster.nodes:
+                node.request = answering_late(clock, node.request, 18)
+            cluster.post(*alerts(48))
+            await clock.sleep(300)
+            assert (set(groups(robot)), robot.causes["rate"]) == (set(range(48)), 0)
+
+    run_virtual(main)
 
 
 def test_an_alert_that_ended_in_line_says_so_also_in_a_template_that_shows_no_status() -> None:

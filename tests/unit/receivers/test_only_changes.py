@@ -61,6 +61,18 @@ def test_a_recovery_does_not_read_as_a_failure_in_a_template_that_shows_no_statu
     assert recovery.startswith("PARTLY RESOLVED: [FIRING:7]")
 
 
+@pytest.mark.parametrize(
+    ("kind", "keys"),
+    [("telegram", {}), ("telegram", {"parse_mode": ""}), ("slack", {"title": ""}), ("discord", {})],
+)
+def test_a_text_that_speaks_of_names_that_cannot_be_resolved_is_marked_too(kind: str, keys: dict) -> None:
+    keys = keys | {
+        "text" if kind == "slack" else "message": "{{ range .Alerts }}DNS cannot be resolved{{ end }}"
+    }
+    recovery = seen_by_people(kind, change(pods(8), [*pods(7), ENDED]), only_changes=True, **keys)
+    assert "PARTLY RESOLVED: DNS" in recovery
+
+
 @FOR_PEOPLE
 def test_the_last_resolution_counts_no_others(kind: str) -> None:
     assert "still firing" not in seen_by_people(kind, change([pod(7)], [ENDED]), only_changes=True)
