@@ -270,7 +270,8 @@ class Group:
             has_waited = self._first_starts_ns + wait_ns < now_ns
             self.timer.set_phase(now_us if has_waited else now_us + wait_ns // 1000)
         if self.state is GroupState.NEW:
-            self.state = GroupState.RESTING
+            # The start is no longer needed, and there may be tens of thousands of groups.
+            self.state, self._first_starts_ns = GroupState.RESTING, 0
             self.timer.start(self)
 
     def next_due_us(self) -> int | None:

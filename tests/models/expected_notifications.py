@@ -38,6 +38,12 @@ class Accounts:
             return True
         if not before.tried.isdisjoint(resolved):
             return True
+        # A reload may have renamed the group in which the alert was tried.
+        ended = frozenset(resolved) - before.resolved
+        if any(
+            receiver == group[0] and other.tried & ended for (receiver, _), other in self._accounts.items()
+        ):
+            return True
         if not firing:
             return not before.burning.isdisjoint(resolved)
         return not before.resolved.issuperset(resolved)
