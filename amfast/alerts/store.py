@@ -96,7 +96,7 @@ class AlertStore:
         )
         self._per_alertname_max = per_alertname_max
         self._names_in_metrics = names_in_metrics
-        self._limited = 0
+        self._limited = self._saved_limit = 0
         self._news = 0
         self._most_held = 0
         """The table has had at most this many rows since memory was last given back."""
@@ -190,14 +190,21 @@ class AlertStore:
         :meth:`post` does.
         """
         now_ns = self._clock.now_ns()
-        with self._admitted_before():
-            posted = self._copy_parser.post(memoryview(body), now_ns, self._local_offset_s(now_ns), 0)
+        posted = self._copy_parser.post(memoryview(body), now_ns, self._local_offset_s(now_ns), 0)
         if posted.needs_follow_up:
             self._put_off(self._follow_up(posted))
         return len(posted.complaints or ())
 
-    def _admitted_before(self) -> AbstractContextManager[None]:
-        return nullcontext() if self._alertname_limit is None else self._alertname_limit.admitted_before()
+    @property
+    def limit(self) -> int:
+        """The limit per alertname; 0 if there is none."""
+        return max(self._per_alertname_max, 0)
+
+    def admitted_under(self, limit: int) -> AbstractContextManager[None]:
+        """Store alerts that a peer or an earlier process has admitted. All are kept unless its limit was higher."""
+        if self._alertname_limit is None or not 0 < limit <= self.limit:
+            return nullcontext()
+        return self._alertname_limit.admitted_before()
 
     def _put_off(self, steps: Iterator[None]) -> None:
         self._behind.append(steps)
@@ -305,12 +312,16 @@ class AlertStore:
         """Serialize the alerts of one frame. Returns the next ``start``, which is 0 at the end, and the bytes."""
         return dump(self.table, self._clock.now_ns(), start, ALERTS_PER_FRAME)
 
+    def restore_limit(self, limit: int) -> None:
+        """Note the limit per alertname of the process that has saved the alerts, before they are restored."""
+        self._saved_limit = limit
+
     def restore(self, data: bytes, saved_at_ns: int) -> tuple[int, int]:
         """Load the alerts of one frame. This happens before alerts are routed.
 
         Returns the number of alerts and the number of invalid ones. Raises ValueError.
         """
-        with self._admitted_before():
+        with self.admitted_under(self._saved_limit):
             return restore(self.table, data, saved_at_ns, self._clock.now_ns(), LEASE_NS)
 
     async def clock_set(self, step_ns: int) -> None:

@@ -153,6 +153,8 @@ def saved_alerts(
     contents = replace(
         contents,
         recent=store.recent,
+        limit=store.limit,
+        take_limit=store.restore_limit,
         notified=lambda: missed.notified(store.table, clock.now_ns()),
         doubted=missed.doubted_ns.items,
     )

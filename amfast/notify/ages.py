@@ -32,8 +32,8 @@ def young_alerts(
             elif starts_ns > now_ns:
                 # It was posted with an end and no start. A restart must not begin its count anew.
                 if received_ns is None:
-                    received_ns = {hashed: at_ns for _, hashed, at_ns, _ in alerts.restored(now_ns, ())}
-                since_ns = received_ns.get(one, now_ns)
+                    received_ns = yield from _received_ns(alerts.without(alerts.begun_before(now_ns + 1)))
+                since_ns = min(received_ns[one], now_ns)
                 counted[one] = starts_ns, since_ns
             if since_ns + min_age_ns > now_ns - 2 * apart_ns:
                 of_age_ns[one] = since_ns + min_age_ns
@@ -41,6 +41,16 @@ def young_alerts(
     due_ns = _spaced(set(of_age_ns.values()), apart_ns)
     young = {one: due_ns[at_ns] for one, at_ns in of_age_ns.items() if due_ns[at_ns] > now_ns}
     return young, Ages(muted, counted)
+
+
+def _received_ns(alerts: Alerts) -> Generator[None, None, dict[int, int]]:
+    """By hash, when the cluster last received each alert."""
+    received_ns = {}
+    for alert_hash, alert in zip(alerts.hashes, alerts, strict=True):
+        received_ns[alert_hash] = alert.updated_at.ns
+        if len(received_ns) % STEP_ITEMS == 0:
+            yield
+    return received_ns
 
 
 def _spaced(times_ns: Collection[int], apart_ns: int) -> dict[int, int]:

@@ -24,6 +24,7 @@ from amfast.notify.receiver_data import ALL_LISTED_AT, all_listed_ns, texts_in, 
 from amfast.notify.urgency import News, news_of
 
 _NOTHING: frozenset[int] = frozenset()
+_LOOK_AGAIN_US: Final = 10_000_000
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
 """Gives a flush, and those of its alerts that pass the stages, as they are now."""
 Watch = Callable[[Outgoing], None]
@@ -230,12 +231,14 @@ class Delivery:
         return alerts
 
     def _without_doubted(self, key: Key, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> Alerts:
-        """Leave out the alerts from disk that may have resolved, and have the group look again when that is known."""
+        """Leave out the alerts from disk that may have resolved, and have the group look again for their repeats."""
         context = self._context
         trusted = context.restored.trusted(alerts, entry, context.nflog.pending_resolved.of(key))
         left_ns = context.restored.doubted_until_ns - context.clock.now_ns()
         if len(trusted) < len(alerts) and left_ns > 0:
-            flush.group.flush_by(context.clock.monotonic_us() + left_ns // 1000 + MARGIN_US)
+            flush.group.flush_by(
+                context.clock.monotonic_us() + min(left_ns // 1000, _LOOK_AGAIN_US) + MARGIN_US
+            )
         return trusted
 
     def _missed(self, key: Key, flush: Flush, alerts: Alerts) -> frozenset[int]:

@@ -274,7 +274,7 @@ def _owe_lost(
     for delivery in deliveries:
         key = delivery.key(flush)
         owed, entry = missed.lost - delivery.notified(flush), nflog.peek(key)
-        if entry is not None and entry.timestamp_ns >= missed.since_ns:
+        if entry is not None and entry.timestamp_ns >= min(missed.since_ns, missed.ended_ns):
             owed = owed.difference(entry.resolved)
         if owed:
             nflog.unannounced.keep(key, nflog.unannounced.of(key) | owed, flush.next_us)

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 from amfast.dispatch.flush import Flush
 from amfast.events import NotNotified
 from amfast.model.flush_alerts import Alerts
+from amfast.model.news import only
 from amfast.model.notification import NotifyError
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.outbox import DAY_US
@@ -31,6 +32,8 @@ class Missed(NamedTuple):
     lost: frozenset[int]
     since_ns: int
     """The wall time since which the lost ones have waited."""
+    ended_ns: int = 0
+    """The wall time at which the last of them ended."""
 
 
 def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool) -> Missed:
@@ -54,7 +57,8 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
             nflog.record(told_key, (), ended, _KEPT_NS)
             lost = ended
     nflog.unannounced.keep(key, unannounced - lost, flush.next_us)
-    return Missed(ended - lost, lost, since_ns)
+    ends_ns = (alert.ends_at_ns for alert in only(alerts, lost)) if lost else ()
+    return Missed(ended - lost, lost, since_ns, max(ends_ns, default=0))
 
 
 def _report(

@@ -1,13 +1,15 @@
 """Decides how far to trust alerts that were read from disk and have not been received again.
 
 Such an alert may have been resolved while the node was down, and must not be announced as firing then. It may also
-have been posted only once, and nobody will ever confirm it. So it counts like any other alert, with two exceptions:
+have been posted only once, and nobody will ever confirm it. So it counts like any other alert, with three exceptions:
 
 * The notification log speaks against it: a later entry has it as resolved, or it was notified as firing, and a peer
   or another program has left it out while this node was down, although nothing muted it.
-* It may be one that Prometheus repeats, as it ends within the lease. Then it is doubted for the two minutes in which
-  the repeat would come, and once it lives only on the time that the start has lent it. The group flushes when the two
-  minutes are over, as the alert may not live until its next regular flush.
+* The end that its sender gave it has passed, so that it lives only on the time that the start has lent it.
+* It may be one that Prometheus repeats, as it ends within the lease, and a younger entry lacks it. Then it is doubted
+  for the two minutes in which the repeat would come.
+
+A group that holds an alert back flushes often in those two minutes, so that a repeat is notified soon.
 
 For example, a script posts an alert for eight hours while a silence holds. The node is restarted, and the silence ends.
 No entry has the alert as resolved, and Prometheus gives no alert such an end, so it is notified.
@@ -57,12 +59,22 @@ class RestoredAlerts:
         An entry that is older than the file, or than an alert's last report, says nothing against the alert. Alerts
         that the entry has as firing always count, and so do those whose resolution is pending.
         """
-        if entry is None:
-            return alerts
+        notified = pending.union(() if entry is None else entry.firing)
+        doubted = {
+            position
+            for position, _, updated_ns, ends_ns in alerts.restored(self.downtimes[-1][1], notified)
+            if self._given_end_ns(updated_ns, ends_ns) <= alerts.now_ns < ends_ns
+            and not self._is_recent(updated_ns)
+        }
+        if entry is not None:
+            doubted |= self._contradicted(alerts, entry, notified)
+        return alerts.without(sorted(doubted)) if doubted else alerts
+
+    def _contradicted(self, alerts: Alerts, entry: EntryFields, notified: frozenset[int]) -> set[int]:
+        """The positions of the alerts against which the notification log speaks."""
         starts_ns = [ended_ns for began_ns, ended_ns in self.downtimes if began_ns < entry.timestamp_ns]
         if not starts_ns:
-            return alerts
-        notified = pending.union(entry.firing)
+            return set()
         restored = alerts.restored(starts_ns[-1], notified)
         doubted = self._resolved_by_others(alerts, notified)
         resolved, now_ns = frozenset(entry.resolved if restored else ()), alerts.now_ns
@@ -73,7 +85,7 @@ class RestoredAlerts:
                 and not self._fires_without_repeat(updated_ns, ends_ns, now_ns)
             ):
                 doubted.add(position)
-        return alerts.without(sorted(doubted)) if doubted else alerts
+        return doubted
 
     def _resolved_by_others(self, alerts: Alerts, notified: frozenset[int]) -> set[int]:
         """The positions of alerts that had ended before a peer left them out, which has thus dealt with their end."""
@@ -106,11 +118,21 @@ class RestoredAlerts:
         started_ns = self.downtimes[-1][1]
         if ends_ns > started_ns + LEASE_NS:
             return ends_ns > now_ns
-        # A report that is younger than the file comes from the recent alerts, among which Prometheus has none.
-        is_recent = any(began_ns < updated_ns < ended_ns for began_ns, ended_ns in self.downtimes)
-        ends_ns -= sum(max(ended_ns - max(began_ns, updated_ns), 0) for began_ns, ended_ns in self.downtimes)
-        may_be_repeated = not is_recent and ends_ns - updated_ns > _SHORT_LIVED_NS
+        ends_ns = self._given_end_ns(updated_ns, ends_ns)
+        may_be_repeated = not self._is_recent(updated_ns) and ends_ns - updated_ns > _SHORT_LIVED_NS
         return ends_ns > now_ns and not (may_be_repeated and now_ns < self.doubted_until_ns)
+
+    def _is_recent(self, updated_ns: int) -> bool:
+        """Whether a report is younger than the file. It comes from the recent alerts then, and not from Prometheus."""
+        return any(began_ns < updated_ns < ended_ns for began_ns, ended_ns in self.downtimes)
+
+    def _given_end_ns(self, updated_ns: int, ends_ns: int) -> int:
+        """The end that the sender gave an alert, without the time that starts have lent it."""
+        if ends_ns > self.downtimes[-1][1] + LEASE_NS:
+            return ends_ns
+        return ends_ns - sum(
+            max(ended_ns - max(began_ns, updated_ns), 0) for began_ns, ended_ns in self.downtimes
+        )
 
 
 NOTHING_RESTORED = RestoredAlerts()

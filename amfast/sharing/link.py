@@ -69,8 +69,10 @@ class LinkContext:
 class Link:
     """The exchange with one process of one member. :meth:`follow` and :meth:`announce` have to run as tasks."""
 
-    def __init__(self, name: str, context: LinkContext) -> None:
+    def __init__(self, name: str, context: LinkContext, limit: int = 0) -> None:
         self.name = name
+        self._limit = limit
+        """The limit per alertname under which the member admits alerts."""
         self.has_learned = False
         """Whether all alerts that the member had at some time have been stored."""
         self.error = ""
@@ -258,7 +260,9 @@ class Link:
         if not records:
             return b""
         context, taken = self._context, self._context.copies.taken
-        keys = context.copies.merge(records, asked_us, context.clock.monotonic_us(), context.clock.now_ns())
+        now_us, now_ns = context.clock.monotonic_us(), context.clock.now_ns()
+        with context.store.admitted_under(self._limit):
+            keys = context.copies.merge(records, asked_us, now_us, now_ns)
         if context.copies.taken > taken:
             # The rest of the request that the member has received may be in the next answers.
             context.store.arrivals.begin(self, OTHERS_S)

@@ -34,6 +34,8 @@ SWEEP_SPACING_S: Final = 0.1
 """Searches for alerts that end soon are this far apart, so that one request asks for many."""
 HAND_OVER_S: Final = 2.0
 """A node that stops waits at most this long for the members to get what only it has."""
+LIMIT_FIELD: Final = "limit"
+"""A member announces its limit per alertname in this field."""
 
 _US: Final = 1_000_000
 _FRAME_ENTRIES: Final = 8192
@@ -99,6 +101,8 @@ class Sharing:
         self.longest_running_s = 0
         """Of the members that have given this node all their alerts, one had been taking alerts for so long."""
         store.watch(self._reports)
+        if store.limit:
+            peer.roster.announce(**{LIMIT_FIELD: str(store.limit)})
         peer.requests.handle(KIND, self._answer)
         peer.roster.watch(self._review_member)
 
@@ -247,8 +251,8 @@ class Sharing:
             del self._running[name]
             for link in self._links():  # They may have changes that the member gave only to them.
                 link.check()
-        if started is not None and name not in self._running:
-            link = Link(name, self._context)
+        if member is not None and started is not None and name not in self._running:
+            link = Link(name, self._context, _limit_of(member))
             self._running[name] = _Running(
                 link, started, self._tasks.keep(link.follow), self._tasks.keep(link.announce)
             )
@@ -373,3 +377,10 @@ class Sharing:
             ),
         ):
             yield single(f"{name}_{suffix}_total", "counter", about, float(count))
+
+
+def _limit_of(member: LiveMember) -> int:
+    try:
+        return int(member.fields.get(LIMIT_FIELD, "0"))
+    except ValueError:
+        return 0

@@ -2,8 +2,8 @@
 
 The file has a header line, then frames. The first byte of a frame gives its kind: ``M`` has the time of writing, ``P``
 earlier downtimes, ``R`` some rows of the alert table, ``G`` the next flushes of some groups, ``O`` muted alerts whose
-resolved notifications are pending, ``S`` the times of some resolutions, ``N`` alerts that were notified,
-``D`` alerts against which the log has spoken, and the empty ``E`` marks the end.
+resolved notifications are pending, ``S`` the times of some resolutions, ``K`` the limit per alertname,
+``N`` alerts that were notified, ``D`` alerts against which the log has spoken, and the empty ``E`` marks the end.
 """
 
 from __future__ import annotations
@@ -63,6 +63,10 @@ class Contents:
     """This restores such a frame. It raises ValueError."""
     recent: RecentRows | None = None
     """These alerts go into a file of their own at once, and ``take_rows`` restores them too."""
+    limit: int = 0
+    """The alerts were admitted under this limit per alertname; 0 for none."""
+    take_limit: Callable[[int], None] = lambda _limit: None
+    """This restores that limit, before any alert."""
     notified: Callable[[], Iterable[tuple[LogKey, list[int]]]] = tuple
     """This yields keys of the notification log with hashes of firing alerts. Only the last write asks for them."""
     doubted: Callable[[], Iterable[tuple[int, int]]] = tuple
@@ -173,12 +177,14 @@ class AlertsFile:
         A matching checksum does not make content valid.
         """
         kind, body = content[:1], content[1:]
-        if restored.saved_at_ns:
+        if restored.saved_at_ns and kind != b"K":
             self._take_recent(restored)
         if kind == b"M":
             restored.saved_at_ns = _time_of(_read_json(body))
         elif not restored.saved_at_ns:
             raise ValueError("when it was written is lost")
+        elif kind == b"K":
+            self._contents.take_limit(_limit_of(_read_json(body)))
         elif kind == b"R":
             count, lost = self._contents.take_rows(body, restored.saved_at_ns)
             restored.alerts += count
@@ -304,6 +310,8 @@ class AlertsFile:
 
     def _frames(self) -> Iterator[bytes]:
         yield b"M" + json.dumps(self._clock.now_ns()).encode()
+        if self._contents.limit:
+            yield b"K" + json.dumps(self._contents.limit).encode()
         if self._pauses:
             yield b"P" + json.dumps(self._pauses).encode()
         yield from (b"R" + rows for rows in _slices(self._contents.rows))
@@ -381,6 +389,12 @@ def _pause_of(item: object) -> tuple[int, int]:
         case [began_ns, ended_ns]:
             return _time_of(began_ns), _time_of(ended_ns)
     raise ValueError(f"{item!r:.40} is no pause")
+
+
+def _limit_of(value: object) -> int:
+    if not isinstance(value, int) or value < 1:
+        raise ValueError(f"{value!r:.40} is no limit")
+    return value
 
 
 def _notified_of(row: object) -> tuple[LogKey, list[int]]:

@@ -17,5 +17,10 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
     assert any(request.outcome == "accepted" for request in record.requests)
 
 
+@pytest.mark.parametrize(("scenario", "seed"), [("outages", 228)])
+def test_a_run_that_once_showed_a_fault_breaks_no_rule(scenario: str, seed: int) -> None:
+    assert violations(run(scenario, seed)) == []
+
+
 def test_a_seed_gives_the_same_run_again() -> None:
     assert run("restarts", 2) == run("restarts", 2)

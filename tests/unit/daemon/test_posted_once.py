@@ -116,6 +116,18 @@ def test_it_escalates_in_time_if_it_was_posted_with_an_end_and_no_start():
         assert news(nodes, "lead") == [(1, 0)]
 
 
+@pytest.mark.parametrize("change", ["restart", "replace"])
+def test_it_escalates_in_time_over_a_rollout_if_it_was_posted_with_an_end_and_no_start(change):
+    with cluster(3) as nodes:
+        confirm(nodes, DB1, endsAt=in_s(nodes, 100_000))
+        nodes.pass_s(450)
+        for index in range(3):
+            getattr(nodes, change)(index)
+            nodes.pass_s(20)
+        nodes.pass_s(100)
+        assert news(nodes, "lead") == [(1, 0)]
+
+
 def test_it_is_notified_when_its_inhibition_ends():
     with cluster() as nodes:
         nodes.post(HOST_DOWN)
@@ -144,6 +156,27 @@ def test_one_that_a_peer_never_had_is_notified_before_it_expires(ends_in_s):
 
 
 # What must stay over
+
+
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("fires_on", [False, True])
+def test_one_whose_end_has_passed_in_a_downtime_is_notified_only_if_it_is_repeated(size, fires_on):
+    config = CONFIG.replace("group_interval: 10s", "group_interval: 5m")
+    with Nodes(config, size, "page lead", EXTRA, peer_timeout_s=2.0, settle_timeout_s=3.0) as nodes:
+        nodes.silence("instance=db1", for_s=1800)
+        nodes.post(DB1, ends_in_s=240)
+        nodes.pass_s(5)
+        for index in range(size):
+            stop(nodes, index)
+        nodes.pass_s(3600)
+        for index in range(size):
+            nodes.start(index)
+        nodes.pass_s(30)
+        assert nodes.notified == []
+        if fires_on:
+            nodes.post(DB1, ends_in_s=240, began_s=3700)
+        nodes.pass_s(15 if fires_on else 900)
+        assert news(nodes) == [(1, 0)] * fires_on
 
 
 @pytest.mark.usefixtures("without_sharing")

@@ -171,11 +171,11 @@ def test_a_lead_who_was_notified_is_paged_with_the_pager_at_the_deadline_of_an_a
         assert got(nodes)[1:] == got(nodes, "pager")[1:] == [(2750, 1, 0)]
 
 
-def test_an_alert_whose_start_lies_in_the_future_counts_from_its_first_flush():
+def test_an_alert_whose_start_lies_in_the_future_counts_from_when_it_was_posted():
     with firing() as nodes:
         nodes.post({"alertname": "Ahead"}, began_s=-50_000)
         nodes.until(2000)
-        assert got(nodes) == [(1100, 1, 0), (1130, 1, 0)]
+        assert got(nodes) == [(1100, 1, 0), (1100, 1, 0)]
 
 
 @pytest.mark.parametrize("at_s", [210, 1095])

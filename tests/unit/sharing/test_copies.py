@@ -359,12 +359,11 @@ def test_restored_alerts_lose_their_lease_if_a_member_ran_meanwhile(time, pair, 
 # Limits and checks
 
 
-def test_copies_are_kept_beyond_the_limit_of_their_alertname_and_leave_no_room_for_posted_alerts(time):
+def test_copies_count_against_the_limit_of_their_alertname(time):
     one, other = Member(time), Member(time, limit=2)
     one.post(*({"labels": {"alertname": "a", "n": str(n)}} for n in range(5)))
     other.pull(one)
-    other.post({"labels": {"alertname": "a", "n": "posted"}})
-    assert len(other.store) == 5
+    assert len(other.store) == 2
 
 
 @pytest.mark.parametrize(

@@ -106,3 +106,22 @@ def test_nodes_agree_after_restarts_while_a_member_is_away(nodes, steps):
             getattr(nodes, change)(int(index))
         nodes.pass_s(20)
     assert [{stored.labels["pod"] for stored in node.app.store} for node in nodes.nodes[:2]] == [before] * 2
+
+
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("before", [0, 50])
+def test_a_limit_that_is_added_or_lowered_stops_a_runaway_rule(size, before, monkeypatch):
+    usual, limit = Node.options, before
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), alerts_per_alertname_limit=limit))
+    with Nodes(CONFIG, size) as nodes:
+        nodes.post(*batch(0, 300))
+        nodes.pass_s(70)
+        limit = LIMIT
+        for index in range(size):
+            nodes.restart(index)
+            nodes.pass_s(20)
+        nodes.post(*batch(0, 300))
+        nodes.pass_s(70)
+        counts = {len(node.app.store) for node in nodes.nodes}
+        assert len(counts) == 1
+        assert LIMIT <= counts.pop() <= size * LIMIT
