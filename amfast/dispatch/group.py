@@ -250,6 +250,8 @@ class Group:
         self._pending = old._pending
         self._undelivered = old._undelivered
         self._watch_joins(is_over=old._is_over)
+        if old.members.on_fire_again == old._flush_for_relapse:
+            self.members.on_fire_again = self._flush_for_relapse
         if at_once and self.flushed_us is not None:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
@@ -436,8 +438,11 @@ class Group:
         alerts = snapshot.alerts()
         has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
         if has_ended and self.members.on_fire_again is None and not self.is_halted:
-            # Alertmanager would have sent it as firing. If it fires again, it must not wait for a whole interval.
-            self.members.on_fire_again = self._flush_for_relapse
+            # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
+            if alerts.firing:
+                self.members.on_fire_again = self._flush_for_relapse
+            else:
+                self._watch_joins(is_over=True)
         return renewed._replace(lingering=flush.lingering), alerts
 
     def mark_muted(self, intervals: tuple[str, ...]) -> None:

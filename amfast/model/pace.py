@@ -22,6 +22,8 @@ class Pace(NamedTuple):
     """This is kept from a refusal until nothing waits any more."""
     is_announced: bool = False
     """Whether the service names its rate in its answers. The node waits for one before it sends many."""
+    of_service: tuple[Rate, ...] = ()
+    """Those rates of the service that a receiver's own pace has not raised. They count the messages of all."""
 
 
 UNPACED: Final = Pace()
@@ -34,6 +36,8 @@ class Destination(NamedTuple):
     digest: bytes
     """Stands for the kind, the address and the credentials, which are secret. It is the same on all nodes."""
     pace: Pace = UNPACED
+    service: Destination | None = None
+    """For a receiver with a pace of its own: the destination that it shares with others, and that counts it too."""
 
 
 DestinationOf = Destination | Callable[[Notification], Destination]

@@ -210,6 +210,11 @@ class Delivery:
         sent_alerts = alerts
         if resolved and not send_resolved:
             sent_alerts = _without(alerts, frozenset(resolved) - missed) if missed else alerts.still_firing()
+        elif flush.lingering and entry is not None:
+            # The new entry keeps them all the same, or a resolution that is posted again would be sent again.
+            sent_alerts = (
+                _without(alerts, flush.lingering.intersection(resolved, entry.resolved) - missed) or alerts
+            )
         return Due(key, entry, alerts, firing, resolved, reason, sent_alerts, missed, age_ns > interval_ns)
 
     def _choose_alerts(self, key: Key, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> Alerts:
@@ -222,8 +227,6 @@ class Delivery:
                 *(nflog.omitted(key) if send_resolved else ()),
             )
             alerts = with_acknowledged(alerts, acknowledged, notified)
-        if flush.lingering:
-            alerts = _without(alerts, flush.lingering.intersection(alerts.resolved) - self.notified(flush))
         if restored.downtimes:
             alerts = self._without_doubted(key, flush, alerts, entry)
         if flush.maybe_inhibited:

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import asyncio
 from bisect import bisect_right
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import heapify, heappop, heappush
 from itertools import count
 from typing import Final
 
-from amfast.dispatch.flush import TIMER_RESOLUTION_US
+from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
 from amfast.notify.rate_window import Process, RateWindow
@@ -42,13 +42,14 @@ _OWN_RUN_US: Final = 5_000_000
 """A node that can send again this soon after its own success is the one that works on the destination."""
 _NOTICED_US: Final = 2_000_000
 """A destination that is down shows that within this time. What has waited longer before has waited for its turn."""
+_REFILL_US: Final = 250_000
 _DROPS_COUNTED: Final = 2
 _UNANSWERED_PART: Final = 3
 """Retries that get no answer slow down to one in so many messages of a rate, which leaves room for the recovery."""
 _DOUBTED_US: Final = 60_000_000
 """While a peer gets no answers, an attempt of this node has this long to show that the service gives them."""
-_POSITION_KNOWN_US: Final = 1_000_000
-"""A node that waits for its peers looks this often whether it has moved up, as it does when another restarts."""
+_LOOK_US: Final = 1_000_000
+"""A queue looks this often whether the node has moved up among its peers, or another queue has given room back."""
 _IDLE_US: Final = 2_000_000
 """Nothing waits any more if the queue has been empty this long. A reload empties it for a shorter time."""
 _UNTIL_ANNOUNCED: Final = 2
@@ -101,18 +102,19 @@ class DestinationQueue:
         self.tickets: dict[Ticket, None] = {}
         self.in_line = 0
         """How many of the tickets wait for nothing but their turn."""
-        self._lines: dict[tuple[bool, Pace], _Line] = {}
-        """Urgent tickets stand apart from others. So do those of a receiver with a pace of its own."""
+        self._urgent: _Line = []
+        self._ordinary: _Line = []
         self._numbers = count()
         self._urgent_run = 0
         self._timer: Timer | None = None
         self.under_way_us: list[int] = []
         """When the attempts began that have not ended, in order."""
         self.window = RateWindow()
+        self.service: DestinationQueue | None = None
+        """See :attr:`amfast.model.pace.Destination.service`. Only its window matters here."""
         self.announced: Rate | None = None
         self.paused_until_us = 0
-        self.refilled_us = 0
-        """A reload takes all tickets away. Until they are back, the first to return must not get the turns."""
+        self._refilled_us = 0
         self._tolerated = 0.0
         """How many attempts may be under way since the service has refused one as too many; 0 if it has not."""
         self.failures = 0
@@ -142,7 +144,7 @@ class DestinationQueue:
 
     @property
     def has_urgent(self) -> bool:
-        return any(ticket.is_urgent for ticket in self._heads())
+        return self._head(self._urgent) is not None
 
     def is_down_since(self, time_us: int) -> bool:
         """Whether attempts have failed from about a time on, and none has worked since."""
@@ -207,6 +209,10 @@ class DestinationQueue:
             self._take_out(ticket, has_turn=False)
             self.reconsider()
 
+    def await_refill(self, after_s: float = 0.0) -> None:
+        """Give no turn until the tickets are back that a reload or a recovery has taken out, so their order holds."""
+        self._refilled_us = self._clock.monotonic_us() + int(after_s * 1e6) + _REFILL_US
+
     def reconsider(self, after_us: int = 0) -> None:
         """Look at the line again, because something has changed that its first ticket may wait for."""
         if self._timer is not None:
@@ -219,7 +225,7 @@ class DestinationQueue:
             self._tolerated = 0.0
 
     def _line_up(self, ticket: Ticket) -> None:
-        line = self._lines.setdefault((ticket.is_urgent, ticket.pace), [])
+        line = self._urgent if ticket.is_urgent else self._ordinary
         if len(line) > 2 * self.in_line:
             line[:] = [place for place in line if place[-1] in self.tickets]
             heapify(line)
@@ -240,37 +246,26 @@ class DestinationQueue:
             ticket.answer.set_result(has_turn)
         ticket.answer = ticket.back_off = None
 
-    def _heads(self) -> Iterator[Ticket]:
-        for line in self._lines.values():
-            while line and line[0][-1] not in self.tickets:
-                heappop(line)
-            if line:
-                yield line[0][-1]
-
-    def _next(self, now_us: int) -> tuple[Ticket | None, int]:
-        """The ticket whose turn it is, or else how long it is until the next turn; that is 0 if none waits."""
-        heads = sorted(self._heads(), key=lambda ticket: (not ticket.is_urgent, ticket.order_us))
-        starving = None
-        if self._urgent_run >= URGENT_RUN_MAX:
-            starving = next((head for head in heads if not head.is_urgent and head.order_us < now_us), None)
-        waits_us = []
-        for ticket in heads if starving is None else (starving, *heads):
-            ready_us = self._ready_us(ticket.pace, now_us, is_urgent=ticket.is_urgent or ticket is starving)
-            if ready_us <= now_us:
-                return ticket, 0
-            waits_us.append(ready_us - now_us)
-        return None, min(waits_us, default=0)
+    def _head(self, line: _Line) -> Ticket | None:
+        while line and line[0][-1] not in self.tickets:
+            heappop(line)
+        return line[0][-1] if line else None
 
     def _give_turns(self) -> None:
         now_us, left_us = self._clock.monotonic_us(), 0
         for _ in range(MANY):
-            ticket, left_us = self._next(now_us)
+            ordinary = self._head(self._ordinary)
+            is_starving = bool(ordinary and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us)
+            ticket = ordinary if is_starving else self._head(self._urgent) or ordinary
             if ticket is None:
+                break
+            left_us = self._ready_us(ticket.pace, now_us, is_urgent=ticket.is_urgent or is_starving) - now_us
+            if left_us > 0:
                 break
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
-        if self._traffic.peer_wait_s():
-            left_us = min(left_us, _POSITION_KNOWN_US)
+        if self.service is not None or self._traffic.peer_wait_s():
+            left_us = min(left_us, _LOOK_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
 
     def _ready_us(self, pace: Pace, now_us: int, *, is_urgent: bool) -> int:
@@ -279,6 +274,9 @@ class DestinationQueue:
         ready_us = max(self.paused_until_us, peer_us)
         for rate in self.rates(pace):
             ready_us = max(ready_us, self.window.free_us(rate, may_use_reserve=is_urgent))
+        if self.service is not None:
+            for rate in pace.of_service:
+                ready_us = max(ready_us, self.service.window.free_us(rate, may_use_reserve=is_urgent))
         if pace.after_refusal is not None:
             free_us = self.window.free_us(pace.after_refusal)
             ready_us = max(ready_us, free_us if self._tolerated else 0)
@@ -295,7 +293,7 @@ class DestinationQueue:
         under_way_us = self.under_way_us
         if len(under_way_us) >= FREE and self._traffic.under_way >= UNDER_WAY_MAX:
             return now_us + HUNG_US
-        room_us = max(self.refilled_us, self._probe_us if self.is_dead else 0)
+        room_us = max(self._refilled_us, self._probe_us if self.is_dead else 0)
         until_announced = _UNTIL_ANNOUNCED if pace.is_announced and not self.worked_us else 0
         # All nodes try during an outage. If each filled the rate, they would exceed it together at its end.
         while_down = 1 if self.failures and self.rates(pace) else 0
@@ -321,6 +319,8 @@ class DestinationQueue:
         self._urgent_run = self._urgent_run + 1 if ticket.is_urgent else 0
         if self.window.period_us or ticket.pace.is_announced:
             self.window.add(now_us + _ARRIVAL_US)
+        if self.service is not None:
+            self.service.window.add(now_us + _ARRIVAL_US)
         if self.is_dead:
             self._probe_us = traffic.next_probe_us = max(traffic.next_probe_us, now_us) + SPACING_US
 
@@ -335,6 +335,9 @@ class DestinationQueue:
             self._unanswered_us, self._drops = self._left_us if self.under_way_us else 0, 0
         if not is_counted:
             self.window.remove(ticket.began_us + _ARRIVAL_US)
+            if self.service is not None:
+                self.service.window.remove(ticket.began_us + _ARRIVAL_US)
+                self.service.reconsider()
         self.reconsider()
 
     def on_delivered(self, ticket: Ticket) -> None:
@@ -348,6 +351,9 @@ class DestinationQueue:
         if self.window.own_us and (now_us < assumed_us or self.rates(ticket.pace)):
             self.window.remove(assumed_us)
             self.window.add(now_us)
+        if self.service is not None:
+            self.service.window.remove(assumed_us)
+            self.service.window.add(now_us)
         if self._tolerated:
             self._tolerated = self._tolerated + 1 / SUCCESSES_PER_STEP if self.tickets else 0.0
         self.on_working()
@@ -359,6 +365,8 @@ class DestinationQueue:
                 ticket.has_outlasted_outage = self.is_down_since(ticket.since_us)
                 if ticket.has_outlasted_outage or ticket.awaits_estimate:
                     self._take_out(ticket, has_turn=False)
+                    if self.window.period_us:
+                        self.await_refill(after_s=(1 + STAGGER) * self._traffic.peer_wait_s())
             self.failures, self.error, self._drops = 0, "", 0
             self.reconsider()
         self.worked_us = self._clock.monotonic_us()

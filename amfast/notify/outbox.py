@@ -28,7 +28,6 @@ from amfast.runtime.clock import Clock, Timer
 
 DAY_US: Final = 86_400 * 1_000_000
 _SWEPT_FROM: Final = 1000
-_REFILL_US: Final = 250_000
 _REPORT_SPACING_S: Final = 0.1
 """A burst of attempts is reported to the peers with its first one, and then once in this time."""
 
@@ -141,14 +140,18 @@ class Outbox:
 
     def on_flushing_again(self) -> None:
         """After a reload: give the notifications that have waited a moment to line up, so that their order holds."""
-        refilled_us = self._clock.monotonic_us() + _REFILL_US
         for waiting in self.waiting.values():
             if waiting.queue is not None:
-                waiting.queue.refilled_us = refilled_us
+                waiting.queue.await_refill()
 
     def queue(self, destination: Destination) -> DestinationQueue:
         """The queue of a destination. It must be asked for anew after a wait, as idle queues are forgotten."""
-        return self._known_as(destination.kind, destination.digest).queue
+        queue = self._known_as(destination.kind, destination.digest).queue
+        if (service := destination.service) is not None:
+            queue.service = self.queue(service)
+            for rate in service.pace.rates:
+                queue.service.window.keep_for(rate)
+        return queue
 
     def _known_as(self, kind: str, digest: bytes) -> _Known:
         known = self._known.get(digest)
@@ -219,6 +222,8 @@ class Outbox:
 
     def report_use(self, destination: Destination, *, is_delivered: bool = False) -> None:
         """Tell the peers of an attempt that has begun or ended, if they have to leave room for it."""
+        if destination.service is not None:
+            self.report_use(destination.service)
         known = self._known_as(destination.kind, destination.digest)
         queue = known.queue
         if is_delivered and queue.in_line:
@@ -276,6 +281,8 @@ class Outbox:
         """Take into account that a peer has delivered. Alertmanager and older versions report no use of a rate."""
         queue = self.queue(destination)
         queue.on_working()
+        if destination.service is not None:
+            self._count_delivery(destination.service, entry)
         if not destination.pace.rates:
             return
         name, window = writer_of(entry).name, queue.window

@@ -99,6 +99,9 @@ class Outgoing:
         context, error = self._context, self._error
         if self.is_delivered or context.nflog.peek(self.due.key) is not self.due.entry:
             return None
+        is_only_late = not self.queue.failures and not self._report.is_unanswered
+        if is_only_late and (error is None or error.is_too_many) and not self.due.newly_firing():
+            return None  # The service works, and has got all alerts that fire.
         waiting = context.outbox.waiting.get(self.due.key)
         since_us = self._began_us if waiting is None else waiting.since_us
         if error is not None and self._report.is_failing:

@@ -27,12 +27,15 @@ class RateWindow:
         """The longest period of any rate that was asked about."""
         self._kept = _KEPT_MIN
 
-    def free_us(self, rate: Rate, *, may_use_reserve: bool = True) -> int:
-        """The time from which the rate has room for another message. It may be long past, and is 0 at first."""
-        period_us = int(rate.per_s * 1e6)
-        self.period_us = max(self.period_us, period_us)
+    def keep_for(self, rate: Rate) -> None:
+        """Keep as many arrivals from now on as a rate needs."""
+        self.period_us = max(self.period_us, int(rate.per_s * 1e6))
         # Up to half of the arrivals may be taken back, because their attempts fail.
         self._kept = max(self._kept, 2 * rate.messages)
+
+    def free_us(self, rate: Rate, *, may_use_reserve: bool = True) -> int:
+        """The time from which the rate has room for another message. It may be long past, and is 0 at first."""
+        self.keep_for(rate)
         reserve = 0 if may_use_reserve else max(rate.messages // RESERVED_PART, 1)
         room = max(rate.messages - reserve, 1)
         latest_us = self.own_us[-room:]
@@ -40,7 +43,7 @@ class RateWindow:
             latest_us += arrivals_us[-room:]
         if len(latest_us) < room:
             return 0
-        return sorted(latest_us)[-room] + period_us
+        return sorted(latest_us)[-room] + int(rate.per_s * 1e6)
 
     def add(self, arrival_us: int) -> None:
         """Count a message of this node."""

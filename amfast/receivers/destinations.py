@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterator, Sequence
+import math
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Final
@@ -26,18 +27,13 @@ _DIGEST_BYTES: Final = 8
 def destination_of(config: IntegrationConfig, templates: Renderer, pace: Pace | None = None) -> DestinationOf:
     """Return the destination of an integration. Equal values give the same one, whether a key or a file has them.
 
-    ``pace`` is what ``amfast.yml`` sets in place of the limits of the service.
+    ``pace`` is what ``amfast.yml`` sets for the receiver.
     """
     texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
-    of_service = config.pace()
-    if pace is None:
-        pace = of_service
-    elif not (pace.rates and (of_service.rates or of_service.is_announced)):
-        # Where the service bans nobody, a receiver with another pace must neither hold this one up nor wait for it.
-        texts.append(" ".join(f"{rate.messages}/{rate.per_s:g}" for rate in pace.rates))
+    make = partial(_destination, config.kind, config.pace(), pace)
     if any(TEMPLATE_MARK in text for text in texts):
-        return partial(_rendered, config.kind, texts, pace, templates)
-    return _destination(config.kind, texts, pace)
+        return partial(_rendered, make, texts, templates)
+    return make(texts)
 
 
 def _value(config: object, path: str) -> object:
@@ -62,16 +58,29 @@ def _texts(key: str, value: object) -> Iterator[str]:
 
 
 def _rendered(
-    kind: str, texts: Sequence[str], pace: Pace, templates: Renderer, notification: Notification
+    make: Callable[[Sequence[str]], Destination],
+    texts: Sequence[str],
+    templates: Renderer,
+    notification: Notification,
 ) -> Destination:
     """Templates that fail or that go through the alerts count as one destination, which errs on the slow side."""
     data = seen.Outline.of(notification)
     data.route_labels_rendered = True
     with suppress(TemplateError, seen.AlertsAsked):
         texts = [templates.text(text, data) if TEMPLATE_MARK in text else text for text in texts]
-    return _destination(kind, texts, pace)
+    return make(texts)
 
 
-def _destination(kind: str, texts: Sequence[str], pace: Pace) -> Destination:
-    digest = hashlib.sha256("\0".join([kind, *texts]).encode("utf-8", "replace")).digest()[:_DIGEST_BYTES]
-    return Destination(kind, digest, pace)
+def _destination(kind: str, of_service: Pace, own: Pace | None, texts: Sequence[str]) -> Destination:
+    service = Destination(kind, _digest(kind, *texts), of_service)
+    if own is None:
+        return service
+    # A receiver with another pace must not stand in line behind this one, so each pace has a queue.
+    digest = _digest(kind, *texts, " ".join(f"{rate.messages}/{rate.per_s:g}" for rate in own.rates))
+    per_second = min((rate.messages / rate.per_s for rate in own.rates), default=math.inf)
+    kept = tuple(rate for rate in of_service.rates if per_second <= rate.messages / rate.per_s)
+    return Destination(kind, digest, own._replace(of_service=kept), service if of_service.rates else None)
+
+
+def _digest(*texts: str) -> bytes:
+    return hashlib.sha256("\0".join(texts).encode("utf-8", "replace")).digest()[:_DIGEST_BYTES]

@@ -38,9 +38,14 @@ _ANNOUNCED: Final[Mapping[str, tuple[Window, ...]]] = {"rocketchat": (Window(10,
 
 def windows_kept(receiver: Receiver, outlet: Outlet) -> tuple[Window, ...]:
     """Return the windows for which a notification may wait although the service has refused nothing."""
-    if receiver.pace is not None:
-        return () if receiver.pace == "off" else (Window(*receiver.pace),)
     kind = outlet.server.kind
+    of_service = _WITH_MARGIN.get(kind) or COSTLY.get(kind, ())
+    if receiver.pace == "off":
+        return ()
+    if receiver.pace is not None:
+        own = Window(*receiver.pace)
+        per_second = own.count / own.length_s
+        return own, *(window for window in of_service if per_second <= window.count / window.length_s)
     if outlet.server.is_strict and kind in _ANNOUNCED:
         return _ANNOUNCED[kind]
-    return _WITH_MARGIN.get(kind) or COSTLY.get(kind, ())
+    return of_service

@@ -14,9 +14,11 @@ from amfast.config.kinds import BOOL, BOOL_OR_UNSET, HTML_TEMPLATE, PATH, SECRET
 from amfast.config.receivers.common import Integration, default, inherited, needed
 from amfast.config.schema import Block, Place, key
 from amfast.config.tls import TlsConfig
-from amfast.model.pace import Pace
+from amfast.model.pace import Pace, Rate
 
 T = TypeVar("T")
+
+_MICROSOFT_SERVERS: Final = ("smtp.office365.com", "smtp-legacy.office365.com", "smtp.office365.us")
 
 COPY_HEADERS: Final = ("Cc", "Bcc")
 """The addresses in these headers get the mail, too."""
@@ -75,11 +77,18 @@ class EmailConfig(Integration):
         return None if oauth2 is None else HttpConfig(oauth2=oauth2, tls_config=oauth2.tls_config)
 
     def destination_keys(self) -> tuple[str, ...]:
-        return ("smarthost",)
+        return ("smarthost", "auth_username") if self._is_microsoft else ("smarthost",)
 
     def pace(self) -> Pace:
-        """Postfix serves this many connections by default. It refuses no further ones, but leaves them hanging."""
+        if self._is_microsoft:
+            # Beyond these limits of a mailbox, a critical mail would wait for the next minute with all others.
+            return Pace((Rate(30, 60),), at_once=3)
+        # Postfix serves this many connections by default. It refuses no further ones, but leaves them hanging.
         return Pace(at_once=100)
+
+    @property
+    def _is_microsoft(self) -> bool:
+        return self.smarthost is not None and self.smarthost.host.lower() in _MICROSOFT_SERVERS
 
     def checked(self, place: Place) -> EmailConfig:
         common, config = global_of(place), self

@@ -10,6 +10,7 @@ import pytest
 from amfast._ext.codec.pb import EntryFields
 from amfast.client.errors import HttpError
 from amfast.config.load import loads
+from amfast.dispatch.group import Group
 from amfast.events import Delivered, NotNotified
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
@@ -725,6 +726,101 @@ def test_an_alert_that_fires_again_after_a_retry_has_dropped_it_waits_only_group
     run_virtual(main)
 
 
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("pace", ["off", "60/1h"])
+def test_a_pace_of_one_receiver_gets_no_robot_banned_that_it_shares(pace: str, nodes: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        same = "dingtalk_configs: [{url: 'http://chat/'}]"
+        extra = f"receivers: {{one: {{{same}, pace: {pace}}}, two: {{{same}}}}}"
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, nodes, extra) as cluster:
+            cluster.post(*alerts(8 if pace == "off" else 30, severity="critical"))
+            await clock.sleep(2)
+            cluster.post(*alerts(30, 30, to="two"))
+            await clock.sleep(400)
+            assert (len(robot.arrived), robot.causes["rate"]) == (38 if pace == "off" else 60, 0)
+
+    run_virtual(main)
+
+
+def test_the_messages_of_other_receivers_do_not_count_against_a_pace() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat = Chat(clock, Rate(20, 60))
+        async with Cluster(
+            clock, config(TELEGRAM), {"chat": chat}, 1, "receivers: {one: {pace: 5/1h}}"
+        ) as cluster:
+            cluster.post(*alerts(10, to="two"))
+            await clock.sleep(5)
+            cluster.post(*alerts(1, 10))
+            await clock.sleep(1)
+            assert groups(chat)[-1] == 10
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_critical_alerts_keep_their_place_when_an_outage_ends(nodes: int, monkeypatch) -> None:
+    async def main(clock: VirtualClock) -> None:
+        renew = Group.renew
+
+        async def renew_in_turn(group, flush, before):
+            """On a real clock, the groups that were woken together look at their alerts one after the other."""
+            await clock.sleep(int(group.labels["i"].strip("g")) / 1000)
+            return await renew(group, flush, before)
+
+        monkeypatch.setattr(Group, "renew", renew_in_turn)
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
+            teams.outage = DOWN
+            cluster.post(*alerts(100))
+            await clock.sleep(3)
+            cluster.post(*alerts(10, 100, severity="critical"))
+            await clock.sleep(9)
+            teams.outage = None
+            await clock.sleep(60)
+            assert set(groups(teams)) >= set(range(100, 110))
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("then", ["a reload", "another instance"])
+def test_a_failure_that_follows_one_that_a_retry_has_dropped_waits_only_group_wait(then: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        text = config(WEBHOOK).replace("[i], group_wait: 0s", "[], group_wait: 1s")
+        async with Cluster(clock, text, {"chat": hook}) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(1))
+            await clock.sleep(5)
+            cluster.post(*alerts(1), is_resolved=True)
+            await clock.sleep(20)
+            hook.outage = None
+            if then == "a reload":
+                await cluster.nodes[0].coordinator.reload()
+            await clock.sleep(10)
+            cluster.post(*alerts(1, then != "a reload"))
+            await clock.sleep(2)
+            assert hook.texts[-1].startswith("firing")
+
+    run_virtual(main)
+
+
+def test_a_recovery_that_waits_in_line_pages_no_fallback_for_what_has_arrived() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat, sms = Hook(), Hook()
+        text = config(WEBHOOK, "1m", "webhook_configs: [{url: 'http://sms/'}]").replace("[i]", "[g]")
+        extra = "receivers: {one: {pace: 25/5m, fallback: two, fallback_after: 1m}}"
+        async with Cluster(clock, text, {"chat": chat, "sms": sms}, 1, extra) as cluster:
+            ending = [{"g": str(number), "i": "ends"} for number in range(18)]
+            cluster.post(*ending, *[{**labels, "i": "stays"} for labels in ending])
+            await clock.sleep(10)
+            cluster.post(*ending, is_resolved=True)
+            await clock.sleep(400)
+            assert (len(chat.arrived), sms.texts) == (36, [])
+
+    run_virtual(main)
+
+
 def test_a_resolution_that_waits_for_the_chat_is_not_in_the_pagers_later_messages() -> None:
     async def main(clock: VirtualClock) -> None:
         pager, chat = Hook(), Hook()
@@ -739,6 +835,8 @@ def test_a_resolution_that_waits_for_the_chat_is_not_in_the_pagers_later_message
             cluster.post({"i": "new"})
             await clock.sleep(5)
             chat.outage = None
+            await clock.sleep(120)
+            cluster.post({"i": "old"}, is_resolved=True)
             await clock.sleep(300)
             assert pager.texts == ["firing old", "resolved old", "firing new"]
             assert chat.texts == ["firing old", "firing new old"]

@@ -10,18 +10,23 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
+from aiosmtplib import SMTPResponseException
 
 from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
+from amfast.config.addresses import HostPort
 from amfast.config.extra_file import losses
 from amfast.config.kinds import Secret
 from amfast.config.load import loads
 from amfast.config.tls import TlsConfig
 from amfast.daemon.loop_clock import LoopClock
 from amfast.model.notification import Integration, NotifyError
+from amfast.model.pace import Destination, Pace, Rate
+from amfast.receivers.destinations import destination_of
 from amfast.receivers.email import Email
 from amfast.receivers.factory import build
 from amfast.receivers.mail import connection, pool
+from amfast.receivers.mail.errors import CrowdedError, greeting_refusal
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from tests.support.alerts import alert
 from tests.support.certificates import Authority
@@ -140,6 +145,29 @@ def test_a_connection_that_is_refused_as_one_too_many_asks_the_queue_to_slow_dow
         assert sum(refusal.is_too_many for refusal in refusals) >= len(refusals) - 1 > 0
 
     served(work, connections_max=3)
+
+
+@pytest.mark.parametrize(
+    ("greeting", "is_crowded"),
+    [("4.3.2 Service not available", False), ("4.7.0 too many connections", True), ("try later", True)],
+)
+def test_a_server_that_says_that_it_is_not_available_is_down_and_not_crowded(
+    greeting: str, is_crowded: bool
+) -> None:
+    error = greeting_refusal(HostPort("mail", "25"), SMTPResponseException(421, greeting))
+    assert isinstance(error, CrowdedError) == is_crowded
+
+
+def test_microsoft_365_gets_thirty_mails_a_minute_for_each_mailbox() -> None:
+    def destination(user: str) -> Destination:
+        keys = (
+            f"to: a@x.example, from: b@x.example, smarthost: 'SMTP.office365.com:587', auth_username: {user}"
+        )
+        text = f"route: {{receiver: r}}\nreceivers: [{{name: r, email_configs: [{{{keys}}}]}}]"
+        return destination_of(loads(text, "am.yml").receivers[0].integrations[0], renderer())
+
+    assert destination("a").pace == Pace((Rate(30, 60),), at_once=3)
+    assert destination("a").digest != destination("b").digest
 
 
 def token(text: str) -> Answer:
