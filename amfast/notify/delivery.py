@@ -239,9 +239,9 @@ class Delivery:
         trusted = context.restored.trusted(alerts, entry, context.nflog.pending_resolved.of(key))
         left_ns = context.restored.doubted_until_ns - context.clock.now_ns()
         if len(trusted) < len(alerts) and left_ns > 0:
-            flush.group.flush_by(
-                context.clock.monotonic_us() + min(left_ns // 1000, _LOOK_AGAIN_US) + MARGIN_US
-            )
+            # Once something is notified, further flushes out of turn would page for every change of the group.
+            wait_us = left_ns // 1000 if trusted.firing else min(left_ns // 1000, _LOOK_AGAIN_US)
+            flush.group.flush_by(context.clock.monotonic_us() + wait_us + MARGIN_US)
         return trusted
 
     def _missed(self, key: Key, flush: Flush, alerts: Alerts) -> frozenset[int]:

@@ -9,7 +9,8 @@ have been posted only once, and nobody will ever confirm it. So it counts like a
 * It may be one that Prometheus repeats, as it ends within the lease, and a younger entry lacks it. Then it is doubted
   for the two minutes in which the repeat would come.
 
-A group that holds an alert back flushes often in those two minutes, so that a repeat is notified soon.
+A group that holds an alert back flushes when those two minutes are over. While nothing else in it fires, it also
+flushes every ten seconds, so that a repeat is notified as soon as in a new group.
 
 For example, a script posts an alert for eight hours while a silence holds. The node is restarted, and the silence ends.
 No entry has the alert as resolved, and Prometheus gives no alert such an end, so it is notified.
@@ -65,6 +66,8 @@ class RestoredAlerts:
             for position, _, updated_ns, ends_ns in alerts.restored(self.downtimes[-1][1], notified)
             if self._given_end_ns(updated_ns, ends_ns) <= alerts.now_ns < ends_ns
             and not self._is_recent(updated_ns)
+            # One that began when it was received came without times, from a sender that will not report it again.
+            and alerts.starts_ns(position, 1) != [updated_ns]
         }
         if entry is not None:
             doubted |= self._contradicted(alerts, entry, notified)

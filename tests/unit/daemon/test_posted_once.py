@@ -155,6 +155,30 @@ def test_one_that_a_peer_never_had_is_notified_before_it_expires(ends_in_s):
         assert len(news(nodes)) == 2
 
 
+def test_one_without_times_that_a_stop_has_overtaken_is_notified_however_long_that_lasts():
+    with Nodes(CONFIG.replace("wait: 1s", "wait: 30s"), 1, "page lead", EXTRA) as nodes:
+        confirm(nodes, DB1)
+        stop(nodes, 0)
+        nodes.pass_s(1000)
+        nodes.start(0)
+        nodes.pass_s(60)
+        assert news(nodes) == [(1, 0)]
+
+
+def test_one_that_is_held_back_does_not_make_its_group_page_for_each_new_alert():
+    config = CONFIG.replace("group_interval: 10s", "group_interval: 5m")
+    with Nodes(config, 1, "page lead", EXTRA) as nodes:
+        nodes.silence("instance=db1", for_s=1800)
+        nodes.post(DB1, ends_in_s=240, began_s=1)
+        stop(nodes, 0)
+        nodes.pass_s(3600)
+        nodes.start(0)
+        for number in range(11):
+            nodes.post({**DB1, "instance": f"host{number}"})
+            nodes.pass_s(10)
+        assert len(news(nodes)) == 1
+
+
 # What must stay over
 
 

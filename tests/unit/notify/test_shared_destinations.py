@@ -1,0 +1,334 @@
+"""One receiver, node or integration that waits or fails does not spoil a destination or a group for the others."""
+
+from __future__ import annotations
+
+import pytest
+
+from amfast.client.errors import HttpError
+from amfast.config.load import loads
+from amfast.dispatch.group import Group
+from amfast.receivers.destinations import destination_of
+from tests.support.services.base import Rate
+from tests.support.services.teams import WorkflowService
+from tests.support.small_cluster import Cluster, Hook
+from tests.support.templates import renderer
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.test_pace import (
+    SLACK,
+    TEAMS,
+    TELEGRAM,
+    WEBHOOK,
+    Chat,
+    StrictSlack,
+    alerts,
+    config,
+    groups,
+)
+from tests.unit.notify.test_waiting import DINGTALK, DOWN, NOTHING_ELSE, answering_late
+
+
+def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_window() -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+            request = cluster.nodes[0].request
+
+            async def dropped(*_what: str, **_more: object) -> None:
+                await clock.sleep(3)
+                raise HttpError("the server closed the connection", lost=True)
+
+            cluster.nodes[0].request = dropped
+            cluster.post(*alerts(6, severity="critical"))
+            await clock.sleep(75)
+            cluster.nodes[0].request = request
+            await clock.sleep(10)
+            cluster.post(*alerts(1, 6, severity="critical"))
+            await clock.sleep(30)
+            assert sorted(groups(teams)) == list(range(7))
+
+    run_virtual(main)
+
+
+def test_a_first_node_whose_requests_hang_holds_back_no_other() -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, 3) as cluster:
+
+            async def hanging(*_what: str, **_more: object) -> None:
+                await clock.sleep(150)
+                raise HttpError("no answer within 150 s", lost=True)
+
+            cluster.nodes[0].request = hanging
+            cluster.post(*alerts(12))
+            await clock.sleep(5)
+            cluster.post(*alerts(8, 12, severity="critical"))
+            await clock.sleep(20)
+            assert sorted(groups(teams)) == list(range(20))
+            await clock.sleep(20)
+            cluster.post(*alerts(1, 20, severity="critical"))
+            await clock.sleep(20)
+            assert sorted(groups(teams)) == list(range(21))
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("latency_s", [20, 40])
+def test_a_service_that_answers_all_nodes_very_late_bans_none(latency_s: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
+            for node in cluster.nodes:
+                node.request = answering_late(clock, node.request, latency_s)
+            cluster.post(*alerts(40, severity="critical"))
+            await clock.sleep(900)
+            assert (set(groups(robot)), robot.causes["rate"]) == (set(range(40)), 0)
+
+    run_virtual(main)
+
+
+def test_a_node_that_moves_up_while_it_waits_for_the_rate_goes_by_its_new_position() -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 2, DINGTALK) as cluster:
+            cluster.post(*alerts(45))
+            await clock.sleep(20)
+            await cluster.restart(0)
+            cluster.nodes[0].position, cluster.nodes[1].position = 1, 0
+            cluster.nodes[0].post(*alerts(45))
+            await clock.sleep(300)
+            assert (sorted(groups(robot)), robot.causes["rate"]) == (list(range(45)), 0)
+
+    run_virtual(main)
+
+
+def test_a_pace_of_a_few_messages_has_a_reserve_too() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(
+            clock, config(WEBHOOK), {"chat": hook}, 1, "receivers: {one: {pace: 4/1m}}"
+        ) as cluster:
+            cluster.post(*alerts(6))
+            await clock.sleep(4)
+            cluster.post(*alerts(1, 6, severity="critical"))
+            await clock.sleep(1)
+            assert groups(hook)[3:] == [6]
+
+    run_virtual(main)
+
+
+def test_the_pace_of_one_receiver_holds_up_no_other_with_the_same_server() -> None:
+    def destination(to: str, pace: str) -> object:
+        mail = f"email_configs: [{{to: {to}, from: am@x.example, smarthost: 'mail:25'}}]"
+        extra = f"receivers: {{one: {{pace: {pace}}}}}" if pace else None
+        receiver = loads(config(mail), "am.yml", extra=extra).receivers[0]
+        return destination_of(receiver.integrations[0], renderer(), receiver.extra.pace).digest
+
+    paced = destination("sms@x.example", "5/1m")
+    assert paced == destination("team@x.example", "5/1m")
+    assert paced not in (destination("team@x.example", ""), destination("team@x.example", "60/1m"))
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_a_gentler_pace_of_one_receiver_neither_overruns_the_service_nor_holds_up_the_other(
+    nodes: int,
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        extra = "receivers: {one: {pace: 10/5m}}"
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes, extra) as cluster:
+            cluster.post(*alerts(12, severity="critical"))
+            await clock.sleep(2)
+            cluster.post(*alerts(20, 12, to="two"))
+            await clock.sleep(2)
+            cluster.post(*alerts(1, 32, to="two", severity="critical"))
+            await clock.sleep(2)
+            assert (len(teams.arrived), groups(teams)[-1]) == (21, 32)
+            await clock.sleep(1000)
+            assert (sorted(groups(teams)), teams.refused) == (list(range(33)), [])
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("others", [0, 1])
+def test_an_alert_that_fires_again_after_a_retry_has_dropped_it_waits_only_group_wait(
+    nodes: int, others: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        text = config(WEBHOOK).replace("[i], group_wait: 0s", "[], group_wait: 30s")
+        async with Cluster(clock, text, {"chat": hook}, nodes) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(1 + others))
+            await clock.sleep(75)
+            cluster.post(*alerts(1), is_resolved=True)
+            await clock.sleep(15)
+            hook.outage = None
+            await clock.sleep(90)
+            cluster.post(*alerts(1))
+            await clock.sleep(31)
+            statuses = {alert["labels"]["i"]: alert["status"] for alert in hook.arrived[-1].message["alerts"]}
+            assert statuses["g0g"] == "firing"
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("pace", ["off", "60/1h"])
+def test_a_pace_of_one_receiver_gets_no_robot_banned_that_it_shares(pace: str, nodes: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        same = "dingtalk_configs: [{url: 'http://chat/'}]"
+        extra = f"receivers: {{one: {{{same}, pace: {pace}}}, two: {{{same}}}}}"
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, nodes, extra) as cluster:
+            cluster.post(*alerts(8 if pace == "off" else 30, severity="critical"))
+            await clock.sleep(2)
+            cluster.post(*alerts(30, 30, to="two"))
+            await clock.sleep(400)
+            assert (len(robot.arrived), robot.causes["rate"]) == (38 if pace == "off" else 60, 0)
+
+    run_virtual(main)
+
+
+def test_the_messages_of_other_receivers_do_not_count_against_a_pace() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat = Chat(clock, Rate(20, 60))
+        async with Cluster(
+            clock, config(TELEGRAM), {"chat": chat}, 1, "receivers: {one: {pace: 5/1h}}"
+        ) as cluster:
+            cluster.post(*alerts(10, to="two"))
+            await clock.sleep(5)
+            cluster.post(*alerts(1, 10))
+            await clock.sleep(1)
+            assert groups(chat)[-1] == 10
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_critical_alerts_keep_their_place_when_an_outage_ends(nodes: int, monkeypatch) -> None:
+    async def main(clock: VirtualClock) -> None:
+        renew = Group.renew
+
+        async def renew_in_turn(group, flush, before):
+            """On a real clock, the groups that were woken together look at their alerts one after the other."""
+            await clock.sleep(int(group.labels["i"].strip("g")) / 1000)
+            return await renew(group, flush, before)
+
+        monkeypatch.setattr(Group, "renew", renew_in_turn)
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
+            teams.outage = DOWN
+            cluster.post(*alerts(100))
+            await clock.sleep(3)
+            cluster.post(*alerts(10, 100, severity="critical"))
+            await clock.sleep(9)
+            teams.outage = None
+            await clock.sleep(60)
+            assert set(groups(teams)) >= set(range(100, 110))
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("then", ["a reload", "another instance"])
+def test_a_failure_that_follows_one_that_a_retry_has_dropped_waits_only_group_wait(then: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        text = config(WEBHOOK).replace("[i], group_wait: 0s", "[], group_wait: 1s")
+        async with Cluster(clock, text, {"chat": hook}) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(1))
+            await clock.sleep(5)
+            cluster.post(*alerts(1), is_resolved=True)
+            await clock.sleep(20)
+            hook.outage = None
+            if then == "a reload":
+                await cluster.nodes[0].coordinator.reload()
+            await clock.sleep(10)
+            cluster.post(*alerts(1, then != "a reload"))
+            await clock.sleep(2)
+            assert hook.texts[-1].startswith("firing")
+
+    run_virtual(main)
+
+
+def test_a_recovery_that_waits_in_line_pages_no_fallback_for_what_has_arrived() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat, sms = Hook(), Hook()
+        text = config(WEBHOOK, "1m", "webhook_configs: [{url: 'http://sms/'}]").replace("[i]", "[g]")
+        extra = "receivers: {one: {pace: 25/5m, fallback: two, fallback_after: 1m}}"
+        async with Cluster(clock, text, {"chat": chat, "sms": sms}, 1, extra) as cluster:
+            ending = [{"g": str(number), "i": "ends"} for number in range(18)]
+            cluster.post(*ending, *[{**labels, "i": "stays"} for labels in ending])
+            await clock.sleep(10)
+            cluster.post(*ending, is_resolved=True)
+            await clock.sleep(400)
+            assert (len(chat.arrived), sms.texts) == (36, [])
+
+    run_virtual(main)
+
+
+def test_a_resolution_that_waits_for_the_chat_is_not_in_the_pagers_later_messages() -> None:
+    async def main(clock: VirtualClock) -> None:
+        pager, chat = Hook(), Hook()
+        both = "webhook_configs: [{url: 'http://pager/'}, {url: 'http://chat/'}]"
+        text = config(both, "1m").replace("[i]", "[]")
+        async with Cluster(clock, text, {"pager": pager, "chat": chat}) as cluster:
+            cluster.post({"i": "old"})
+            await clock.sleep(10)
+            chat.outage = DOWN
+            cluster.post({"i": "old"}, is_resolved=True)
+            await clock.sleep(120)
+            cluster.post({"i": "new"})
+            await clock.sleep(5)
+            chat.outage = None
+            await clock.sleep(120)
+            cluster.post({"i": "old"}, is_resolved=True)
+            await clock.sleep(300)
+            assert pager.texts == ["firing old", "resolved old", "firing new"]
+            assert chat.texts == ["firing old", "firing new old"]
+
+    run_virtual(main)
+
+
+def test_three_nodes_keep_up_with_one_where_answers_take_longer_than_the_peer_wait() -> None:
+    async def main(clock: VirtualClock) -> None:
+        robot = Chat(clock, Rate(20, 60))
+        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
+            for node in cluster.nodes:
+                node.request = answering_late(clock, node.request, 18)
+            cluster.post(*alerts(48))
+            await clock.sleep(300)
+            assert (set(groups(robot)), robot.causes["rate"]) == (set(range(48)), 0)
+
+    run_virtual(main)
+
+
+def test_an_alert_that_ended_in_line_says_so_also_in_a_template_that_shows_no_status() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack(lambda: clock.elapsed_s)
+        own = SLACK.replace("}]", ", title: '{{ .CommonLabels.i }} is firing'}]")
+        async with Cluster(clock, config(own), {"chat": slack}) as cluster:
+            cluster.post(*alerts(2))
+            await clock.sleep(0.5)
+            cluster.post(*alerts(2), is_resolved=True)
+            await clock.sleep(10)
+            assert [arrived.text.partition(" ")[0] for arrived in slack.arrived] == ["g0g", "RESOLVED:"]
+
+    run_virtual(main)
+
+
+def test_an_alert_that_ended_in_line_is_still_sent_after_a_reload_that_renames_its_group() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        quiet = config(WEBHOOK.replace("}]", ", send_resolved: false}]"))
+        async with Cluster(clock, quiet, {"chat": hook}, 1, "receivers: {two: {pace: 1/10s}}") as cluster:
+            cluster.post(*alerts(3, to="two"))
+            await clock.sleep(1)
+            cluster.post(*alerts(3, to="two"), is_resolved=True)
+            cluster.config = quiet.replace("to=two", "'to=~two|three'")
+            await cluster.nodes[0].coordinator.reload()
+            await clock.sleep(60)
+            assert sorted(hook.texts) == ["firing g0g", "resolved g1g", "resolved g2g"]
+
+    run_virtual(main)
