@@ -46,6 +46,8 @@ _REFILL_US: Final = 250_000
 _DROPS_COUNTED: Final = 2
 _UNANSWERED_PART: Final = 3
 """Retries that get no answer slow down to one in so many messages of a rate, which leaves room for the recovery."""
+_RETRY_MAX_US: Final = 60_000_000
+"""They come this often all the same, or a few timeouts under an hourly rate would delay a page for long."""
 _DOUBTED_US: Final = 60_000_000
 """While a peer gets no answers, an attempt of this node has this long to show that the service gives them."""
 _LOOK_US: Final = 1_000_000
@@ -303,7 +305,7 @@ class DestinationQueue:
         for rate in self.rates(pace):
             if self._drops * _UNANSWERED_PART >= rate.messages and self.window.own_us:
                 spacing_us = int(_UNANSWERED_PART * rate.per_s / rate.messages * 1e6)
-                room_us = max(room_us, self.window.own_us[-1] + spacing_us)
+                room_us = max(room_us, self.window.own_us[-1] + min(spacing_us, _RETRY_MAX_US))
         if self.doubted and under_way_us:
             room_us = max(room_us, under_way_us[-1] + _DOUBTED_US)
         return room_us

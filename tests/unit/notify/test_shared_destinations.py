@@ -332,3 +332,23 @@ def test_an_alert_that_ended_in_line_is_still_sent_after_a_reload_that_renames_i
             assert sorted(hook.texts) == ["firing g0g", "resolved g1g", "resolved g2g"]
 
     run_virtual(main)
+
+
+def test_a_few_timeouts_under_an_hourly_pace_put_off_the_retry_by_a_minute_at_most() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook, extra = Hook(), "receivers: {one: {pace: 10/1h}}"
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, 1, extra) as cluster:
+            request = cluster.nodes[0].request
+
+            async def timed_out(*_what: str, **_more: object) -> None:
+                await clock.sleep(10)
+                raise HttpError("no answer within 10 s", lost=True)
+
+            cluster.nodes[0].request = timed_out
+            cluster.post(*alerts(1, severity="critical"))
+            await clock.sleep(50)
+            cluster.nodes[0].request = request
+            await clock.sleep(61)
+            assert groups(hook) == [0]
+
+    run_virtual(main)
