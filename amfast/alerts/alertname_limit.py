@@ -3,8 +3,8 @@
 Nodes that share alerts must come to the same ones, or each would notify of those that the others lack, without end.
 They admit posted alerts at the same moment, though, and none can take back an alert that it may have notified. So a
 node also keeps all that its peers have admitted. Each admits an alert only while it knows of fewer than the limit, so
-a process adds at most the limit to the total. What was admitted under a higher limit, or none, has no such right, or a
-limit that is added to stop a runaway rule would change nothing.
+a process adds at most the limit to the total. Alerts that were admitted under a higher limit, or under none, have to
+fit this node's own. Otherwise a limit that is added to stop a runaway rule would change nothing.
 """
 
 from __future__ import annotations

@@ -25,6 +25,7 @@ from amfast.notify.urgency import News, news_of
 
 _NOTHING: frozenset[int] = frozenset()
 _LOOK_AGAIN_US: Final = 10_000_000
+"""After a start, a group in which only doubted alerts fire is flushed this often, to see whether they are repeated."""
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
 """Gives a flush, and those of its alerts that pass the stages, as they are now."""
 Watch = Callable[[Outgoing], None]

@@ -47,7 +47,7 @@ _DROPS_COUNTED: Final = 2
 _UNANSWERED_PART: Final = 3
 """Retries that get no answer slow down to one in so many messages of a rate, which leaves room for the recovery."""
 _RETRY_MAX_US: Final = 60_000_000
-"""They come this often all the same, or a few timeouts under an hourly rate would delay a page for long."""
+"""Such retries come at least this often, or a few timeouts under an hourly rate would delay a page for long."""
 _DOUBTED_US: Final = 60_000_000
 """While a peer gets no answers, an attempt of this node has this long to show that the service gives them."""
 _LOOK_US: Final = 1_000_000

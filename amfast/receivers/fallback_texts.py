@@ -26,7 +26,7 @@ class FallbackTexts:
         self.texts = texts
         self._mark = ""
         notification = texts.notification
-        # Templates that were written for neither of these show no status beside an alert.
+        # People write templates without a status if they expect only firing alerts, or the whole group.
         if is_for_people and (notification.has_unasked_resolutions or notification.lists_only_recoveries):
             self._mark = "PARTLY RESOLVED: " if texts.is_firing else "RESOLVED: "
         self._text = texts.rendered

@@ -58,7 +58,7 @@ _TOO_LARGE: Final = re.compile(
 _CROWDED: Final = re.compile(
     r"concurrent|too many (\w+ )?(connections|sessions)|connection limit|thread limit", re.IGNORECASE
 )
-_DOWN: Final = re.compile(r"(not |un)available|shutting down|maintenance", re.IGNORECASE)
+_SAYS_UNAVAILABLE: Final = re.compile(r"(not |un)available|shutting down|maintenance", re.IGNORECASE)
 _MAILBOX_PROTOCOLS: Final = {"* OK": "IMAP", "+OK": "POP3"}
 _NAME_MISMATCHES: Final = (62, 63, 64)
 """OpenSSL reports these codes for a certificate of another host, address or mailbox."""
@@ -156,7 +156,7 @@ def greeting_refusal(server: HostPort, reply: SMTPResponseException) -> NotifyEr
         ]
         hint = f"{''.join(spoken)}set smarthost to a port for sending mail, usually 587, 465 or 25"
         return NotifyError(f"{server} refuses connections: {said} ({hint})", retry=True)
-    is_busy = reply.code == SMTPStatus.domain_unavailable and not _DOWN.search(said)
+    is_busy = reply.code == SMTPStatus.domain_unavailable and not _SAYS_UNAVAILABLE.search(said)
     is_crowded = is_busy or _CROWDED.search(said)
     text = _explained(server, "connections", said, "" if is_crowded else "see smarthost")
     return (CrowdedError if is_crowded else NotifyError)(text, retry=True)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from amfast.client.errors import HttpError
 from amfast.config.load import loads
 from amfast.dispatch.group import Group
 from amfast.receivers.destinations import destination_of
@@ -24,7 +23,7 @@ from tests.unit.notify.test_pace import (
     config,
     groups,
 )
-from tests.unit.notify.test_waiting import DINGTALK, DOWN, NOTHING_ELSE, answering_late
+from tests.unit.notify.test_waiting import DINGTALK, DOWN, NOTHING_ELSE, answering_late, giving_up
 
 
 def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_window() -> None:
@@ -32,12 +31,7 @@ def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_wi
         teams = WorkflowService(lambda: clock.elapsed_s)
         async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             request = cluster.nodes[0].request
-
-            async def dropped(*_what: str, **_more: object) -> None:
-                await clock.sleep(3)
-                raise HttpError("the server closed the connection", lost=True)
-
-            cluster.nodes[0].request = dropped
+            cluster.nodes[0].request = giving_up(clock, after_s=3)
             cluster.post(*alerts(6, severity="critical"))
             await clock.sleep(75)
             cluster.nodes[0].request = request
@@ -53,12 +47,7 @@ def test_a_first_node_whose_requests_hang_holds_back_no_other() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
         async with Cluster(clock, config(TEAMS), {"chat": teams}, 3) as cluster:
-
-            async def hanging(*_what: str, **_more: object) -> None:
-                await clock.sleep(150)
-                raise HttpError("no answer within 150 s", lost=True)
-
-            cluster.nodes[0].request = hanging
+            cluster.nodes[0].request = giving_up(clock, after_s=150)
             cluster.post(*alerts(12))
             await clock.sleep(5)
             cluster.post(*alerts(8, 12, severity="critical"))
@@ -339,12 +328,7 @@ def test_a_few_timeouts_under_an_hourly_pace_put_off_the_retry_by_a_minute_at_mo
         hook, extra = Hook(), "receivers: {one: {pace: 10/1h}}"
         async with Cluster(clock, config(WEBHOOK), {"chat": hook}, 1, extra) as cluster:
             request = cluster.nodes[0].request
-
-            async def timed_out(*_what: str, **_more: object) -> None:
-                await clock.sleep(10)
-                raise HttpError("no answer within 10 s", lost=True)
-
-            cluster.nodes[0].request = timed_out
+            cluster.nodes[0].request = giving_up(clock, after_s=10)
             cluster.post(*alerts(1, severity="critical"))
             await clock.sleep(50)
             cluster.nodes[0].request = request

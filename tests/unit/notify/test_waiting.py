@@ -348,6 +348,17 @@ def test_a_cluster_keeps_a_rate_as_one_node_would(latency_s: float, trouble: str
     run_virtual(main)
 
 
+def giving_up(clock: VirtualClock, after_s: float):
+    """No request reaches the service, and each ends without an answer."""
+
+    async def unanswered(*_what: str, **_more: object) -> None:
+        if after_s:
+            await clock.sleep(after_s)
+        raise HttpError("no answer", lost=True)
+
+    return unanswered
+
+
 def answering_late(clock: VirtualClock, request, latency_s: float):
     """The service gets a request at once, and its answer takes long."""
 
@@ -562,11 +573,7 @@ def test_retries_whose_connections_are_dropped_at_once_do_not_spend_the_window()
         teams = WorkflowService(lambda: clock.elapsed_s)
         async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             request = cluster.nodes[0].request
-
-            async def dropped(*_what: str, **_more: object) -> None:
-                raise HttpError("the server closed the connection", lost=True)
-
-            cluster.nodes[0].request = dropped
+            cluster.nodes[0].request = giving_up(clock, after_s=0)
             cluster.post(*alerts(6, severity="critical"))
             await clock.sleep(8)
             cluster.nodes[0].request = request
