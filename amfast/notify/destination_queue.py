@@ -155,8 +155,11 @@ class DestinationQueue:
     def counts_unanswered(self, ticket: Ticket) -> bool:
         """Whether an attempt that has ended without an answer counts against the rates.
 
-        The service may have taken the message. But one that drops connection after connection at once is down.
+        The service may have taken the message. But one that drops connection after connection at once is down, and
+        a slow rate would soon be full of retries, so that no page could be sent for most of an hour.
         """
+        if self._drops and any(_retry_spacing_us(rate) > _RETRY_MAX_US for rate in self.rates(ticket.pace)):
+            return False
         return self.failures < _DROPS_COUNTED or self._clock.monotonic_us() - ticket.began_us >= _NOTICED_US
 
     def hangs_from_us(self) -> int:
@@ -304,8 +307,7 @@ class DestinationQueue:
                 room_us = max(room_us, under_way_us[-most] + HUNG_US)
         for rate in self.rates(pace):
             if self._drops * _UNANSWERED_PART >= rate.messages and self.window.own_us:
-                spacing_us = int(_UNANSWERED_PART * rate.per_s / rate.messages * 1e6)
-                room_us = max(room_us, self.window.own_us[-1] + min(spacing_us, _RETRY_MAX_US))
+                room_us = max(room_us, self.window.own_us[-1] + min(_retry_spacing_us(rate), _RETRY_MAX_US))
         if self.doubted and under_way_us:
             room_us = max(room_us, under_way_us[-1] + _DOUBTED_US)
         return room_us
@@ -389,3 +391,7 @@ class DestinationQueue:
         pause_s = min(max(error.after_s, PAUSE_MIN_S), PAUSE_MAX_S)
         self.paused_until_us = max(self.paused_until_us, now_us + int(pause_s * 1e6))
         return not was_paused
+
+
+def _retry_spacing_us(rate: Rate) -> int:
+    return int(_UNANSWERED_PART * rate.per_s / rate.messages * 1e6)

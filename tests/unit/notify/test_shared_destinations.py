@@ -323,15 +323,21 @@ def test_an_alert_that_ended_in_line_is_still_sent_after_a_reload_that_renames_i
     run_virtual(main)
 
 
-def test_a_few_timeouts_under_an_hourly_pace_put_off_the_retry_by_a_minute_at_most() -> None:
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("outage_s", [50, 1200])
+def test_timeouts_under_an_hourly_pace_put_off_the_retry_by_a_minute_at_most(
+    size: int, outage_s: int
+) -> None:
     async def main(clock: VirtualClock) -> None:
         hook, extra = Hook(), "receivers: {one: {pace: 10/1h}}"
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, 1, extra) as cluster:
-            request = cluster.nodes[0].request
-            cluster.nodes[0].request = giving_up(clock, after_s=10)
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, size, extra) as cluster:
+            requests = [node.request for node in cluster.nodes]
+            for node in cluster.nodes:
+                node.request = giving_up(clock, after_s=10)
             cluster.post(*alerts(1, severity="critical"))
-            await clock.sleep(50)
-            cluster.nodes[0].request = request
+            await clock.sleep(outage_s)
+            for node, request in zip(cluster.nodes, requests, strict=True):
+                node.request = request
             await clock.sleep(61)
             assert groups(hook) == [0]
 
