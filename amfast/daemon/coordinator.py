@@ -338,8 +338,9 @@ class Coordinator:
                 attrs = {"receiver": receiver.name}
                 self._parts.log.info("Receiver not built, no route uses it", extra={"attrs": attrs})
                 continue
+            target = partial(Target, only_changes=receiver.extra.only_changes)
             if self._parts.stand_ins is not None:
-                targets[receiver.name] = list(map(Target, self._parts.stand_ins(receiver)))
+                targets[receiver.name] = list(map(target, self._parts.stand_ins(receiver)))
                 continue
             try:
                 integrations = build(receiver, self._parts.http, self._parts.mail, templates, pause)
@@ -348,7 +349,7 @@ class Coordinator:
                 self._parts.log.error("A receiver cannot be built", extra=failed)  # noqa: TRY400
                 raise
             targets[receiver.name] = [
-                Target(integration, attempts, destination_of(its_config, templates, receiver.extra.pace))
+                target(integration, attempts, destination_of(its_config, templates, receiver.extra.pace))
                 for integration, (its_config, attempts) in zip(
                     integrations, known[receiver.name], strict=True
                 )

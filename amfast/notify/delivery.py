@@ -10,6 +10,7 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Flush
 from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
+from amfast.model.news import only
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
@@ -46,6 +47,8 @@ class Target(NamedTuple):
     """Without one, the integration has an unpaced destination of its own."""
     logged_as: str = ""
     """The receiver's name in the notification log, if it is notified as a fallback."""
+    only_changes: bool = False
+    """Whether its messages list only what has changed."""
 
 
 class Delivery:
@@ -56,6 +59,7 @@ class Delivery:
         self.attempts = target.attempts or Attempts()
         self.destination = target.destination or Destination(integration.kind, b"%d" % id(self))
         self.logged_as = target.logged_as
+        self._only_changes = target.only_changes
         self._channel = Channel(integration, self.destination, self.attempts)
         self._context = context
         self.on_lost: OnLost | None = None
@@ -232,12 +236,28 @@ class Delivery:
             alerts = self._without_doubted(key, flush, alerts, entry)
         if flush.maybe_inhibited:
             alerts = _without_new(alerts, flush.maybe_inhibited, entry)
+        if self._only_changes and entry is not None and alerts.resolved:
+            alerts = self._without_old_recoveries(flush, alerts, entry)
         return alerts
+
+    def _without_old_recoveries(self, flush: Flush, alerts: Alerts, entry: EntryFields) -> Alerts:
+        """Leave out the resolutions that Prometheus sends again for 15 minutes, but that the log has forgotten."""
+        pending = self._context.nflog.pending_resolved.of(self.key(flush))
+        unknown = only(
+            alerts, frozenset(alerts.resolved).difference(self.notified(flush), pending, entry.resolved)
+        )
+        ends = zip(unknown.hashes, unknown, strict=True)
+        return _without(alerts, [hashed for hashed, alert in ends if alert.ends_at_ns < entry.timestamp_ns])
 
     def _without_doubted(self, key: Key, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> Alerts:
         """Leave out the alerts from disk that may have resolved, and have the group look again for their repeats."""
         context = self._context
-        trusted = context.restored.trusted(alerts, entry, context.nflog.pending_resolved.of(key))
+        pending = context.nflog.pending_resolved
+        trusted = context.restored.trusted(alerts, entry, pending.of(key))
+        if len(trusted) < len(alerts) and entry is not None and self.integration.send_resolved:
+            # The next entry will lack the notified ones among them, whose resolution is still owed.
+            left_out = frozenset(alerts.firing).difference(trusted.firing).intersection(entry.firing)
+            pending.keep(key, pending.of(key) | left_out, flush.next_us)
         left_ns = context.restored.doubted_until_ns - context.clock.now_ns()
         if len(trusted) < len(alerts) and left_ns > 0:
             # Once something is notified, further flushes out of turn would page for every change of the group.

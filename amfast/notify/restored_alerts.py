@@ -58,19 +58,23 @@ class RestoredAlerts:
         """The alerts that a notification may have.
 
         An entry that is older than the file, or than an alert's last report, says nothing against the alert. Alerts
-        that the entry has as firing always count, and so do those whose resolution is pending.
+        that the entry has as firing count, and so do those whose resolution is pending. If their ends have passed they
+        count only while nothing else fires, so that no message says that all is over.
         """
         notified = pending.union(() if entry is None else entry.firing)
-        doubted = {
-            position
-            for position, _, updated_ns, ends_ns in alerts.restored(self.downtimes[-1][1], notified)
+        lapsed = {
+            position: hashed
+            for position, hashed, updated_ns, ends_ns in alerts.restored(self.downtimes[-1][1], ())
             if self._given_end_ns(updated_ns, ends_ns) <= alerts.now_ns < ends_ns
             and not self._is_recent(updated_ns)
             # One that began when it was received came without times, from a sender that will not report it again.
             and alerts.starts_ns(position, 1) != [updated_ns]
         }
-        if entry is not None:
-            doubted |= self._contradicted(alerts, entry, notified)
+        doubted = set() if entry is None else self._contradicted(alerts, entry, notified)
+        if lapsed and alerts.without(sorted(doubted.union(lapsed))).firing:
+            doubted.update(lapsed)
+        else:
+            doubted.update(position for position, hashed in lapsed.items() if hashed not in notified)
         return alerts.without(sorted(doubted)) if doubted else alerts
 
     def _contradicted(self, alerts: Alerts, entry: EntryFields, notified: frozenset[int]) -> set[int]:

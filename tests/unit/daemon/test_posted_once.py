@@ -203,6 +203,38 @@ def test_one_whose_end_has_passed_in_a_downtime_is_notified_only_if_it_is_repeat
         assert news(nodes) == [(1, 0)] * fires_on
 
 
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("fires_on", [False, True])
+def test_a_notified_one_whose_end_has_passed_in_a_downtime_is_listed_only_if_it_is_repeated(size, fires_on):
+    with cluster(size) as nodes:
+        nodes.post(DB1, DB2, ends_in_s=240, began_s=1)
+        nodes.pass_s(10)
+        for index in range(size):
+            stop(nodes, index)
+        nodes.pass_s(400)
+        for index in range(size):
+            nodes.start(index)
+        nodes.post(DB2, DB3)
+        nodes.pass_s(30)
+        assert news(nodes) == [(2, 0), (2, 0)]
+        if fires_on:
+            nodes.post(DB1, began_s=500)
+        nodes.pass_s(400)
+        assert news(nodes) == [(3, 0) if fires_on else (2, 1)]
+
+
+def test_a_group_is_not_said_to_be_over_while_one_whose_end_has_passed_in_a_downtime_may_fire():
+    with cluster() as nodes:
+        nodes.post(DB1, DB2, ends_in_s=240, began_s=1)
+        nodes.pass_s(10)
+        stop(nodes, 0)
+        nodes.pass_s(400)
+        nodes.start(0)
+        nodes.post(DB2, ends_in_s=0)
+        nodes.pass_s(30)
+        assert news(nodes) == [(2, 0), (1, 1)]
+
+
 @pytest.mark.usefixtures("without_sharing")
 @pytest.mark.parametrize("ends_in_s", [280, 100_000])
 @pytest.mark.parametrize("has_log_moved_on", [False, True])

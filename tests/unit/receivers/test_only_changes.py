@@ -15,6 +15,7 @@ from amfast.model.pace import Rate
 from amfast.receivers.only_changes import OnlyChanges
 from tests.support.aws import environment
 from tests.support.http import notification
+from tests.support.nodes import Nodes
 from tests.support.services.any_kind import KINDS, change, posted, receiver_of, seen_by_people
 from tests.support.services.base import as_text
 from tests.support.services.outage import pod, pods, pods_shown
@@ -303,3 +304,20 @@ def test_a_mail_of_recoveries_alone_says_that_the_group_is_partly_resolved() -> 
     assert "Partly resolved: " in seen_by_people(
         "email", change(pods(8), [*pods(7), ENDED]), only_changes=True
     )
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_recovery_is_reported_once_although_prometheus_sends_it_again(size: int) -> None:
+    config = CONFIG.replace("repeat_interval: 10m", "repeat_interval: 4h")
+    with Nodes(config, size, "team spare", "receivers: {team: {only_changes: true}}") as nodes:
+        nodes.post(*[{"i": host} for host in "abz"])
+        nodes.pass_s(100)
+        ended_s = nodes.now_s
+        for host in "ab":
+            nodes.post({"i": host}, ends_in_s=0)
+            nodes.pass_s(70)
+        nodes.post({"i": "a"}, ends_in_s=ended_s - nodes.now_s)
+        nodes.pass_s(120)
+        nodes.post({"i": "blip"}, ends_in_s=0)
+        nodes.pass_s(120)
+        assert [(len(told.firing), len(told.resolved)) for told in nodes.notified] == [(3, 0), *[(0, 1)] * 3]
