@@ -122,7 +122,7 @@ class ReceiverExtra(Block):
     pace: Pace | None = key(
         PACE,
         None,
-        "The rate limit that is kept for each destination of the receiver. It replaces a lower one of the service.",
+        "The rate limit that is kept for each destination of the receiver. It may raise that of the service.",
         lost="no rate limit is kept",
     )
     only_changes: bool = key(

@@ -349,7 +349,7 @@ class Coordinator:
                 self._parts.log.error("A receiver cannot be built", extra=failed)  # noqa: TRY400
                 raise
             targets[receiver.name] = [
-                target(integration, attempts, destination_of(its_config, templates, receiver.extra.pace))
+                target(integration, attempts, destination_of(its_config, templates, receiver))
                 for integration, (its_config, attempts) in zip(
                     integrations, known[receiver.name], strict=True
                 )

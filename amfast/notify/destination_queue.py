@@ -76,8 +76,8 @@ class Ticket:
     pace: Pace
     order_us: int = 0
     """The earliest goes first."""
-    is_urgent: bool = False
-    """Whether it is for a new critical alert."""
+    reserves: int = 1
+    """How many reserves of a rate it has to leave; 0 for a new critical alert."""
     since_us: int = 0
     """When the notification first came to this queue."""
     awaits_estimate: bool = False
@@ -89,6 +89,10 @@ class Ticket:
     back_off: Timer | None = None
     """Puts the ticket in line, if it may not stand there yet."""
     began_us: int = 0
+
+    @property
+    def is_urgent(self) -> bool:
+        return not self.reserves
 
 
 _Line = list[tuple[int, int, Ticket]]
@@ -184,7 +188,7 @@ class DestinationQueue:
         """Give a ticket its turn if that needs neither a wait nor its rank."""
         now_us = self._clock.monotonic_us()
         self._forget_refusal_if_idle()
-        if self.in_line or self._ready_us(ticket.pace, now_us, is_urgent=False) > now_us:
+        if self.in_line or self._ready_us(ticket.pace, now_us, ticket.reserves) > now_us:
             return False
         self._begin(ticket, now_us)
         return True
@@ -264,7 +268,7 @@ class DestinationQueue:
             ticket = ordinary if is_starving else self._head(self._urgent) or ordinary
             if ticket is None:
                 break
-            left_us = self._ready_us(ticket.pace, now_us, is_urgent=ticket.is_urgent or is_starving) - now_us
+            left_us = self._ready_us(ticket.pace, now_us, 0 if is_starving else ticket.reserves) - now_us
             if left_us > 0:
                 break
             self._begin(ticket, now_us)
@@ -273,15 +277,15 @@ class DestinationQueue:
             left_us = min(left_us, _LOOK_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
 
-    def _ready_us(self, pace: Pace, now_us: int, *, is_urgent: bool) -> int:
+    def _ready_us(self, pace: Pace, now_us: int, reserves: int) -> int:
         """The time from which an attempt may begin."""
-        peer_us = self.peer_urgent_us if is_urgent else self.peer_busy_us
+        peer_us = self.peer_busy_us if reserves else self.peer_urgent_us
         ready_us = max(self.paused_until_us, peer_us)
         for rate in self.rates(pace):
-            ready_us = max(ready_us, self.window.free_us(rate, may_use_reserve=is_urgent))
+            ready_us = max(ready_us, self.window.free_us(rate, reserves))
         if self.service is not None:
             for rate in pace.of_service:
-                ready_us = max(ready_us, self.service.window.free_us(rate, may_use_reserve=is_urgent))
+                ready_us = max(ready_us, self.service.window.free_us(rate, reserves))
         if pace.after_refusal is not None:
             free_us = self.window.free_us(pace.after_refusal)
             ready_us = max(ready_us, free_us if self._tolerated else 0)

@@ -15,7 +15,7 @@ from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S, DestinationQueue, Ticket
 from amfast.notify.outbox import DeferredError, Retrying
-from amfast.notify.urgency import AGEING_US, NEW_AND_CRITICAL, ranking
+from amfast.notify.urgency import place_in_line, ranking
 from amfast.runtime.slices import in_steps
 
 FIRST_BACKOFF_S: Final = 0.5
@@ -192,7 +192,11 @@ class Outgoing:
         """
         context = self._context
         is_first_try = self._error is None and self.due.key not in context.outbox.waiting
-        if is_first_try and not self._is_stale() and self.queue.begin_at_once(self._ticket):
+        if (
+            is_first_try
+            and not (self.due.missed or self._is_stale())
+            and self.queue.begin_at_once(self._ticket)
+        ):
             return True
         rank = await in_steps(ranking(self.due), context.clock.pause)
         while True:
@@ -225,8 +229,8 @@ class Outgoing:
                 self._report.go_on(attempt)
                 waiting.retrying = None
             since_us = waiting.queued_us = waiting.queued_us or self._began_us
-            order_us, is_urgent = waiting.since_us + rank * AGEING_US, rank == NEW_AND_CRITICAL
-            ticket = self._ticket = Ticket(self._destination.pace, order_us, is_urgent, since_us)
+            order_us, reserves = place_in_line(rank, waiting.since_us)
+            ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
             ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
             waiting.outage = self._outage(is_down=queue.is_down_since(since_us))
             has_turn = await queue.turn(

@@ -9,7 +9,7 @@ from typing import Final
 from amfast.model.rate import Rate
 
 RESERVED_PART: Final = 5
-"""One in so many messages of a rate is reserved for new critical alerts, and at least one."""
+"""A reserve is one in so many messages of a rate, and at least one."""
 _KEPT_MIN: Final = 20
 """So many arrivals are always kept, because the answer to a request may announce a rate that it counts against."""
 
@@ -33,11 +33,10 @@ class RateWindow:
         # Up to half of the arrivals may be taken back, because their attempts fail.
         self._kept = max(self._kept, 2 * rate.messages)
 
-    def free_us(self, rate: Rate, *, may_use_reserve: bool = True) -> int:
-        """The time from which the rate has room for another message. It may be long past, and is 0 at first."""
+    def free_us(self, rate: Rate, reserves: int = 0) -> int:
+        """The time from which the rate has room for a message beside so many reserves. It is 0 at first."""
         self.keep_for(rate)
-        reserve = 0 if may_use_reserve else max(rate.messages // RESERVED_PART, 1)
-        room = max(rate.messages - reserve, 1)
+        room = max(rate.messages - reserves * max(rate.messages // RESERVED_PART, 1), 1)
         latest_us = self.own_us[-room:]
         for arrivals_us in self.peers_us.values():
             latest_us += arrivals_us[-room:]

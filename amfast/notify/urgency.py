@@ -14,6 +14,8 @@ NEW_AND_CRITICAL: Final = 0
 """Part of every rate is reserved for notifications of this rank."""
 AGEING_US: Final = 60_000_000
 """A notification that has waited this long goes before a new one of the next better rank, so that none starves."""
+_LAST_US: Final = 12 * 3600 * 1_000_000
+"""Alerts that are over already go behind everything else, unless they have waited this long."""
 
 
 class News(IntEnum):
@@ -24,6 +26,17 @@ class News(IntEnum):
     REPEATED = 2
     MISSED = 3
     """Alerts have ended before the receiver was notified of them."""
+
+
+def place_in_line(rank: int, since_us: int) -> tuple[int, int]:
+    """The order of a notification that has waited since a time, and how many reserves of a rate it has to leave.
+
+    One reserve is for new critical alerts. Alerts that are over leave another, or their backlog would fill all windows.
+    """
+    order_us = since_us + rank * AGEING_US
+    if rank >= News.MISSED * URGENCIES:
+        return order_us + _LAST_US, 2
+    return order_us, 0 if rank == NEW_AND_CRITICAL else 1
 
 
 def ranking(due: Due) -> Generator[None, None, int]:

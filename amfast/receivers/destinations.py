@@ -12,25 +12,29 @@ from typing import Final
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
 from amfast.config.template_marks import TEMPLATE_MARK
-from amfast.config.types import IntegrationConfig
+from amfast.config.types import IntegrationConfig, Receiver
 from amfast.config.url import Url
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.pace import Destination, DestinationOf, Pace
+from amfast.model.pace import Destination, DestinationOf, Pace, Rate
 from amfast.receivers.notifier import secrets_of, text_in_file
 from amfast.template import data as seen
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
 
 _DIGEST_BYTES: Final = 8
+_RAISED_FROM: Final = 1.2
+"""A pace must be this much higher than a rate to replace it, as the rate may stay below the documented limit."""
 
 
-def destination_of(config: IntegrationConfig, templates: Renderer, pace: Pace | None = None) -> DestinationOf:
+def destination_of(
+    config: IntegrationConfig, templates: Renderer, receiver: Receiver | None = None
+) -> DestinationOf:
     """Return the destination of an integration. Equal values give the same one, whether a key or a file has them.
 
-    ``pace`` is what ``amfast.yml`` sets for the receiver.
+    ``amfast.yml`` may give its ``receiver`` a pace.
     """
     texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
-    make = partial(_destination, config.kind, config.pace(), pace)
+    make = partial(_destination, config.kind, config.pace(), receiver)
     if any(TEMPLATE_MARK in text for text in texts):
         return partial(_rendered, make, texts, templates)
     return make(texts)
@@ -71,15 +75,24 @@ def _rendered(
     return make(texts)
 
 
-def _destination(kind: str, of_service: Pace, own: Pace | None, texts: Sequence[str]) -> Destination:
+def _destination(kind: str, of_service: Pace, receiver: Receiver | None, texts: Sequence[str]) -> Destination:
     service = Destination(kind, _digest(kind, *texts), of_service)
-    if own is None:
+    if receiver is None or (own := receiver.extra.pace) is None:
         return service
-    # A receiver with another pace must not stand in line behind this one, so each pace has a queue.
-    digest = _digest(kind, *texts, " ".join(f"{rate.messages}/{rate.per_s:g}" for rate in own.rates))
+    kept = _rates_kept(of_service, own, receiver)
+    # A pace that raises the service's rate describes the service, and is shared. Any other is the receiver's alone.
+    owner = receiver.name if own.rates and kept == of_service.rates else ""
+    digest = _digest(kind, *texts, owner, " ".join(f"{rate.messages}/{rate.per_s:g}" for rate in own.rates))
+    pace = own._replace(of_service=kept, at_once=of_service.at_once if own.rates else 0)
+    return Destination(kind, digest, pace, service if of_service.rates else None)
+
+
+def _rates_kept(of_service: Pace, own: Pace, receiver: Receiver) -> tuple[Rate, ...]:
+    """The rates of a service that hold beside a receiver's pace."""
+    if own.rates and len({integration.kind for integration in receiver.integrations}) > 1:
+        return of_service.rates  # The pace may be meant for another kind.
     per_second = min((rate.messages / rate.per_s for rate in own.rates), default=math.inf)
-    kept = tuple(rate for rate in of_service.rates if per_second <= rate.messages / rate.per_s)
-    return Destination(kind, digest, own._replace(of_service=kept), service if of_service.rates else None)
+    return tuple(rate for rate in of_service.rates if per_second < _RAISED_FROM * rate.messages / rate.per_s)
 
 
 def _digest(*texts: str) -> bytes:

@@ -39,7 +39,7 @@ class Destination:
         self.down = joined(outage.span for outage in outages)
         self.troubled = joined(Span(outage.span.begin_s, self._retried_s(outage)) for outage in outages)
         """These are the outages, each with the time that a sender may need to notice its end."""
-        self._full = {is_urgent: list(self._full_windows(is_urgent)) for is_urgent in (False, True)}
+        self._full = [list(self._full_windows(reserves)) for reserves in range(3)]
         self._busy = [Span(message.at_s, message.ended_s) for message in self.messages]
 
     def last_word(self, alert: Alert, before_s: float) -> Request | None:
@@ -61,9 +61,9 @@ class Destination:
             if request.outcome in ("accepted", "unanswered")
         ]
 
-    def idle(self, span: Span, *, is_urgent: bool) -> Span | None:
+    def idle(self, span: Span, reserves: int) -> Span | None:
         """Return the first time within a span in which the service had room for too long, and got nothing."""
-        excuses = [*self.troubled, *self.facts.deserted, *self._full[is_urgent], *self._busy]
+        excuses = [*self.troubled, *self.facts.deserted, *self._full[reserves], *self._busy]
         for gap in without([span], excuses):
             if gap.length_s > self.patience_s(gap):
                 return gap
@@ -77,10 +77,10 @@ class Destination:
         )
         return PATIENCE_S + (setup.nodes * setup.peer_timeout_s if is_handed_over else 0)
 
-    def _full_windows(self, is_urgent: bool) -> Iterator[Span]:
+    def _full_windows(self, reserves: int) -> Iterator[Span]:
         for window in self.windows:
             places = [span for _, span in self.counted(window.length_s)]
-            yield from crowded(places, window.count if is_urgent else window.shared)
+            yield from crowded(places, window.room(reserves))
 
     def _retried_s(self, outage: Outage) -> float:
         """Return by when a sender that backs off as Alertmanager does has tried again after an outage."""

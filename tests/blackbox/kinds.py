@@ -17,6 +17,10 @@ class Window(NamedTuple):
         """The number of messages that is not reserved for new critical alerts."""
         return self.count * 4 // 5
 
+    def room(self, reserves: int) -> int:
+        """The number of messages that leaves so many fifths free."""
+        return self.count * (5 - reserves) // 5
+
 
 COSTLY: Final[Mapping[str, tuple[Window, ...]]] = {
     "dingtalk": (Window(20, 60),),
@@ -45,7 +49,7 @@ def windows_kept(receiver: Receiver, outlet: Outlet) -> tuple[Window, ...]:
     if receiver.pace is not None:
         own = Window(*receiver.pace)
         per_second = own.count / own.length_s
-        return own, *(window for window in of_service if per_second <= window.count / window.length_s)
+        return own, *(window for window in of_service if per_second < 1.2 * window.count / window.length_s)
     if outlet.server.is_strict and kind in _ANNOUNCED:
         return _ANNOUNCED[kind]
     return of_service

@@ -126,7 +126,8 @@ def _urgent_count(destination: Destination, window_s: float, moment: tuple[float
 def flows(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
     """While anything is owed, a service that is up and has room gets messages. So nothing is lost or left waiting."""
     for debt in debts:
-        if debt.span.length_s > PATIENCE_S and (gap := destination.idle(debt.span, is_urgent=debt.is_urgent)):
+        reserves = 0 if debt.is_urgent else 2 if debt.news == "over" else 1
+        if debt.span.length_s > PATIENCE_S and (gap := destination.idle(debt.span, reserves)):
             text = f"{debt} {_fate(debt)}; the service had room from {gap.begin_s:.1f} to {gap.end_s:.1f}"
             yield Complaint(gap.begin_s, debt.alert, text)
 
@@ -149,7 +150,11 @@ def order(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint
             if touches([*destination.troubled, *facts.unsteady], debt.cause.begin_s, message.at_s):
                 continue
             raised_rank = max(own_rank - (message.at_s - debt.since_s - PROMPT_S) // RANK_S, min(own_rank, 1))
-            if raised_rank < rank - waited_s / RANK_S and not _is_under_way(destination, debt, message.at_s):
+            is_passed = raised_rank < rank - waited_s / RANK_S
+            # What is over already comes last, however long it has waited.
+            if (is_over := ORDER[rank // len(_SEVERITIES)] == "over") != (debt.news == "over"):
+                is_passed = is_over
+            if is_passed and not _is_under_way(destination, debt, message.at_s):
                 other = (message.firing or message.resolved)[0]
                 verb = "was overtaken" if own_rank < rank else "starves: it was passed"
                 text = f"{debt} {verb} by {other.name} ({other.severity}, {ORDER[rank // len(_SEVERITIES)]})"

@@ -6,6 +6,7 @@ import pytest
 
 from amfast.config.load import loads
 from amfast.dispatch.group import Group
+from amfast.model.pace import Destination
 from amfast.receivers.destinations import destination_of
 from tests.support.services.base import Rate
 from tests.support.services.teams import WorkflowService
@@ -105,16 +106,32 @@ def test_a_pace_of_a_few_messages_has_a_reserve_too() -> None:
     run_virtual(main)
 
 
-def test_the_pace_of_one_receiver_holds_up_no_other_with_the_same_server() -> None:
-    def destination(to: str, pace: str) -> object:
-        mail = f"email_configs: [{{to: {to}, from: am@x.example, smarthost: 'mail:25'}}]"
-        extra = f"receivers: {{one: {{pace: {pace}}}}}" if pace else None
-        receiver = loads(config(mail), "am.yml", extra=extra).receivers[0]
-        return destination_of(receiver.integrations[0], renderer(), receiver.extra.pace).digest
+def destinations(integrations: str, pace: str) -> list[Destination]:
+    """The destination of the last integration of two receivers that are alike."""
+    extra = f"receivers: {{one: {{pace: {pace}}}, two: {{pace: {pace}}}}}"
+    receivers = loads(config(integrations), "am.yml", extra=extra).receivers
+    return [destination_of(receiver.integrations[-1], renderer(), receiver) for receiver in receivers]
 
-    paced = destination("sms@x.example", "5/1m")
-    assert paced == destination("team@x.example", "5/1m")
-    assert paced not in (destination("team@x.example", ""), destination("team@x.example", "60/1m"))
+
+def test_the_pace_of_one_receiver_holds_up_no_other_with_the_same_server() -> None:
+    first, second = destinations(
+        "email_configs: [{to: a@x.example, from: b@x.example, smarthost: 'mail:25'}]", "5/1m"
+    )
+    assert first.digest != second.digest
+
+
+def test_receivers_share_a_pace_that_says_how_much_more_their_service_takes() -> None:
+    first, second = destinations(TEAMS, "300/5m")
+    assert (first.digest, first.pace.of_service) == (second.digest, ())
+
+
+def test_a_pace_for_several_kinds_raises_the_rate_of_none() -> None:
+    assert destinations(f"{TEAMS}, {WEBHOOK}", "300/5m")[0].pace.of_service == ((25, 300),)
+
+
+@pytest.mark.parametrize(("pace", "at_once"), [("100/1h", 2), ("off", 0)])
+def test_a_rate_leaves_the_number_of_requests_at_once_as_it_is(pace: str, at_once: int) -> None:
+    assert destinations("pushover_configs: [{token: t, user_key: u}]", pace)[0].pace.at_once == at_once
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
@@ -163,7 +180,7 @@ def test_an_alert_that_fires_again_after_a_retry_has_dropped_it_waits_only_group
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("pace", ["off", "60/1h"])
+@pytest.mark.parametrize("pace", ["off", "60/1h", "20/1m"])
 def test_a_pace_of_one_receiver_gets_no_robot_banned_that_it_shares(pace: str, nodes: int) -> None:
     async def main(clock: VirtualClock) -> None:
         robot = Chat(clock, Rate(20, 60))
@@ -340,5 +357,43 @@ def test_timeouts_under_an_hourly_pace_put_off_the_retry_by_a_minute_at_most(
                 node.request = request
             await clock.sleep(61)
             assert groups(hook) == [0]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_burst_that_hangs_does_not_spend_an_hourly_pace(size: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        service, extra = Hook(), "receivers: {one: {pace: 10/1h}}"
+        async with Cluster(clock, config(WEBHOOK), {"chat": service}, size, extra) as cluster:
+            requests = [node.request for node in cluster.nodes]
+            for node in cluster.nodes:
+                node.request = giving_up(clock, after_s=15)
+            cluster.post(*alerts(30, severity="critical"))
+            await clock.sleep(14)
+            for node, request in zip(cluster.nodes, requests, strict=True):
+                node.request = request
+            await clock.sleep(30)
+            assert len(groups(service)) >= 9
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_alerts_that_ended_in_line_never_delay_a_new_one(size: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, size) as cluster:
+            cluster.post(*alerts(150))
+            await clock.sleep(120)
+            cluster.post(*alerts(150), is_resolved=True)
+            await clock.sleep(550)
+            for number in range(150, 154):
+                cluster.post(*alerts(1, number))
+                await clock.sleep(2)
+                assert groups(teams)[-1] == number
+                await clock.sleep(400)
+            await clock.sleep(3000)
+            assert (set(groups(teams)), teams.refused) == (set(range(154)), [])
 
     run_virtual(main)
