@@ -241,11 +241,9 @@ class Delivery:
         return alerts
 
     def _without_old_recoveries(self, flush: Flush, alerts: Alerts, entry: EntryFields) -> Alerts:
-        """Leave out the resolutions that Prometheus sends again for 15 minutes, but that the log has forgotten."""
+        """Leave out the resolutions that Prometheus sends again for 15 minutes after they were notified."""
         pending = self._context.nflog.pending_resolved.of(self.key(flush))
-        unknown = only(
-            alerts, frozenset(alerts.resolved).difference(self.notified(flush), pending, entry.resolved)
-        )
+        unknown = only(alerts, frozenset(alerts.resolved).difference(self.notified(flush), pending))
         ends = zip(unknown.hashes, unknown, strict=True)
         return _without(alerts, [hashed for hashed, alert in ends if alert.ends_at_ns < entry.timestamp_ns])
 
@@ -253,15 +251,15 @@ class Delivery:
         """Leave out the alerts from disk that may have resolved, and have the group look again for their repeats."""
         context = self._context
         pending = context.nflog.pending_resolved
-        trusted = context.restored.trusted(alerts, entry, pending.of(key))
+        trusted, has_lapsed = context.restored.trusted(alerts, entry, pending.of(key))
         if len(trusted) < len(alerts) and entry is not None and self.integration.send_resolved:
             # The next entry will lack the notified ones among them, whose resolution is still owed.
             left_out = frozenset(alerts.firing).difference(trusted.firing).intersection(entry.firing)
             pending.keep(key, pending.of(key) | left_out, flush.next_us)
-        left_ns = context.restored.doubted_until_ns - context.clock.now_ns()
-        if len(trusted) < len(alerts) and left_ns > 0:
+        left_us = (context.restored.doubted_until_ns - context.clock.now_ns()) // 1000
+        if (has_lapsed or len(trusted) < len(alerts)) and left_us > 0:
             # Once something is notified, further flushes out of turn would page for every change of the group.
-            wait_us = left_ns // 1000 if trusted.firing else min(left_ns // 1000, _LOOK_AGAIN_US)
+            wait_us = left_us if trusted.firing and not has_lapsed else min(left_us, _LOOK_AGAIN_US)
             flush.group.flush_by(context.clock.monotonic_us() + wait_us + MARGIN_US)
         return trusted
 

@@ -54,14 +54,14 @@ class RestoredAlerts:
 
     def trusted(
         self, alerts: Alerts, entry: EntryFields | None, pending: frozenset[int] = frozenset()
-    ) -> Alerts:
-        """The alerts that a notification may have.
+    ) -> tuple[Alerts, bool]:
+        """The alerts that a notification may have, and whether those that fire have all outlived their given ends.
 
         An entry that is older than the file, or than an alert's last report, says nothing against the alert. Alerts
-        that the entry has as firing count, and so do those whose resolution is pending. If their ends have passed they
-        count only while nothing else fires, so that no message says that all is over.
+        that the entry has as firing count, and so do those whose resolution is pending. Once its end has passed,
+        one in the entry counts only while nothing else fires, so that no message says that all is over.
         """
-        notified = pending.union(() if entry is None else entry.firing)
+        logged = frozenset(() if entry is None else entry.firing)
         lapsed = {
             position: hashed
             for position, hashed, updated_ns, ends_ns in alerts.restored(self.downtimes[-1][1], ())
@@ -70,12 +70,12 @@ class RestoredAlerts:
             # One that began when it was received came without times, from a sender that will not report it again.
             and alerts.starts_ns(position, 1) != [updated_ns]
         }
-        doubted = set() if entry is None else self._contradicted(alerts, entry, notified)
-        if lapsed and alerts.without(sorted(doubted.union(lapsed))).firing:
-            doubted.update(lapsed)
-        else:
-            doubted.update(position for position, hashed in lapsed.items() if hashed not in notified)
-        return alerts.without(sorted(doubted)) if doubted else alerts
+        doubted = set() if entry is None else self._contradicted(alerts, entry, logged | pending)
+        are_alone = bool(lapsed) and not alerts.without(sorted(doubted.union(lapsed))).firing
+        doubted.update(
+            position for position, hashed in lapsed.items() if not (are_alone and hashed in logged)
+        )
+        return alerts.without(sorted(doubted)) if doubted else alerts, are_alone
 
     def _contradicted(self, alerts: Alerts, entry: EntryFields, notified: frozenset[int]) -> set[int]:
         """The positions of the alerts against which the notification log speaks."""

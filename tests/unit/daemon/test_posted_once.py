@@ -223,6 +223,22 @@ def test_a_notified_one_whose_end_has_passed_in_a_downtime_is_listed_only_if_it_
         assert news(nodes) == [(3, 0) if fires_on else (2, 1)]
 
 
+def test_one_whose_end_has_passed_in_a_downtime_neither_delays_a_new_one_nor_comes_back_after_it():
+    with Nodes(CONFIG.replace("group_interval: 10s", "group_interval: 3m"), 1, "page lead", EXTRA) as nodes:
+        nodes.post(DB1, ends_in_s=240, began_s=1)
+        nodes.pass_s(10)
+        stop(nodes, 0)
+        nodes.pass_s(400)
+        nodes.start(0)
+        nodes.pass_s(30)
+        nodes.post(DB2)
+        nodes.pass_s(11)
+        assert news(nodes) == [(1, 0), (1, 0)]
+        nodes.post(DB2, ends_in_s=0)
+        nodes.pass_s(600)
+        assert news(nodes) == [(0, 1), (0, 1)]
+
+
 def test_a_group_is_not_said_to_be_over_while_one_whose_end_has_passed_in_a_downtime_may_fire():
     with cluster() as nodes:
         nodes.post(DB1, DB2, ends_in_s=240, began_s=1)

@@ -307,6 +307,19 @@ def test_a_mail_of_recoveries_alone_says_that_the_group_is_partly_resolved() -> 
 
 
 @pytest.mark.parametrize("size", [1, 3])
+def test_a_first_message_has_no_recovery_that_prometheus_sends_again(size: int) -> None:
+    with Nodes(CONFIG, size, "team spare", "receivers: {team: {only_changes: true}}") as nodes:
+        nodes.post({"i": "a"})
+        nodes.pass_s(100)
+        nodes.post({"i": "a"}, ends_in_s=0)
+        nodes.pass_s(120)
+        nodes.post({"i": "b"})
+        nodes.post({"i": "a"}, ends_in_s=-120)
+        nodes.pass_s(120)
+        assert [(len(told.firing), len(told.resolved)) for told in nodes.notified] == [(1, 0), (0, 1), (1, 0)]
+
+
+@pytest.mark.parametrize("size", [1, 3])
 def test_a_recovery_is_reported_once_although_prometheus_sends_it_again(size: int) -> None:
     config = CONFIG.replace("repeat_interval: 10m", "repeat_interval: 4h")
     with Nodes(config, size, "team spare", "receivers: {team: {only_changes: true}}") as nodes:
