@@ -252,6 +252,8 @@ class Group:
         self._watch_joins(is_over=old._is_over)
         if old.members.on_fire_again == old._flush_for_relapse:
             self.members.on_fire_again = self._flush_for_relapse
+            if old.members.on_join is not None:
+                self.members.on_join = self._on_join
         if at_once and self.flushed_us is not None:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
@@ -374,6 +376,8 @@ class Group:
     def _on_join(self) -> None:
         if self._is_over:
             self._wait_as_new()
+        elif self.members.on_fire_again is not None:
+            self._flush_for_relapse()
         if min_age_ns := self._shared.pipeline.min_age_ns:
             self._flush_when_old_enough(min_age_ns)
 
@@ -439,10 +443,9 @@ class Group:
         has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
         if has_ended and self.members.on_fire_again is None and not self.is_halted:
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
-            if alerts.firing:
-                self.members.on_fire_again = self._flush_for_relapse
-            else:
-                self._watch_joins(is_over=True)
+            self.members.on_fire_again = self._flush_for_relapse
+            if not alerts.firing:
+                self.members.on_join = self._on_join
         return renewed._replace(lingering=flush.lingering), alerts
 
     def mark_muted(self, intervals: tuple[str, ...]) -> None:

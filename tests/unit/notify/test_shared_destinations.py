@@ -397,3 +397,24 @@ def test_alerts_that_ended_in_line_never_delay_a_new_one(size: int) -> None:
             assert (set(groups(teams)), teams.refused) == (set(range(154)), [])
 
     run_virtual(main)
+
+
+def test_a_relapse_that_only_a_retry_has_seen_keeps_the_phase_of_the_other_integration() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat, pager = Hook(), Hook()
+        both = "webhook_configs: [{url: 'http://chat/'}, {url: 'http://pager/'}]"
+        async with Cluster(
+            clock, config(both).replace("[i]", "[]"), {"chat": chat, "pager": pager}
+        ) as cluster:
+            chat.outage = DOWN
+            cluster.post(*alerts(1))
+            await clock.sleep(10)
+            cluster.post(*alerts(1), is_resolved=True)
+            await clock.sleep(190)
+            cluster.post(*alerts(1))
+            await clock.sleep(50)
+            cluster.post(*alerts(1, 1))
+            await clock.sleep(51)
+            assert pager.texts == ["firing g0g", "firing g0g g1g"]
+
+    run_virtual(main)
