@@ -180,7 +180,7 @@ class DestinationQueue:
 
     def rates(self, pace: Pace) -> tuple[Rate, ...]:
         """The rates that are kept in advance."""
-        return (self.announced,) if pace.is_announced and self.announced else pace.rates
+        return (*pace.rates, self.announced) if pace.is_announced and self.announced else pace.rates
 
     # Waiting
 

@@ -14,8 +14,8 @@ NEW_AND_CRITICAL: Final = 0
 """Part of every rate is reserved for notifications of this rank."""
 AGEING_US: Final = 60_000_000
 """A notification that has waited this long goes before a new one of the next better rank, so that none starves."""
-_LAST_US: Final = 12 * 3600 * 1_000_000
-"""Alerts that are over already go behind everything else, unless they have waited this long."""
+_LAST_US: Final = 2 * 86_400 * 1_000_000
+"""This puts alerts that are over behind everything else. After a day of waiting they are reported as lost."""
 
 
 class News(IntEnum):
@@ -61,5 +61,6 @@ def news_of(due: Due) -> tuple[News, Collection[int]]:
         return News.REPEATED, frozenset(due.firing)
     resolved = frozenset(due.sent_alerts.resolved)
     if due.missed and resolved.isdisjoint(() if due.entry is None else due.entry.firing):
-        return News.MISSED, due.missed
+        is_repeat = due.is_repeat_due and due.firing
+        return (News.REPEATED, frozenset(due.firing)) if is_repeat else (News.MISSED, due.missed)
     return News.RESOLVED, resolved.difference(due.known_resolved(), due.missed)

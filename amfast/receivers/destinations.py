@@ -83,7 +83,7 @@ def _destination(kind: str, of_service: Pace, receiver: Receiver | None, texts: 
     # A pace that raises the service's rate describes the service, and is shared. Any other is the receiver's alone.
     owner = receiver.name if own.rates and kept == of_service.rates else ""
     digest = _digest(kind, *texts, owner, " ".join(f"{rate.messages}/{rate.per_s:g}" for rate in own.rates))
-    pace = own._replace(of_service=kept, at_once=of_service.at_once if own.rates else 0)
+    pace = of_service._replace(rates=own.rates, of_service=kept) if own.rates else own
     return Destination(kind, digest, pace, service if of_service.rates else None)
 
 

@@ -7,6 +7,7 @@ import pytest
 from amfast.config.load import loads
 from amfast.dispatch.group import Group
 from amfast.model.pace import Destination
+from amfast.notify.destination_queue import DestinationQueue, Traffic
 from amfast.receivers.destinations import destination_of
 from tests.support.services.base import Rate
 from tests.support.services.teams import WorkflowService
@@ -416,5 +417,32 @@ def test_a_relapse_that_only_a_retry_has_seen_keeps_the_phase_of_the_other_integ
             cluster.post(*alerts(1, 1))
             await clock.sleep(51)
             assert pager.texts == ["firing g0g", "firing g0g g1g"]
+
+    run_virtual(main)
+
+
+def test_a_repeat_does_not_go_last_because_another_alert_of_its_group_ended_in_line() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        text = config(WEBHOOK, "30s").replace("group_wait", "repeat_interval: 2m, group_wait")
+        async with Cluster(clock, text, {"chat": hook}, 1, "receivers: {one: {pace: 10/1m}}") as cluster:
+            cluster.post(*alerts(1, severity="critical"))
+            await clock.sleep(1)
+            cluster.post(*alerts(100, 1), *alerts(1, short="yes"))
+            await clock.sleep(40)
+            cluster.post(*alerts(100, 1), *alerts(1, short="yes"), is_resolved=True)
+            await clock.sleep(160)
+            assert groups(hook).count(0) == 2
+
+    run_virtual(main)
+
+
+def test_a_pace_keeps_the_limit_that_a_server_announces() -> None:
+    rocket = "rocketchat_configs: [{api_url: 'http://chat/', token: t, token_id: i}]"
+
+    async def main(clock: VirtualClock) -> None:
+        queue = DestinationQueue(Traffic(clock, lambda: 0.0))
+        queue.announced = Rate(10, 60)
+        assert queue.rates(destinations(rocket, "60/1h")[0].pace) == ((60, 3600), Rate(10, 60))
 
     run_virtual(main)
