@@ -106,8 +106,8 @@ amfast-tool check-config alertmanager.yml --config.extra=amfast.yml
 | `min_age` | [escalation](on-call.md#escalate) |
 | `dingtalk_configs`, `feishu_configs`, `wecom_configs` | [three more kinds of receivers](receivers/README.md) |
 | `smtp_oauth2` | [mail through Microsoft 365](receivers/email.md#through-microsoft-365) |
-| `expect` | [noticing a dead Prometheus](on-call.md#heartbeats) |
-| `silences` | [reminders](on-call.md#reminders) and [rules for silences](on-call.md#rules-for-silences) |
+| `expect` | [noticing a dead Prometheus](heartbeats.md#heartbeats) |
+| `silences` | [reminders](heartbeats.md#reminders) and [rules for silences](maintenance.md#rules-for-silences) |
 
 - Both files are read and reloaded together, also by `--config.auto-reload`. After an error in either, nothing changes.
 - A name that the first file lacks blocks no reload: what is set for it has no effect. The log has a warning, and

@@ -1,4 +1,4 @@
-"""Raises ``HeartbeatMissing`` when no member of the cluster has had an expected alert for a while (docs/on-call.md).
+"""Raises ``HeartbeatMissing`` when no member of the cluster has had an expected alert for a while (docs/heartbeats.md).
 
 All times are monotonic, and members exchange only ages, so that wrong clocks do not matter.
 """

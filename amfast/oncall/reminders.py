@@ -1,4 +1,4 @@
-"""Raises ``SilenceEndsSoon`` for each silence that is about to end while it covers firing alerts (docs/on-call.md)."""
+"""Raises ``SilenceEndsSoon`` for each silence that ends soon while it covers firing alerts (docs/heartbeats.md)."""
 
 from __future__ import annotations
 

@@ -1,25 +1,22 @@
-"""``/api/v2/acknowledgements`` and ``/api/v2/series``, which Alertmanager does not have (docs/on-call.md)."""
+"""``/api/v2/acknowledgements``, which Alertmanager does not have (docs/on-call.md)."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Final, NamedTuple
 
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import DurationError, parse_duration
-from amfast.model.json_text import encode_for_html
-from amfast.model.silence import REPEAT, UNTIL, Silence, SilenceRefused
+from amfast.model.silence import Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import Made
-from amfast.oncall.series import Planned
-from amfast.runtime.slices import batches
 from amfast.web import json_in
 from amfast.web.errors import body_unreadable, required
-from amfast.web.filters import BadParameter, read_limit
-from amfast.web.json_out import json_in_portions, json_response
+from amfast.web.filters import BadParameter
+from amfast.web.json_out import json_response
 from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Request, Response
 from amfast.web.params import params_of
@@ -28,8 +25,6 @@ from amfast.web.ports import AlertFilter, Decisions, SilenceStore
 _NAME_MAX: Final = 200
 AT_MOST_NS: Final = 4 * 3600 * NS
 LONGEST_NS: Final = 366 * 24 * 3600 * NS
-WINDOWS: Final = 3
-WINDOWS_MAX: Final = 62
 EXAMPLES: Final = 3
 _FIELDS: Final = ("createdBy", "comment", "atMost")
 
@@ -41,7 +36,7 @@ class _Wish(NamedTuple):
 
 
 class OnCallApi:
-    """Acknowledges the alerts that a query selects, takes that back, and lists series of maintenance windows."""
+    """Acknowledges the alerts that a query selects, and takes that back."""
 
     def __init__(
         self,
@@ -75,7 +70,7 @@ class OnCallApi:
             ended = await self._decisions.unacknowledge(wanted, by)
             if not ended:
                 return json_response(404, "no such alert fires and is acknowledged")
-            return json_response(200, list(map(_brief, ended)))
+            return json_response(200, list(map(brief, ended)))
 
         return self._change(request, unacknowledge)
 
@@ -100,14 +95,6 @@ class OnCallApi:
             raise BadParameter("name the alerts with filter, or their group with id")
         return wanted
 
-    def get_series(self, request: Request) -> Answer:
-        """List each series once, with the times of its next windows."""
-        params = params_of(request.target.query)
-        return self._large.answer(lambda _: read_limit(params, WINDOWS, WINDOWS_MAX, "windows"), self._series)
-
-    async def _series(self, windows: int) -> Response:
-        return json_in_portions(_portions(await self._decisions.planned(windows)))
-
 
 def _read_wish(body: bytes, user: str) -> _Wish:
     """Raises RequestRefused."""
@@ -129,7 +116,8 @@ def _read_wish(body: bytes, user: str) -> _Wish:
     return _Wish(author, given["comment"] or "Acknowledged", at_most_ns)
 
 
-def _brief(silence: Silence) -> dict[str, object]:
+def brief(silence: Silence) -> dict[str, object]:
+    """What an answer says of each silence."""
     specs = [spec for specs in silence.matcher_sets for spec in specs]
     return {
         "silenceID": silence.id,
@@ -141,7 +129,7 @@ def _brief(silence: Silence) -> dict[str, object]:
 
 def _made(made: Made) -> dict[str, object]:
     coverage = made.coverage
-    return _brief(made.silence) | {
+    return brief(made.silence) | {
         "endsAt": format_ms(Time(made.silence.ends_at_ns)),
         "alerts": len(coverage.alerts),
         "alsoCovers": {
@@ -149,26 +137,4 @@ def _made(made: Made) -> dict[str, object]:
             "combinations": min(coverage.other_combinations(), 1 << 53),  # JavaScript has no larger integers.
             "examples": coverage.examples(EXAMPLES),
         },
-    }
-
-
-def _portions(series: Sequence[Planned]) -> Iterator[bytes]:
-    yield b"["
-    for number, some in enumerate(batches(series)):
-        text = encode_for_html(list(map(_planned, some)))[1:-1]
-        yield (b"," if number else b"") + text.encode("utf-8", "replace")
-    yield b"]\n"
-
-
-def _planned(one: Planned) -> dict[str, object]:
-    annotations = one.silence.annotations
-    return {
-        "id": one.id,
-        **_brief(one.silence),
-        "repeat": annotations[REPEAT],
-        "until": annotations.get(UNTIL, ""),
-        "windows": [
-            {"startsAt": format_ms(Time(starts_ns)), "endsAt": format_ms(Time(ends_ns))}
-            for starts_ns, ends_ns in one.times_ns
-        ],
     }

@@ -19,6 +19,7 @@ from amfast.web.api_events import EventsApi
 from amfast.web.api_explain import ExplainApi
 from amfast.web.api_history import HistoryApi
 from amfast.web.api_on_call import OnCallApi
+from amfast.web.api_series import SeriesApi
 from amfast.web.api_silences import SilencesApi
 from amfast.web.api_status import StatusApi, version_1_gone
 from amfast.web.http_metrics import HttpMetrics
@@ -87,7 +88,7 @@ class Site:
                 ports.decisions, ports.silences, self._alerts.read_filter, self._large_queries
             )
             more["/api/v2/acknowledgements"] = {"POST": on_call.post, "DELETE": on_call.delete}
-            more["/api/v2/series"] = {"GET": on_call.get_series}
+            more["/api/v2/series"] = {"GET": SeriesApi(ports.decisions, self._large_queries).get_series}
         self._v2 = V2(
             self._alerts,
             SilencesApi(ports.silences, clock, options.mode),
