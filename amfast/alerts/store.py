@@ -15,6 +15,7 @@ from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
 from amfast._ext.runtime.allocator import give_back
 from amfast.alerts.alertname_limit import AlertnameLimit
+from amfast.alerts.incidents import Incidents
 from amfast.alerts.recent import RecentAlerts
 from amfast.model.alert import LEASE_NS, Alert, make_alert
 from amfast.model.metric import Family, Summary, single
@@ -91,6 +92,7 @@ class AlertStore:
         self._local_offset_s = local_offset_s
         self.places = Places(self.table)
         self.recent = RecentAlerts(self.table)
+        self.incidents = Incidents(self.table, clock)
         self._alertname_limit = (
             AlertnameLimit(self.table, clock, per_alertname_max) if per_alertname_max > 0 else None
         )
@@ -353,6 +355,7 @@ class AlertStore:
         if len(self) > MANY_ALERTS and await self._remove_resolved(IDLE_NS, only_idle=True):
             await self._free_removed()
         await self._pass_on_freed()
+        await self.incidents.forget_ended()
 
     async def _remove_resolved(self, age_ns: int, *, only_idle: bool) -> int:
         count, start = 0, -1

@@ -152,6 +152,8 @@ def saved_alerts(
     contents = Contents(store.dump, store.restore, timers, nflog.pending_rows, nflog.restore_pending)
     contents = replace(
         contents,
+        incidents=store.incidents.dump,
+        take_incidents=store.incidents.merge,
         recent=store.recent,
         limit=store.limit,
         take_limit=store.restore_limit,

@@ -101,6 +101,10 @@ class Alerts(Protocol):
         """The start times of ``count`` alerts from the position ``start``."""
         ...
 
+    def incidents_ns(self, start: int, count: int, /) -> list[int]:
+        """When the incidents of ``count`` alerts from the position ``start`` began."""
+        ...
+
     def restored(self, before_ns: int, except_for: Container[int], /) -> list[tuple[int, int, int, int]]:
         """Position, hash, last update and end of the alerts from disk that were last received before a time.
 

@@ -2,8 +2,8 @@
 
 The file has a header line, then frames. The first byte of a frame gives its kind: ``M`` has the time of writing, ``P``
 earlier downtimes, ``R`` some rows of the alert table, ``G`` the next flushes of some groups, ``O`` muted alerts whose
-resolved notifications are pending, ``S`` the times of some resolutions, ``K`` the limit per alertname,
-``N`` alerts that were notified, ``D`` alerts against which the log has spoken, and the empty ``E`` marks the end.
+resolved notifications are pending, ``S`` the times of some resolutions, ``K`` the limit per alertname, ``I`` some
+incidents, ``N`` alerts that were notified, ``D`` alerts against which the log has spoken. The empty ``E`` is the end.
 """
 
 from __future__ import annotations
@@ -61,6 +61,10 @@ class Contents:
     """This is like ``rows``, for the resolutions that a node has to know if it shares alerts."""
     take_resolutions: Callable[[bytes], None] = lambda _frame: None
     """This restores such a frame. It raises ValueError."""
+    incidents: Callable[[int], tuple[int, bytes]] = lambda _start: (0, b"")
+    """This is like ``rows``, for the incidents."""
+    take_incidents: Callable[[bytes], object] = lambda _frame: None
+    """This restores such a frame, after the alerts. It raises ValueError."""
     recent: RecentRows | None = None
     """These alerts go into a file of their own at once, and ``take_rows`` restores them too."""
     limit: int = 0
@@ -85,6 +89,8 @@ class Restored:
     timers: dict[GroupName, int] = field(default_factory=dict)
     notified: dict[LogKey, list[int]] = field(default_factory=dict)
     doubted_ns: dict[int, int] = field(default_factory=dict)
+    has_incidents: bool = False
+    """The files of earlier versions have none."""
     is_complete: bool = False
 
 
@@ -192,6 +198,9 @@ class AlertsFile:
                 raise ValueError("there are alerts that make no sense")
         elif kind == b"S":
             self._contents.take_resolutions(body)
+        elif kind == b"I":
+            restored.has_incidents = True
+            self._contents.take_incidents(body)
         elif kind == b"E":
             restored.is_complete = True
         else:
@@ -315,6 +324,7 @@ class AlertsFile:
         if self._pauses:
             yield b"P" + json.dumps(self._pauses).encode()
         yield from (b"R" + rows for rows in _slices(self._contents.rows))
+        yield from (b"I" + records for records in _slices(self._contents.incidents))
         yield from (b"S" + some for some in _slices(self._contents.resolutions) if some)
         # With an interval of centuries, a flush may be due after the last time that the format has.
         timers = (

@@ -62,6 +62,8 @@ class PlainAlerts:
     def starts_ns(self, start: int, count: int) -> list[int]:
         return [one.starts_at.ns for one in self.alerts[start : start + count]]
 
+    incidents_ns = starts_ns
+
     def restored(self, _before_ns: int, _except_for: Container[int]) -> list[tuple[int, int, int, int]]:
         return []  # All were received by this process.
 

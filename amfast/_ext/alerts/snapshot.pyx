@@ -82,6 +82,7 @@ cdef class Snapshot:
             if with_texts:
                 seen = &self.seen[i]
                 seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated
+                seen.began_us = row.incident.began_us
                 seen.has_ended = not is_unset(&row.ends) and not is_before(&self.now, &row.ends)
                 seen.is_timeout = self.table.states[self.rows[i]] & TIMEOUT
                 seen.is_restored = self.table.states[self.rows[i]] & RESTORED
@@ -279,6 +280,11 @@ cdef class SnapshotAlerts:
         cdef Seen* seen = self._seen()
         cdef uint32_t i
         return [total_ns(&seen[self._place(i)].starts) for i in range(start, min(self.size, start + count))]
+
+    def incidents_ns(self, uint32_t start, uint32_t count):
+        cdef Seen* seen = self._seen()
+        cdef uint32_t i
+        return [seen[self._place(i)].began_us * 1000 for i in range(start, min(self.size, start + count))]
 
     def restored(self, before_ns, except_for):
         cdef Seen* seen = self._seen()

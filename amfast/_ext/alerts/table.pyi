@@ -59,6 +59,11 @@ class Table:
     recent_max: int
     """The list ``recent`` grows no longer than this, which is 0 at first."""
     repeated_within_s: int
+    quiet_us: int
+    """An incident ends when its alert has not fired for this long."""
+    @property
+    def set_aside(self) -> dict[int, tuple[int, int, bool]]:
+        """By fingerprint, the incidents of alerts that are not stored, as in ``model/incident.py``, in microseconds."""
     all_are_sources: bool
     """Whether every alert may be a source of an inhibition rule, and not only those with a marked pair."""
 
@@ -148,6 +153,10 @@ class StoredAlert:
         self,
     ) -> tuple[dict[str, str], dict[str, str], tuple[int, int], tuple[int, int], tuple[int, int], str, bool]:
         """Labels, annotations, start, end, update (each in ns and offset in s), URL, whether the end is a timeout."""
+
+    @property
+    def incident_began_ns(self) -> int:
+        """When the alert's last incident began; 0 if it has not fired."""
 
     @property
     def is_restored(self) -> bool:

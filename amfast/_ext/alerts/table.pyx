@@ -7,6 +7,7 @@ from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memset
 
+from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, end_micros, follow_report
 from amfast._ext.codec.instant cimport Instant, instant_of, is_before, is_unset, later, total_ns
 from amfast._ext.containers.numbers cimport (
     is_roomy, numbers_empty, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take,
@@ -120,6 +121,7 @@ cdef class Table:
         self.leaving = []
         self.posted = []
         self.recent = []
+        self.set_aside = {}
         self.router = Router()
         self.watcher = Watcher()
         self.marks_version = 1
@@ -264,6 +266,8 @@ cdef class Table:
             self.order_size += 1
         self.states[id] = (self.states[id] & ~<int>KNOWN_TO_FIRE) | STORED | ORDERED
         self.stored += 1
+        if self.set_aside and (known := self.set_aside.pop(self.rows[id].fingerprint, None)):
+            self.rows[id].incident.began_us, self.rows[id].incident.until_us, _ = known
         self.watcher.stored(id)
         if self.order_size - self.sorted_size > TAIL_MAX:
             self.sort_order()
@@ -310,6 +314,7 @@ cdef class Table:
         else:
             row.starts, row.ends = reported.starts, reported.ends
         self._set_timeout(id, reported.is_timeout)
+        follow_report(&row.incident, &row.starts, &row.ends, now, self.states[id] & RESTORED, self.quiet_us)
         self.states[id] &= ~<int>RESTORED
         row.changes += 1
         if is_stored and self.on_shortened is not None and is_before(&row.ends, &ended):
@@ -539,6 +544,8 @@ cdef class Table:
     cdef int _forget(self, uint32_t id) except -1:
         self.states[id] &= ~<int>STORED
         self.stored -= 1
+        if self.rows[id].incident.began_us and len(self.set_aside) < SET_ASIDE_MAX:
+            self.set_aside[self.rows[id].fingerprint] = self.incident_of(id)
         self.watcher.forgotten(id)
         if self.on_forgotten is not None:
             self.on_forgotten(self.look_at(id))
@@ -550,6 +557,9 @@ cdef class Table:
         for id in range(start, end):
             if self.states[id] & STORED:
                 self.watcher.moved(id)
+                if self.rows[id].incident.began_us:
+                    self.rows[id].incident.began_us += step_ns // 1000
+                    self.rows[id].incident.until_us += step_ns // 1000
             if self.rows[id].labels != NULL and self.states[id] & TIMEOUT:
                 self.rows[id].ends = later(&self.rows[id].ends, step_ns)
                 if step_ns < 0 and self.states[id] & STORED and self.on_shortened is not None:
@@ -684,6 +694,12 @@ cdef class Table:
             texts[self.pool.name_texts[self.pool.pairs[pairs[i]].name]] = self.pool.value_text(pairs[i])
         return texts
 
+    cdef tuple incident_of(self, uint32_t id):
+        """Return a row's incident as ``set_aside`` keeps it. An alert from disk may fire on time that was lent to it."""
+        cdef Row* row = &self.rows[id]
+        cdef int64_t until_us = max(row.incident.until_us, end_micros(&row.ends) if self.states[id] & RESTORED else 0)
+        return row.incident.began_us, until_us, has_ended(row, &row.updated)
+
     cdef tuple fields(self, uint32_t id):
         """Return the labels, annotations, start, end, update and URL of an alert, and whether its end is a timeout."""
         cdef Row* row = &self.rows[id]
@@ -742,6 +758,10 @@ cdef class StoredAlert:
     @property
     def ends_at_ns(self):
         return total_ns(&self.table.rows[self.row].ends)
+
+    @property
+    def incident_began_ns(self):
+        return self.table.rows[self.row].incident.began_us * 1000
 
     @property
     def is_restored(self):

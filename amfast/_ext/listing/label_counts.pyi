@@ -30,5 +30,8 @@ class LabelCounts:
     def label_sets(self, most: int) -> list[dict[str, str]] | None:
         """Return the labels of at most so many alerts, or None if not done yet."""
 
+    def count_alerts(self) -> int | None:
+        """The number of alerts; None until all are counted."""
+
     def count_by_silence(self) -> dict[str, int] | None:
         """Return how many alerts each silence matches, active or not, or None if not done yet."""

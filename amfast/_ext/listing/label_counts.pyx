@@ -42,6 +42,7 @@ cdef class LabelCounts:
     cdef uint32_t best_size
     cdef dict by_silence
     cdef list found
+    cdef uint32_t counted
 
     def __cinit__(self, Listing listing not None, Members group=None):
         self.listing = listing
@@ -92,6 +93,8 @@ cdef class LabelCounts:
             self.at += 1
             listing.effort += ROW_EFFORT
             if self.table.rows[id].labels != NULL and self.table.rows[id].groups and listing._passes(id):
+                if listing.takes_receivers is not None and not self._has_receiver(id):
+                    continue
                 if is_all:
                     return id
                 status = listing._status(id)
@@ -101,6 +104,11 @@ cdef class LabelCounts:
                 if status[1]:
                     return id
         return NOTHING
+
+    cdef bint _has_receiver(self, uint32_t id) except -1:
+        if self.group is not None:
+            return self.listing.takes_receivers((self.group.receiver,))
+        return self.listing._receivers(self.table.rows[id].place) is not None
 
     def count_labels(self):
         cdef Row* row
@@ -175,6 +183,12 @@ cdef class LabelCounts:
             self.found.append(self.table._texts(self.table.rows[id].labels, self.table.rows[id].labels_size))
             self.listing.effort += ROW_EFFORT * (1 + self.table.rows[id].labels_size)
         return self.found if len(self.found) == most or self._is_done() else None
+
+    def count_alerts(self):
+        self._begin()
+        while self._next() != NOTHING:
+            self.counted += 1
+        return self.counted if self._is_done() else None
 
     def count_by_silence(self):
         cdef uint32_t id

@@ -1,6 +1,6 @@
 # An alert as a flush saw it, independent of later changes to its row, and its JSON in a webhook's message.
 
-from libc.stdint cimport uint8_t, uint32_t, uint64_t
+from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport realloc
 
 from amfast._ext.codec.instant cimport Instant, Second
@@ -12,6 +12,7 @@ cdef struct Seen:
     Instant starts
     Instant ends
     Instant updated
+    int64_t began_us  # of its incident
     size_t first  # the index of its first pair; labels come before annotations, each in name order
     uint32_t labels_size
     uint32_t notes_size

@@ -1,0 +1,37 @@
+# The times of an alert's incident, and how a report changes them. See model/incident.py for the notion.
+
+from libc.stdint cimport INT64_MAX, int64_t
+
+from amfast._ext.codec.instant cimport Instant, is_unset
+
+cdef struct Incident:
+    int64_t began_us  # a wall time; 0 if the alert has not fired
+    int64_t until_us  # when the alert last fired; while it fires, its end
+
+cdef enum:
+    SET_ASIDE_MAX = 200000  # incidents of alerts that the table does not store
+
+
+cdef inline int64_t micros(Instant* time) noexcept nogil:
+    return time.s * 1000000 + time.ns // 1000
+
+
+cdef inline int64_t end_micros(Instant* ends) noexcept nogil:
+    return INT64_MAX // 2 if is_unset(ends) else micros(ends)
+
+
+cdef inline void follow_report(
+    Incident* incident, Instant* starts, Instant* ends, Instant* now, bint was_restored, int64_t quiet_us
+) noexcept nogil:
+    # A node believes the sender's start only for the time in which it was down, and could not know better.
+    cdef int64_t now_us = micros(now), ends_us = end_micros(ends)
+    cdef int64_t since_us = min(micros(starts), now_us) if was_restored else now_us
+    cdef bint goes_on = incident.began_us and since_us < incident.until_us + quiet_us
+    if ends_us > now_us:
+        if not goes_on:
+            incident.began_us = now_us
+        incident.until_us = ends_us
+    elif was_restored and goes_on:
+        incident.until_us = ends_us
+    else:
+        incident.until_us = min(incident.until_us, now_us)

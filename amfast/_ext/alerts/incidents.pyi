@@ -1,0 +1,19 @@
+from amfast._ext.alerts.table import Table
+
+def find(table: Table, fingerprint: int) -> tuple[int, int, bool] | None:
+    """The last incident of an alert that the table knows, as :attr:`Table.set_aside` has it."""
+
+def dump(table: Table, now_us: int, start: int, count: int) -> tuple[int, bytes]:
+    """Write the incidents that have not ended, among ``count`` rows from ``start``.
+
+    The result begins with the row to continue at. That is 0 for the last slice, which also has those set aside.
+    """
+
+def merge(table: Table, records: bytes, now_us: int, shift_us: int) -> int:
+    """Take over what :func:`dump` wrote by a clock that is ``shift_us`` behind. Raises ValueError.
+
+    Returns the number of stored alerts whose incidents began earlier than was known.
+    """
+
+def assume_starts(table: Table) -> None:
+    """Have each incident begin when the sender says that its alert did, if that is earlier."""

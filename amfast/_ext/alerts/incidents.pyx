@@ -1,0 +1,117 @@
+# cython: freethreading_compatible=True
+"""Looks up the incidents of a table, and writes and merges them for the file of alerts and for peers.
+
+A record has three numbers of eight bytes, little-endian: the alert's fingerprint, and the two times of its incident in
+microseconds.
+"""
+
+from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
+
+from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, Incident, end_micros, micros
+from amfast._ext.alerts.table cimport STORED, Row, Table
+from amfast._ext.containers.slots cimport NOTHING
+
+cdef enum:
+    RECORD_BYTES = 24
+
+cdef int64_t LATEST_US = 1 << 62
+
+
+cdef int _write(bytearray out, uint64_t fingerprint, Incident incident) except -1:
+    cdef uint8_t[RECORD_BYTES] record
+    cdef int i
+    for i in range(8):
+        record[i] = <uint8_t>(fingerprint >> 8 * i)
+        record[8 + i] = <uint8_t>(<uint64_t>incident.began_us >> 8 * i)
+        record[16 + i] = <uint8_t>(<uint64_t>incident.until_us >> 8 * i)
+    out += record[:RECORD_BYTES]
+    return 0
+
+
+cdef inline uint64_t _read(const uint8_t* at) noexcept:
+    cdef uint64_t number = 0
+    cdef int i
+    for i in range(8):
+        number |= <uint64_t>at[i] << 8 * i
+    return number
+
+
+cdef uint32_t _row_of(Table table, uint64_t fingerprint) except? 0xFFFFFFFF:
+    """Return the stored row with a fingerprint, or NOTHING."""
+    cdef size_t behind
+    cdef uint32_t id
+    table.sort_order()
+    behind = table.first_behind(fingerprint, NOTHING)
+    if behind == 0:
+        return NOTHING
+    id = table.order[behind - 1].row
+    return id if table.rows[id].fingerprint == fingerprint and table.states[id] & STORED else NOTHING
+
+
+def find(Table table not None, uint64_t fingerprint):
+    cdef uint32_t id = _row_of(table, fingerprint)
+    if id == NOTHING:
+        return table.set_aside.get(fingerprint)
+    return table.incident_of(id) if table.rows[id].incident.began_us else None
+
+
+def dump(Table table not None, int64_t now_us, uint32_t start, uint32_t count):
+    cdef uint32_t id, end = min(table.rows_size, start + count)
+    cdef bytearray out = bytearray()
+    cdef Row* row
+    for id in range(start, end):
+        row = &table.rows[id]
+        if table.states[id] & STORED and row.incident.began_us:
+            if max(row.incident.until_us, end_micros(&row.ends)) + table.quiet_us > now_us:
+                _write(out, row.fingerprint, row.incident)
+    if end < table.rows_size:
+        return end, bytes(out)
+    for fingerprint, (began_us, until_us, _) in table.set_aside.items():
+        _write(out, fingerprint, Incident(began_us, until_us))
+    return 0, bytes(out)
+
+
+def merge(Table table not None, bytes records not None, int64_t now_us, int64_t shift_us):
+    cdef const uint8_t* data = records
+    cdef Py_ssize_t at
+    cdef uint64_t fingerprint
+    cdef uint32_t id, earlier = 0
+    cdef Incident theirs, own
+    if len(records) % RECORD_BYTES:
+        raise ValueError("an incident is cut off")
+    for at in range(0, len(records), RECORD_BYTES):
+        fingerprint = _read(data + at)
+        theirs = Incident(<int64_t>_read(data + at + 8), <int64_t>_read(data + at + 16))
+        if not (0 < theirs.began_us <= LATEST_US and 0 < theirs.until_us <= LATEST_US):
+            raise ValueError("an incident has a time that is out of range")
+        theirs = Incident(min(theirs.began_us + shift_us, now_us), theirs.until_us + shift_us)
+        id = _row_of(table, fingerprint)
+        if id != NOTHING:
+            earlier += _unite(&table.rows[id].incident, theirs, now_us, table.quiet_us)
+        elif fingerprint in table.set_aside or len(table.set_aside) < SET_ASIDE_MAX:
+            own.began_us, own.until_us, was_resolved = table.set_aside.get(fingerprint, (0, 0, False))
+            _unite(&own, theirs, now_us, table.quiet_us)
+            table.set_aside[fingerprint] = own.began_us, own.until_us, was_resolved
+    return earlier
+
+
+cdef bint _unite(Incident* own, Incident theirs, int64_t now_us, int64_t quiet_us) noexcept:
+    """Keep the later of two incidents, or unite them if they overlap. Returns whether the start has moved back.
+
+    An end in the future is not taken over, because this node may never learn that the alert was resolved before it.
+    """
+    cdef int64_t began_us = own.began_us
+    if not own.began_us or theirs.began_us >= own.until_us + quiet_us:
+        own[0] = Incident(theirs.began_us, min(theirs.until_us, now_us))
+    elif own.began_us < theirs.until_us + quiet_us:
+        own[0] = Incident(min(own.began_us, theirs.began_us), max(own.until_us, min(theirs.until_us, now_us)))
+    return own.began_us < began_us
+
+
+def assume_starts(Table table not None):
+    cdef uint32_t id
+    cdef Row* row
+    for id in range(table.rows_size):
+        row = &table.rows[id]
+        if table.states[id] & STORED and 0 < micros(&row.starts) < row.incident.began_us:
+            row.incident.began_us = micros(&row.starts)

@@ -1,0 +1,52 @@
+"""The incidents of a node's alerts. The table follows them with each report, and they outlive its rows."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from amfast._ext.alerts import incidents
+from amfast._ext.alerts.table import Table
+from amfast.model.incident import QUIET_S, Incident
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import portions
+
+ROWS_PER_FRAME: Final = 5000
+
+
+class Incidents:
+    """Looks incidents up, and exchanges them with the file of alerts and with peers."""
+
+    def __init__(self, table: Table, clock: Clock) -> None:
+        self._table = table
+        self._clock = clock
+        table.quiet_us = QUIET_S * 1_000_000
+
+    def of(self, fingerprint: int) -> Incident | None:
+        """The last incident of an alert, which may have ended; None if the node knows of none."""
+        known = incidents.find(self._table, fingerprint)
+        return None if known is None else Incident(known[0] * 1000, known[1] * 1000, known[2])
+
+    def dump(self, start: int) -> tuple[int, bytes]:
+        """Write one slice. Returns the next ``start``, which is 0 at the end, and the bytes."""
+        return incidents.dump(self._table, self._clock.now_ns() // 1000, start, ROWS_PER_FRAME)
+
+    def merge(self, records: bytes, shift_ns: int = 0) -> int:
+        """Take over a slice whose writer's clock is ``shift_ns`` behind. Raises ValueError.
+
+        Returns the number of alerts whose incidents began earlier than was known.
+        """
+        return incidents.merge(self._table, records, self._clock.now_ns() // 1000, shift_ns // 1000)
+
+    def assume_starts(self) -> None:
+        """Go by the senders' start times for the present alerts, as nothing says when they arrived."""
+        incidents.assume_starts(self._table)
+
+    async def forget_ended(self) -> None:
+        """Forget the incidents that have ended, of alerts that are no longer stored."""
+        set_aside = self._table.set_aside
+        for fingerprints in portions(list(set_aside)):
+            ended_us = self._clock.now_ns() // 1000 - self._table.quiet_us
+            for fingerprint in fingerprints:
+                if fingerprint in set_aside and set_aside[fingerprint][1] <= ended_us:
+                    del set_aside[fingerprint]
+            await self._clock.pause()
