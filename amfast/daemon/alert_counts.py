@@ -38,6 +38,14 @@ def count_by_silence(listing: Listing) -> Generator[None, None, dict[str, int]]:
     return found
 
 
+def count_alerts(listing: Listing, group: Members | None) -> Generator[None, None, int]:
+    """Count the alerts, in steps."""
+    tally = LabelCounts(listing, group)
+    while (count := tally.count_alerts()) is None:
+        yield
+    return count
+
+
 def label_sets(
     listing: Listing, group: Members | None, most: int
 ) -> Generator[None, None, list[dict[str, str]]]:

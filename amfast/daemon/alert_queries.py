@@ -15,7 +15,7 @@ from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.text_search import TextSearch
 from amfast._ext.matching.pair_cache import Condition, UndecidedError
 from amfast.alerts.store import AlertStore
-from amfast.daemon.alert_counts import as_json, count_by_silence, count_labels, label_sets
+from amfast.daemon.alert_counts import as_json, count_alerts, count_by_silence, count_labels, label_sets
 from amfast.daemon.group_delivery import delivery_of, failing_count
 from amfast.daemon.group_summary import Sources, summarize
 from amfast.daemon.list_searches import EQUALITIES, ListSearches, condition_of
@@ -326,6 +326,17 @@ class AlertQueries:
     async def counts_by_silence(self, wanted: AlertFilter) -> dict[str, int]:
         """Count how many of the wanted alerts each silence matches."""
         return await self._worked_out(wanted, lambda query: count_by_silence(self._listing(query)))
+
+    async def count_of(self, wanted: AlertFilter) -> int:
+        """The number of the wanted alerts."""
+
+        def steps(query: _Query) -> Generator[object, None, int]:
+            group = (yield from self._find(wanted.group_id)) if wanted.group_id else None
+            if wanted.group_id and group is None:
+                return 0
+            return (yield from count_alerts(self._listing(query), group.members if group else None))
+
+        return await self._worked_out(wanted, steps)
 
     async def label_sets(self, wanted: AlertFilter, most: int) -> list[dict[str, str]]:
         """The labels of at most so many of the wanted alerts."""

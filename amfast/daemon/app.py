@@ -23,6 +23,7 @@ from amfast.cli.flags import Options
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.http import NetworkClient
 from amfast.cluster.peer import Peer
+from amfast.config.extra import Extra
 from amfast.config.observability import EventRecorder
 from amfast.config.types import Config
 from amfast.daemon import parts
@@ -36,7 +37,7 @@ from amfast.daemon.health import Health
 from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.mutes import Mutes
-from amfast.daemon.on_call import CHECK_INTERVAL_S, OnCall
+from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
 from amfast.daemon.shared_alerts import SharedAlerts
@@ -157,8 +158,11 @@ class App:
         self._is_up = False
         self._tasks = Tasks(clock)
         self._upkeep = Maintenance(clock, self._store, self._queries.mutes, self._config_file)
-        self.on_call = OnCall(self._silences, self._queries, clock, parts.logger("silences"))
+        self.on_call = OnCall(self._queries, self._store.incidents, self._peer, self._extra, clock)
         self._set_callbacks()
+
+    def _extra(self) -> Extra:
+        return Extra() if self._coordinator is None else self._coordinator.config.extra
 
     def _set_callbacks(self) -> None:
         """Connect the parts that have to call ones that were built after them."""
@@ -220,6 +224,7 @@ class App:
         self._slices.do(self._answers.begin(self._coordinator))
         if self._shared is not None:
             self._shared.begin(self._tasks, self._coordinator, self._folder, joined_us)
+        await self.on_call.begin(self._tasks, self._settled)
         await self._server.start()
         for address in self._server.addresses:
             log.info("Listening on", extra={"attrs": {"address": address}})
@@ -227,7 +232,6 @@ class App:
             log.info(message, extra={"attrs": {"http2": False, "address": address}})
         self._is_up = True
         self._upkeep.begin(self._tasks, options, self._coordinator, self._web_settings)
-        self._tasks.every(CHECK_INTERVAL_S, self.on_call.check)
         watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
         await watchers.begin(self._tasks, lambda: self._settled() is None)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
@@ -236,6 +240,8 @@ class App:
         """Read the saved alerts, and hold them against what was notified since."""
         restored = await self._folder.restore_alerts()
         missed, table, clock = self._missed, self._store.table, self._clock
+        if restored.saved_at_ns and not restored.has_incidents:
+            self._store.incidents.assume_starts()
         if restored.alerts:
             self._tasks.begin(missed.watch(table, clock))
             await missed.recall(restored.notified, restored.doubted_ns, clock)

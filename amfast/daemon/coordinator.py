@@ -36,7 +36,7 @@ from amfast.notify.delivery import Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback import FallbackSettings
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.stages import Stage, with_min_age
+from amfast.notify.stages import Stage
 from amfast.notify.traced import TracedPipeline
 from amfast.receivers.destinations import destination_of
 from amfast.receivers.factory import build
@@ -362,10 +362,11 @@ class Coordinator:
             raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(without))}")
         pipelines = {
             one.name: pipeline(
-                with_min_age(stages, one.extra.min_age_ns, self._parts.context.clock),
+                stages,
                 targets[one.name],
                 self._parts.context,
                 _fallback(one, targets),
+                one.extra.min_age_ns,
             )
             for one in config.receivers
             if one.name in targets

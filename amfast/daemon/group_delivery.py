@@ -31,27 +31,13 @@ def delivery_of(dispatcher: Dispatcher, group: Group, starts_ns: int | None) -> 
         found["undelivered"] = undelivered
     entries = (pipeline.context.nflog.peek(_key(group, one)) for one in pipeline.deliveries)
     if pipeline.min_age_ns and pipeline.deliveries and not any(one and one.firing for one in entries):
-        at = None if starts_ns is None else format_ms(Time(_escalates_ns(pipeline, group, starts_ns)))
+        at = None if starts_ns is None else format_ms(Time(starts_ns + pipeline.min_age_ns))
         found["escalation"] = {"minAge": format_duration(pipeline.min_age_ns), "at": at}
     return found
 
 
 def _key(group: Group, delivery: Delivery) -> Key:
     return group.key.encode(), group.members.receiver, delivery.integration.kind, delivery.integration.index
-
-
-def _escalates_ns(pipeline: Pipeline, group: Group, starts_ns: int) -> int:
-    """Say when the first active alert is old enough, from what the last flush has found."""
-    clock, ages = pipeline.context.clock, group.ages
-    if ages.due_ns is not None:
-        return max(ages.due_ns, starts_ns + pipeline.min_age_ns)
-    if ages.muted and group.flushed_us is not None and group.due_us is not None:
-        offset_ns = clock.now_ns() - clock.monotonic_us() * 1000
-        if (
-            starts_ns < offset_ns + group.flushed_us * 1000
-        ):  # It was muted, so its age begins at the next flush.
-            starts_ns = offset_ns + group.due_us * 1000
-    return starts_ns + pipeline.min_age_ns
 
 
 def failing_count(dispatcher: Dispatcher) -> int:

@@ -2,48 +2,105 @@
 
 from __future__ import annotations
 
-import logging
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
+from dataclasses import replace
 from typing import Final
 
+from amfast.alerts.incidents import Incidents
+from amfast.cluster.peer import Peer
+from amfast.config.extra import Extra
 from amfast.daemon.alert_queries import AlertQueries
+from amfast.daemon.parts import logger
+from amfast.daemon.peer_incidents import PeerIncidents
 from amfast.matching.matcher import Matcher
+from amfast.model.duration import format_duration
 from amfast.model.labels import Labels
 from amfast.model.silence import Silence, SilenceRefused
-from amfast.mute.silences import Silences
-from amfast.oncall.acknowledgements import ALERTS_MAX, Acknowledgements, Made
+from amfast.oncall.acknowledgements import (
+    ALERTS_MAX,
+    AT_MOST_NS,
+    Acknowledgements,
+    Made,
+    NotConfirmed,
+    OnlyMuted,
+)
+from amfast.oncall.incident_ends import IncidentEnds, no_peers
 from amfast.oncall.series import Planned, Series
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import in_steps
+from amfast.runtime.slices import in_steps, portions
+from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
 
 CHECK_INTERVAL_S: Final = 15.0
+_HEARTBEAT_NAMES: Final = ("Watchdog", "DeadMansSwitch")
+"""The usual rule sets give their heartbeat one of these names."""
 
 
 class OnCall:
-    """See :class:`amfast.web.ports.Decisions`."""
+    """See :class:`amfast.web.ports.Decisions`. ``extra`` gives the ``amfast.yml`` in force."""
 
-    def __init__(self, silences: Silences, queries: AlertQueries, clock: Clock, log: logging.Logger) -> None:
-        self._silences = silences
+    def __init__(
+        self,
+        queries: AlertQueries,
+        incidents: Incidents,
+        peer: Peer | None,
+        extra: Callable[[], Extra],
+        clock: Clock,
+    ) -> None:
+        silences = queries.mutes.silences
         self._queries = queries
+        self._extra = extra
         self._clock = clock
-        self._acknowledgements = Acknowledgements(silences, self, clock)
-        self._series = Series(silences, clock, log)
+        self._peers = None if peer is None else PeerIncidents(incidents, peer, clock)
+        ask_peers = no_peers if self._peers is None else self._peers.view
+        self._acknowledgements = Acknowledgements(silences, self._matching, clock)
+        self._incident_ends = IncidentEnds(silences, incidents.of, self._matching, ask_peers, clock)
+        self._series = Series(silences, clock, logger("silences"))
+
+    async def begin(self, tasks: Tasks, settled: Callable[[], Callable[[], Awaitable[None]] | None]) -> None:
+        """Begin the periodic work, after the saved alerts are read and before others are taken."""
+        if self._peers is not None:
+            self._peers.begin(tasks, settled, self._on_older_incidents)
+        await self._incident_ends.look()  # The first report may already begin another incident.
+        tasks.every(CHECK_INTERVAL_S, self.check)
+
+    async def _on_older_incidents(self) -> None:
+        await self._queries.wait_loaded()
+        dispatcher = self._queries.dispatcher
+        for groups in portions([] if dispatcher is None else list(dispatcher.groups())):
+            for group in groups:
+                group.on_older_incidents()
+            await self._clock.pause()
 
     async def check(self) -> None:
-        """Continue the series, and end the acknowledgements that are over."""
+        """Continue the series, and release the acknowledged alerts whose incidents are over."""
         await in_steps(self._series.check(), self._clock.pause)
-        await self._acknowledgements.check()
+        await self._incident_ends.check()
 
     async def acknowledge(
-        self, wanted: AlertFilter, author: str, comment: str, at_most_ns: int, user: str = ""
+        self,
+        wanted: AlertFilter,
+        author: str,
+        comment: str,
+        at_most_ns: int,
+        user: str = "",
+        *,
+        also: Collection[str] = (),
+        is_confirmed: bool = False,
     ) -> Sequence[Made]:
-        return await self._acknowledgements.make(
-            await self._selected(wanted), author, comment, at_most_ns, user
-        )
+        alerts, left_out = await self._seen_by_people(wanted, also)
+        if not alerts and any(left_out.values()):
+            counts = ", ".join(f"{count} {state}" for state, count in left_out.items() if count)
+            raise OnlyMuted(f"no such alert is active ({counts}), so there is nothing to acknowledge")
+        if not is_confirmed:
+            await self._refuse_heartbeats(alerts)
+        made = await self._acknowledgements.make(alerts, author, comment, self._allowed_ns(at_most_ns), user)
+        await self._incident_ends.look()
+        return [Made(silence, left_out) for silence in made]
 
     async def unacknowledge(self, wanted: AlertFilter, user: str = "") -> Sequence[Silence]:
-        return await self._acknowledgements.take_back(await self._selected(wanted), user)
+        acknowledged = replace(wanted, active=False)
+        return await self._acknowledgements.take_back(await self._selected(acknowledged), user)
 
     async def planned(self, count: int) -> Sequence[Planned]:
         return await in_steps(self._series.planned(count), self._clock.pause)
@@ -54,15 +111,71 @@ class OnCall:
             raise SilenceRefused(f"more than {ALERTS_MAX} alerts are meant: name fewer, or make a silence")
         return alerts
 
-    # For the acknowledgements
+    async def _matching(self, matchers: Sequence[Matcher]) -> Sequence[Labels]:
+        return await self._queries.label_sets(AlertFilter(matchers), ALERTS_MAX)
 
-    def alerts_state(self) -> object:
-        return self._queries.alerts_state()
+    async def _seen_by_people(
+        self, wanted: AlertFilter, also: Collection[str]
+    ) -> tuple[Sequence[Labels], dict[str, int]]:
+        """The wanted alerts without those that something else mutes, and how many those are by state."""
+        acknowledged = wanted.silenced if wanted.acknowledged is None else wanted.acknowledged
+        narrow = replace(
+            wanted, silenced="silenced" in also, inhibited="inhibited" in also, acknowledged=acknowledged
+        )
+        alerts = await self._selected(narrow)
+        with_silenced = await self._queries.count_of(replace(narrow, silenced=True))
+        with_all = await self._queries.count_of(replace(narrow, silenced=True, inhibited=True))
+        audible = alerts if "muted" in also else await self._outside_intervals(alerts, wanted)
+        counts = with_silenced - len(alerts), with_all - with_silenced, len(alerts) - len(audible)
+        return audible, {
+            state: max(count, 0)
+            for state, count in zip(("silenced", "inhibited", "muted"), counts, strict=True)
+        }
 
-    async def matching(self, matchers: Sequence[Matcher], most: int) -> Sequence[Labels]:
-        return await self._queries.label_sets(AlertFilter(matchers), most)
+    async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:
+        """The alerts of which time intervals do not mute every wanted route now."""
+        dispatcher, intervals, now_ns = (
+            self._queries.dispatcher,
+            self._queries.intervals,
+            self._clock.now_ns(),
+        )
+        takes = wanted.takes_receivers
+        routes = [] if dispatcher is None else list(dispatcher.root.walk())
+        muted = {
+            route
+            for route in routes
+            if intervals.muting(route.active_time_intervals, route.mute_time_intervals, now_ns)
+        }
+        if dispatcher is None or not muted:
+            return alerts
+        muted.update(route for route in routes if takes is not None and not takes((route.options.receiver,)))
+        audible = []
+        for labels in alerts:
+            if not muted.issuperset(dispatcher.root.match(labels)):
+                audible.append(labels)
+            await self._clock.pause()
+        return audible
 
-    async def counts_by_silence(self) -> Mapping[str, int]:
-        while (wait := self._silences.settled_matchers()) is not None:
-            await wait()
-        return await self._queries.counts_by_silence(AlertFilter())
+    async def _refuse_heartbeats(self, alerts: Sequence[Labels]) -> None:
+        expected = [expectation.matchers for expectation in self._extra().expect]
+        for labels in alerts:
+            name = labels.get("alertname", "")
+            if name in _HEARTBEAT_NAMES or any(
+                all(matcher.matches(labels.get(matcher.name, "")) for matcher in matchers)
+                for matchers in expected
+            ):
+                raise NotConfirmed(
+                    f"{name[:100] or 'one of the alerts'} is a heartbeat: once it is acknowledged its repeats stop, "
+                    "and a dead man's switch that waits for them raises the alarm"
+                )
+            await self._clock.pause()
+
+    def _allowed_ns(self, at_most_ns: int) -> int:
+        """Shorten the default deadline to what the rules for silences allow, and refuse another that is too long."""
+        longest_ns = self._extra().silences.max_duration or at_most_ns
+        if at_most_ns > longest_ns and at_most_ns != AT_MOST_NS:
+            raise SilenceRefused(
+                f"a silence may last at most {format_duration(longest_ns)} here, and this one would last "
+                f"{format_duration(at_most_ns)} (silences.max_duration in amfast.yml)"
+            )
+        return min(at_most_ns, longest_ns)

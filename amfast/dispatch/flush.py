@@ -21,7 +21,7 @@ TIMER_RESOLUTION_US: Final = 1000
 MARGIN_US: Final = 2 * TIMER_RESOLUTION_US
 """A flush that must not begin before a wall time is set this much later."""
 SPACINGS: Final = 30
-"""Alerts that reach ``min_age`` less than this part of it apart may wait for each other."""
+"""The first escalation of a group may wait for this part of ``min_age``, for alerts that follow closely."""
 
 
 def spacing_ns(min_age_ns: int) -> int:
@@ -29,18 +29,17 @@ def spacing_ns(min_age_ns: int) -> int:
     return min_age_ns // SPACINGS
 
 
-class Ages(NamedTuple):
-    """What a group remembers of its last flush, if its receiver has a ``min_age``. Alerts are named by hash."""
+class Escalation(NamedTuple):
+    """What a group remembers of its last flush, if its receiver has a ``min_age``."""
 
-    muted: frozenset[int] = frozenset()
-    """The alerts that fired and were muted."""
-    counted: Mapping[int, tuple[int, int]] = MappingProxyType({})
-    """For each alert whose age does not count from its start: that start, and the time from which it counts."""
-    due_ns: int | None = None
-    """When the first of the alerts that were held back is old enough."""
+    flushed_ns: int = 0
+    has_begun: bool = False
+    """Whether an alert was old enough. Others then wait for the regular flushes."""
+    has_young: bool = False
+    """Whether an alert was held back."""
 
 
-NO_AGES: Final = Ages()
+NO_ESCALATION: Final = Escalation()
 
 
 class Background(NamedTuple):
@@ -57,7 +56,7 @@ class Background(NamedTuple):
 class FlushedGroup(Protocol):
     """What the pipeline may ask of the group that is being flushed."""
 
-    ages: Ages
+    escalation: Escalation
 
     def mark_muted(self, intervals: tuple[str, ...], /) -> None:
         """Note the time intervals that mute the group now, which the API shows."""
@@ -86,8 +85,8 @@ class DetachedGroup:
 
     is_halted = False
 
-    def __init__(self, ages: Ages = NO_AGES) -> None:
-        self.ages = ages
+    def __init__(self, escalation: Escalation = NO_ESCALATION) -> None:
+        self.escalation = escalation
         self.muted_by: tuple[str, ...] = ()
         self.flush_by_us: int | None = None
 
@@ -111,8 +110,8 @@ class Acknowledged(NamedTuple):
     """The alerts that no stage before the silences has dropped."""
     hashes: frozenset[int]
     """Those of them that nothing but acknowledgements silence."""
-    has_resolved: bool
-    """Whether one of these is resolved."""
+    firing: frozenset[int]
+    """Those of these that fire."""
     ends_ns: Mapping[int, int]
     """For each firing alert that is no longer silenced, when its last acknowledgement ended."""
 

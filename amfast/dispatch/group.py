@@ -21,7 +21,7 @@ from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.flush import (
     MARGIN_US,
-    NO_AGES,
+    NO_ESCALATION,
     STAGGER,
     Flush,
     FlushedGroup,
@@ -139,7 +139,7 @@ class Group:
         "_running",
         "_shared",
         "_undelivered",
-        "ages",
+        "escalation",
         "flushed_us",
         "has_failed",
         "members",
@@ -172,7 +172,7 @@ class Group:
         """The hashes of resolved alerts that stay in the group because their resolution is pending."""
         self._undelivered = _NONE
         """The hashes of the resolved alerts of a flush that has begun to deliver and has not succeeded."""
-        self.ages = NO_AGES
+        self.escalation = NO_ESCALATION
         self._watch_joins(is_over=False)
 
     @property
@@ -241,7 +241,7 @@ class Group:
 
         With ``at_once`` the group flushes now, unless it still waits for its first flush, and then keeps its phase.
         """
-        self.ages = old.ages
+        self.escalation = old.escalation
         if old.route.options != self.route.options or (due_us := old.next_due_us()) is None:
             return
         if self.route.active_time_intervals or self.route.mute_time_intervals:
@@ -342,6 +342,11 @@ class Group:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         self.timer.ask_for(time_us)
 
+    def on_older_incidents(self) -> None:
+        """Flush now if the group has yet to escalate, because the time that it has asked for may be too late."""
+        if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
+            self.flush_by(self._shared.context.clock.monotonic_us())
+
     def begin_delivering(self, number: int) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         if self.state not in _BEFORE_DELIVERING or number != self._flushes:
@@ -378,7 +383,7 @@ class Group:
             self._wait_as_new()
         elif self.members.on_fire_again is not None:
             self._flush_for_relapse()
-        if min_age_ns := self._shared.pipeline.min_age_ns:
+        if (min_age_ns := self._shared.pipeline.min_age_ns) and not self.escalation.has_begun:
             self._flush_when_old_enough(min_age_ns)
 
     def _flush_when_old_enough(self, min_age_ns: int) -> None:
@@ -386,7 +391,7 @@ class Group:
         clock, alert = self._shared.context.clock, self.members.latest()
         now_ns = clock.now_ns()
         # A resolved alert may fire again at once, and does not join a second time then.
-        wait_ns = min_age_ns + (min(alert.starts_at_ns - now_ns, 0) if alert.ends_at_ns > now_ns else 0)
+        wait_ns = min_age_ns + (min(alert.incident_began_ns - now_ns, 0) if alert.ends_at_ns > now_ns else 0)
         if wait_ns < 0:  # More of them may follow.
             wait_ns = min(self.route.options.group_wait_ns, spacing_ns(min_age_ns))
         self.flush_by(clock.monotonic_us() + wait_ns // 1000 + MARGIN_US)

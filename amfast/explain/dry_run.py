@@ -18,6 +18,8 @@ from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.events import Recording
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
+from amfast.notify.acknowledged import key_of_recoveries
+from amfast.notify.ages import key_of_readings
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import LogKey
 from amfast.notify.pipeline import Pipeline
@@ -107,7 +109,7 @@ class DryRun:
         context = pipeline.context
         self._group = group
         self._alert_hash = alert_hash
-        self._ages = group.ages
+        self._escalation = group.escalation
         self._context = context
         self._alerts: Alerts | None = None
         self._left: Alerts
@@ -128,7 +130,10 @@ class DryRun:
             context,
             clock=self._clock,
             log=_NO_LOG,
-            nflog=context.nflog.part(keys, self._clock),
+            nflog=context.nflog.part(
+                [*keys, *map(key_of_recoveries, keys), key_of_readings(group.key, group.members.receiver)],
+                self._clock,
+            ),
             counts=Counts(),
             cluster_wait_s=lambda: 0.0,
             cluster_settled=lambda: None,
@@ -136,7 +141,7 @@ class DryRun:
             recording=Recording(),
             cold_start=context.cold_start and replace(context.cold_start, clock=self._clock),
         )
-        self._pipeline = Pipeline(pipeline.stages, self._integrations, dry_context)
+        self._pipeline = Pipeline(pipeline.stages, self._integrations, dry_context, None, pipeline.min_age_ns)
 
     async def flush(self, at_ns: int, under_way: Callable[[], Alerts | None] = lambda: None) -> DryFlush:
         """Run a flush at a time, after the earlier ones.
@@ -152,11 +157,11 @@ class DryRun:
                 take_held_snapshot(self._group.members, self._now_ns), self._clock.pause
             )
             self._alerts = self._left = snapshot.alerts()
-        alerts, group = under_way() or self._left, DetachedGroup(self._ages)
+        alerts, group = under_way() or self._left, DetachedGroup(self._escalation)
         flush = self._group.flush_at(at_ns, self._clock.monotonic_us(), group)
         pending = await self._pipeline(flush, alerts)
         if alerts is self._left:  # Those of a flush under way are only a part of the group.
-            self._ages = group.ages
+            self._escalation = group.escalation
         if forgotten := frozenset(alerts.resolved).intersection(self._left.resolved) - pending:
             self._left = _without(self._left, forgotten.__contains__)
         explained = _without(self._alerts, self._alert_hash.__ne__)

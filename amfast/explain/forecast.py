@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from amfast.dispatch.flush import SPACINGS
 from amfast.dispatch.group import Group
 from amfast.explain.dry_run import DryNotification, DryRun
 from amfast.explain.explanation import NextNotification
@@ -19,6 +18,7 @@ FLUSHES_MAX: Final = 16
 For two minutes after a start a dozen may notify nothing, because inhibiting alerts may not have been received yet.
 """
 
+_YOUNG_MAX: Final = 500
 _READINGS_NS: Final = 1_000_000
 """The two clocks are read one after the other, so a time converted from one to the other may be off by this much."""
 _DRIFT_NS: Final = 10_000_000
@@ -43,8 +43,10 @@ class Forecast:
         self._shift_ns = clock.now_ns() - clock.monotonic_us() * 1000
         self._deliveries = pipeline.deliveries
         self._is_flushing = group.is_flushing
-        # Until an alert reaches min_age, others may have two flushes in each spacing.
-        self._flushes_max = FLUSHES_MAX + (2 * SPACINGS if pipeline.min_age_ns else 0)
+        # No flush is skipped while an alert is too young.
+        self._flushes_max = FLUSHES_MAX + min(
+            pipeline.min_age_ns // group.route.options.group_interval_ns, _YOUNG_MAX
+        )
         self._flushes: list[_Flushed] = []
         self._earliest_ns: int | None = None
         self._next_ns = now_ns if group.is_flushing else self._due_ns()

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
 from typing import Final, Literal, NamedTuple
 
 from amfast.model.labels import Labels
@@ -13,6 +15,10 @@ SilenceState = Literal["active", "pending", "expired"]
 ANNOTATION_PREFIX: Final = "amfast_"
 ACKNOWLEDGED: Final = "amfast_acknowledged"
 """This annotation makes a silence an acknowledgement. Its value is the time at which somebody acknowledged."""
+NAMED: Final = "amfast_alerts"
+"""This annotation has the fingerprints of the alerts that somebody has acknowledged, with spaces between them."""
+RELEASED: Final = "amfast_released"
+"""This annotation has those of them whose incidents have ended since."""
 REPEAT: Final = "amfast_repeat"
 UNTIL: Final = "amfast_until"
 """These two annotations make a silence a window of a series: its schedule, and its last day."""
@@ -21,6 +27,9 @@ WINDOW: Final = "amfast_window"
 """The windows that nodes make have these two annotations: the id of the first window, and their own day."""
 KARMA_PREFIX: Final = "ACK!"
 """The comments of karma's and kthxbye's acknowledgements begin with this."""
+UNDO_NS: Final = 30 * 10**9
+"""An acknowledgement that somebody ends this soon was a slip, and its end is no reason to notify."""
+_FINGERPRINT: Final = re.compile(r"\b[0-9a-f]{16}\b")
 
 
 class MatcherSpec(NamedTuple):
@@ -60,6 +69,42 @@ class Silence:
         except ValueError:
             return self.starts_at_ns
 
+    @property
+    def is_undone(self) -> bool:
+        """Whether somebody has ended the acknowledgement within seconds, before its deadline."""
+        return self.ends_at_ns <= self.updated_at_ns and self.ends_at_ns - self.acknowledged_at_ns < UNDO_NS
+
+    @property
+    def named_alerts(self) -> frozenset[int] | None:
+        """The fingerprints of the only alerts that the silence mutes; None if it mutes all that it matches."""
+        if ACKNOWLEDGED not in self.annotations or NAMED not in self.annotations:
+            return None
+        return self._fingerprints(NAMED) - self._fingerprints(RELEASED)
+
+    def naming(self, fingerprints: Iterable[int] | None) -> Silence:
+        """The acknowledgement for these alerts only; with None, for all that it matches."""
+        annotations = {name: text for name, text in self.annotations.items() if name not in (NAMED, RELEASED)}
+        if fingerprints is not None:
+            annotations[NAMED] = _written(fingerprints)
+        return replace(self, annotations=dict(sorted(annotations.items())))
+
+    def releasing(self, fingerprints: Iterable[int]) -> Silence:
+        """The acknowledgement without some of its alerts.
+
+        It is newer by a nanosecond for each. So nodes that release the same alerts come to the same value, and any
+        change that a person has made meanwhile wins.
+        """
+        before = self._fingerprints(RELEASED)
+        released = before.union(fingerprints)
+        return replace(
+            self,
+            updated_at_ns=self.updated_at_ns + len(released) - len(before),
+            annotations=dict(sorted({**self.annotations, RELEASED: _written(released)}.items())),
+        )
+
+    def _fingerprints(self, annotation: str) -> frozenset[int]:
+        return frozenset(int(text, 16) for text in _FINGERPRINT.findall(self.annotations.get(annotation, "")))
+
     def state(self, now_ns: int) -> SilenceState:
         """The state of the silence at a time.
 
@@ -69,6 +114,10 @@ class Silence:
         if now_ns < self.starts_at_ns != self.updated_at_ns:
             return "pending"
         return "active" if now_ns < self.ends_at_ns != self.updated_at_ns else "expired"
+
+
+def _written(fingerprints: Iterable[int]) -> str:
+    return " ".join(f"{fingerprint:016x}" for fingerprint in sorted(fingerprints))
 
 
 class SilenceNotFound(Exception):  # noqa: N818 - it is an answer more than an error

@@ -15,7 +15,6 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs
 from amfast.matching.search_thread import SearchThread
 from amfast.model.labels import Labels, label_key
-from amfast.model.own_alerts import reminded_of
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import emptying
 
@@ -35,8 +34,13 @@ class MatchCache:
         clock: Clock,
         load: Callable[[str], MatcherSets],
         in_order: Callable[[list[str]], tuple[str, ...]],
+        covering: Callable[[Labels, list[str]], list[str]],
     ) -> None:
-        """``load`` gives the matchers of a silence. ``in_order`` gives each id once, in the order they came."""
+        """``load`` gives the matchers of a silence. ``in_order`` gives each id once, in the order they came.
+
+        ``covering`` leaves out the silences that do not mute an alert although it fulfils their matchers.
+        """
+        self._covering = covering
         self._clock = clock
         self._thread = SearchThread(clock)
         self._index: MatcherIndex[str] = MatcherIndex(load)
@@ -97,6 +101,10 @@ class MatchCache:
         self._index.forget_changes()
         gone = set(silence_ids)
         self._order = [silence_id for silence_id in self._order if silence_id not in gone]
+        self.forget_verdicts()
+
+    def forget_verdicts(self) -> None:
+        """Work out anew for every label set which silences match it."""
         self._leaving += self._known, self._old
         self._known, self._old = LargeDict(), LargeDict()
         self._removals += 1
@@ -160,10 +168,8 @@ class MatchCache:
                 keep(selection.found)
             elif not await self._thread.run_until(deadline_us, key, selection.finish, keep):
                 self._is_answer_owed = True
-                own = reminded_of(labels)
-                return self._sorted(
-                    [one for one in selection.found if one in self._index and one != own]
-                ), False
+                indexed = [silence_id for silence_id in selection.found if silence_id in self._index]
+                return self._sorted(self._covering(labels, indexed)), False
 
     def _remember_unless_removed(
         self, labels: Labels, key: int, added: int, removals: int, silence_ids: list[str]
@@ -190,9 +196,7 @@ class MatchCache:
 
     def _remember(self, labels: Labels, key: int, added: int, silence_ids: list[str]) -> tuple[str, ...]:
         """Keep the ids, each once and in order. All alerts that the same silences mute share one tuple."""
-        if (own := reminded_of(labels)) is not None:  # No silence mutes the reminder of its own end.
-            silence_ids = [one for one in silence_ids if one != own]
-        found = self._sorted(silence_ids)
+        found = self._sorted(self._covering(labels, silence_ids))
         if len(self._shared) >= SHARED_MAX:
             self._shared.clear()
         return self._keep(key, added, self._shared.setdefault(found, found))

@@ -223,7 +223,11 @@ class RecordingSilences:
                 if active := silences.active(matching, now_ns):
                     if silences.kinds.are_acknowledgements(active):
                         positions.append(position)
-                elif ended := [one.ends_at_ns for one in silences.stored(its) if one.ends_at_ns <= now_ns]:
+                elif ended := [
+                    silence.ends_at_ns
+                    for silence in silences.stored(its)
+                    if silence.ends_at_ns <= now_ns and not silence.is_undone
+                ]:
                     ends_ns[position] = max(ended)
             await self._clock.pause()
         return positions, ends_ns

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
+from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast._ext.codec.silence_records import SilenceRecord
+from amfast.model.labels import Labels
+from amfast.model.own_alerts import reminded_of
 from amfast.model.silence import ANNOTATION_PREFIX, KARMA_PREFIX, REPEAT
 from amfast.mute.stored_silences import decoded
 
@@ -22,24 +26,47 @@ class SilenceKinds:
 
     def __init__(self) -> None:
         self.acknowledgements: dict[str, None] = {}
+        self._named: dict[str, frozenset[int]] = {}
+        """The fingerprints of each acknowledgement that names its alerts."""
+        self.on_renamed: Callable[[], None] = lambda: None
+        """This is called when a silence covers other alerts than before, although its matchers are the same."""
         self.windows: dict[str, None] = {}
         self.window_changes = 0
 
-    def note(self, record: SilenceRecord) -> None:
+    def note(self, record: SilenceRecord, *, is_new: bool = False) -> None:
         """Take the latest value of a silence. An edit may have removed what made it special."""
+        named = self._named.get(record.id)
         self.forget(record.id)
         if may_have_kinds(record.data):
             silence = decoded(record)
             if silence.is_acknowledgement:
                 self.acknowledgements[record.id] = None
+                if (fingerprints := silence.named_alerts) is not None:
+                    self._named[record.id] = fingerprints
             elif REPEAT in silence.annotations:
                 self.windows[record.id] = None
                 self.window_changes += 1
+        if not is_new and named != self._named.get(record.id):
+            self.on_renamed()
 
     def forget(self, silence_id: str) -> None:
         self.acknowledgements.pop(silence_id, None)
+        self._named.pop(silence_id, None)
         self.window_changes += silence_id in self.windows
         self.windows.pop(silence_id, None)
+
+    def covering(self, labels: Labels, silence_ids: list[str]) -> list[str]:
+        """Of the silences whose matchers an alert fulfils, those that mute it."""
+        if (own := reminded_of(labels)) is not None:  # No silence mutes the reminder of its own end.
+            silence_ids = [silence_id for silence_id in silence_ids if silence_id != own]
+        if self._named.keys().isdisjoint(silence_ids):
+            return silence_ids
+        fingerprint, named = label_fingerprint(labels), self._named
+        return [
+            silence_id
+            for silence_id in silence_ids
+            if silence_id not in named or fingerprint in named[silence_id]
+        ]
 
     def are_acknowledgements(self, silence_ids: tuple[str, ...]) -> bool:
         """Whether all of some silences are acknowledgements."""

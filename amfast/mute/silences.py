@@ -34,7 +34,7 @@ from amfast.matching.regex import Pattern, may_be_large
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
-from amfast.model.silence import Silence, SilenceNotFound, SilenceRefused
+from amfast.model.silence import RELEASED, Silence, SilenceNotFound, SilenceRefused
 from amfast.model.timestamp import NS
 from amfast.mute.large_silences import MATCHERS_MAX, SMALL_BYTES_MAX, LargeSilences, is_large, read
 from amfast.mute.match_cache import MatchCache
@@ -88,11 +88,14 @@ class Silences:
         self._recording = recording or Recording()
         self._by_id: dict[str, SilenceRecord] = {}
         """Most silences are never looked at again, so those from disk or a peer are decoded when they are asked for."""
+        self.kinds = SilenceKinds()
         self._verdicts = MatchCache(
             clock,
             self._load,
             lambda silence_ids: in_order(silence_ids, self._by_id),
+            self.kinds.covering,
         )
+        self.kinds.on_renamed = self._verdicts.forget_verdicts
         self.large = LargeSilences(self.find, self._take_large)
         """Reads the silences that take long to read."""
         self._slices = slices or Slices(clock)
@@ -100,7 +103,6 @@ class Silences:
         """Ids of silences that match nothing yet, as their matchers are still to be read."""
         self._ended: set[str] = set()
         """Ids of expired silences that were taken out of the index, as they are kept for days and mute nothing."""
-        self.kinds = SilenceKinds()
         self.check: Callable[[Silence, Silence | None], None] = lambda _silence, _old: None
         """This gets what :meth:`set` would store, and the silence that it updates. It may raise SilenceRefused."""
         self._query_times = Histogram()
@@ -226,10 +228,11 @@ class Silences:
 
     # Changing
 
-    def set(self, silence: Silence, user: str = "") -> str:
+    def set(self, silence: Silence, user: str = "", *, is_exempt: bool = False) -> str:
         """Create or update (docs/alertmanager/api.md, Updating silences); returns the id it now has.
 
         The history names the ``user``. Raises SilenceNotFound for an unknown id, SilenceRefused beyond a limit.
+        A new silence that ``is_exempt`` does not have to pass :attr:`check`.
         """
         now_ns = self._clock.now_ns()
         old = self.get(silence.id)
@@ -243,6 +246,11 @@ class Silences:
                 updated_at_ns=_after(old, now_ns),
                 unknown=old.unknown,
             )
+            if RELEASED in old.annotations and updated.named_alerts is not None:
+                # The client may have read the acknowledgement before the node released an alert.
+                updated = replace(
+                    updated, annotations={**updated.annotations, RELEASED: old.annotations[RELEASED]}
+                )
             record = self._record(updated)
             self.check(updated, old)
             self._check_limits(record, is_new=False)
@@ -250,6 +258,8 @@ class Silences:
             if self._recording.record is not None:
                 self._recording.record(SilenceUpdated(updated))
             return silence.id
+        if old is not None:
+            silence = silence.naming(None)  # Whoever edits the matchers of an acknowledgement means them.
         created = Silence(
             self._new_id(),
             silence.matcher_sets,
@@ -262,7 +272,8 @@ class Silences:
             silence.unknown,
         )
         record = self._record(created)
-        self.check(created, None)
+        if not is_exempt:
+            self.check(created, None)
         self._check_limits(record, is_new=True)
         if old is not None:
             self.expire(old.id, user)
@@ -272,7 +283,7 @@ class Silences:
         return created.id
 
     def add(self, silence: Silence, due_ns: int) -> None:
-        """Store a new silence as it stands, which every node derives from another at a time. No limit applies."""
+        """Store a silence as it stands, which every node derives from another at a time. No limit applies."""
         self._change(self._record(silence), is_checked=False, automatic_ns=due_ns)
 
     def expire(self, silence_id: str, user: str = "", *, is_automatic: bool = False) -> bool:
@@ -381,7 +392,7 @@ class Silences:
             for record in some:
                 if are_news:  # A journal is read before the history begins, and may be taken in after that.
                     self._keep(record)
-                self.kinds.note(self._by_id.get(record.id, record))
+                self.kinds.note(self._by_id.get(record.id, record), is_new=record.id in self._unfiled)
                 if record.id not in self._unfiled:
                     continue
                 latest = self._by_id[record.id]
@@ -441,7 +452,7 @@ class Silences:
         self._arrivals += old is None
         record.arrival = self._arrivals if old is None else old.arrival
         self._by_id[record.id] = record
-        self.kinds.note(record)
+        self.kinds.note(record, is_new=old is None)
 
     def find(self, silence_id: str) -> Silence | None:
         """A silence that is stored, whether it is still shown or not."""
@@ -541,7 +552,7 @@ class Silences:
         self._arrivals = len(records)
         self._verdicts.file(owners, needs)
         for record in records if may_have_kinds(data) else ():
-            self.kinds.note(record)
+            self.kinds.note(record, is_new=True)
 
     def is_certain(self, record: bytes) -> bool:
         """Whether the bytes are one delimited record of a silence beyond doubt."""

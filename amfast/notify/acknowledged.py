@@ -2,14 +2,25 @@
 
 An acknowledged alert is no reason to notify, except by its resolution. But the receiver must not take a group for
 resolved while somebody works on one of its alerts, as it would if the alert were merely silenced.
+
+Nor must it take an alert for resolved that has *relapsed*: one that it got as resolved, and that fires again under the
+same acknowledgement. The next message replaces a group's entry in the notification log, so a second entry remembers
+these recoveries. Alertmanager carries that along without looking at it.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Final
 
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.notify.dedup import Due
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.pending_resolved import Key
+
+_KEPT_NS: Final = 86_400 * 10**9
+_RECOVERIES_MAX: Final = 10_000
 
 
 def with_acknowledged(alerts: Alerts, acknowledged: Acknowledged, notified: Iterable[int]) -> Alerts:
@@ -27,3 +38,30 @@ def repeat_after_ns(flush: Flush) -> int:
     # An alert that a later stage has dropped is no reason to repeat the others.
     ended_ns = max(map(ends_ns.__getitem__, ends_ns.keys() - flush.muted), default=0) if ends_ns else 0
     return min(flush.repeat_interval_ns, flush.now_ns - ended_ns) if ended_ns else flush.repeat_interval_ns
+
+
+def key_of_recoveries(key: Key) -> Key:
+    """The key under which the log has the acknowledged alerts that an integration has got as resolved."""
+    return key[0], f"{key[1]} (recovered)", key[2], key[3]
+
+
+def relapsed(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
+    """The acknowledged alerts that fire, although the integration's last message had them as resolved."""
+    entry, recoveries = nflog.peek(key), nflog.peek(key_of_recoveries(key))
+    resolved = (
+        *(() if entry is None else entry.resolved),
+        *(() if recoveries is None else recoveries.resolved),
+    )
+    if not (hashes := acknowledged.firing.intersection(resolved)):
+        return hashes
+    return hashes.difference(() if entry is None else entry.firing, nflog.omitted(key))
+
+
+def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged) -> None:
+    """After a notification: remember its acknowledged alerts that were resolved, and forget those that fired."""
+    key = key_of_recoveries(due.key)
+    entry, recovered = nflog.peek(key), acknowledged.hashes.intersection(due.resolved)
+    before = frozenset(() if entry is None else entry.resolved)
+    if recovered or not before.isdisjoint(due.firing):
+        hashes = [*recovered, *before.difference(due.firing, recovered)]
+        nflog.record(key, (), hashes[:_RECOVERIES_MAX], _KEPT_NS)

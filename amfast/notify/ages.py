@@ -1,65 +1,79 @@
-"""Works out when each alert of a group is old enough for a receiver with ``min_age`` (docs/on-call.md)."""
+"""Counts the age of alerts for a receiver with ``min_age`` (docs/on-call.md, Escalate).
+
+The age is that of the alert's incident, without the time in which it was muted. Most alerts are never muted, and need
+nothing but their incident. For the others a *reading* says how old they were when a mute began or ended. An alert that
+fires from 10:00 and is silenced from 10:05 to 11:00 has the reading "5 minutes at 10:05, muted" and then "5 minutes at
+11:00". With a ``min_age`` of 15 minutes it is due at 11:10.
+
+The readings of a group are an entry of the notification log, so they are on disk and with the peers. Alertmanager
+carries the entry along without looking at it.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Generator
-from itertools import pairwise
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import Final, NamedTuple
 
-from amfast.dispatch.flush import Ages, spacing_ns
-from amfast.model.flush_alerts import Alerts
-from amfast.runtime.slices import STEP_ITEMS
+from amfast.model.incident import QUIET_S
+from amfast.model.timestamp import NS
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.pending_resolved import Key
+from amfast.notify.receiver_data import texts_in, with_texts
 
-
-def young_alerts(
-    alerts: Alerts, muted: frozenset[int], before: Ages, min_age_ns: int, now_ns: int
-) -> Generator[None, None, tuple[dict[int, int], Ages]]:
-    """Give, by hash, when each firing alert that is too young will be due, and what the group has to remember.
-
-    ``alerts`` fire and are not muted. The hashes of the group's other firing alerts are ``muted``.
-    """
-    apart_ns, hashes = spacing_ns(min_age_ns), alerts.hashes
-    counted: dict[int, tuple[int, int]] = {}
-    of_age_ns: dict[int, int] = {}
-    received_ns: dict[int, int] | None = None
-    for start in range(0, len(alerts), STEP_ITEMS):
-        for position, starts_ns in enumerate(alerts.starts_ns(start, STEP_ITEMS), start):
-            one, since_ns = hashes[position], starts_ns
-            known = before.counted.get(one)
-            if known is not None and starts_ns <= known[0]:  # With a later start it has fired anew.
-                counted[one], since_ns = known, known[1]
-            elif one in before.muted:
-                counted[one], since_ns = (starts_ns, now_ns), now_ns
-            elif starts_ns > now_ns:
-                # It was posted with an end and no start. A restart must not begin its count anew.
-                if received_ns is None:
-                    received_ns = yield from _received_ns(alerts.without(alerts.begun_before(now_ns + 1)))
-                since_ns = min(received_ns[one], now_ns)
-                counted[one] = starts_ns, since_ns
-            if since_ns + min_age_ns > now_ns - 2 * apart_ns:
-                of_age_ns[one] = since_ns + min_age_ns
-        yield
-    due_ns = _spaced(set(of_age_ns.values()), apart_ns)
-    young = {one: due_ns[at_ns] for one, at_ns in of_age_ns.items() if due_ns[at_ns] > now_ns}
-    return young, Ages(muted, counted)
+READINGS_MAX: Final = 20_000
+"""The entry has to stay small enough for gossip. Further alerts of a group count their muted time too."""
+KEPT_NS: Final = 86_400 * NS
+"""A reading is dropped when its alert has left the group, and it is this old."""
+_MS: Final = 1_000_000
 
 
-def _received_ns(alerts: Alerts) -> Generator[None, None, dict[int, int]]:
-    """By hash, when the cluster last received each alert."""
-    received_ns = {}
-    for alert_hash, alert in zip(alerts.hashes, alerts, strict=True):
-        received_ns[alert_hash] = alert.updated_at.ns
-        if len(received_ns) % STEP_ITEMS == 0:
-            yield
-    return received_ns
+class Reading(NamedTuple):
+    """How old an alert was at a time."""
+
+    at_ns: int
+    age_ns: int = 0
+    is_muted: bool = False
+
+    def advanced(self, now_ns: int, downtimes: Sequence[tuple[int, int]]) -> int:
+        """The age at a later time. A long downtime of the node does not count, as nobody could acknowledge then."""
+        if self.is_muted:
+            return self.age_ns
+        down_ns = sum(
+            max(min(ended_ns, now_ns) - max(began_ns, self.at_ns), 0)
+            for began_ns, ended_ns in downtimes
+            if ended_ns - began_ns > QUIET_S * NS
+        )
+        return self.age_ns + max(now_ns - self.at_ns, 0) - down_ns
 
 
-def _spaced(times_ns: Collection[int], apart_ns: int) -> dict[int, int]:
-    """Put off each time that follows another closely, or every alert of a storm would have its own notification.
+def key_of_readings(group_key: str, receiver: str) -> Key:
+    """The key of a group's readings in the notification log."""
+    return group_key.encode(), f"{receiver} (ages)", "min_age", 0
 
-    The result depends on nothing but the times, so all nodes and explain come to the same.
-    """
-    due_ns = {one: one for one in times_ns}
-    for earlier, later in pairwise(sorted(times_ns)):
-        if later - earlier < apart_ns:
-            due_ns[later] = later + -later % apart_ns
-    return due_ns
+
+def read_readings(nflog: NotificationLog, key: Key) -> dict[int, Reading]:
+    """The readings by the hashes of their alerts. What a peer has written wrongly is left out."""
+    entry, readings = nflog.peek(key), {}
+    for name, hashes in () if entry is None else texts_in(entry.receiver_data).items():
+        with suppress(ValueError):
+            at_ms, age_ms, is_muted = (int(number[:20]) for number in name.split())
+            reading = Reading(at_ms * _MS, age_ms * _MS, bool(is_muted))
+            readings.update({int(alert_hash[:16], 16): reading for alert_hash in hashes.split()})
+    return readings
+
+
+def are_expiring(nflog: NotificationLog, key: Key, now_ns: int) -> bool:
+    """Whether readings have to be written again although they have not changed."""
+    entry = nflog.peek(key)
+    return entry is not None and now_ns > (entry.timestamp_ns + entry.expires_at_ns) // 2
+
+
+def write_readings(nflog: NotificationLog, key: Key, readings: Mapping[int, Reading]) -> None:
+    """Replace the readings of a group. The alerts of a storm have equal ones, which are written once."""
+    hashes_by_name = defaultdict(list)
+    for alert_hash, (at_ns, age_ns, is_muted) in readings.items():
+        hashes_by_name[f"{at_ns // _MS} {age_ns // _MS} {is_muted:d}"].append(f"{alert_hash:x}")
+    texts = {name: " ".join(hashes) for name, hashes in hashes_by_name.items()}
+    nflog.record(key, (), (), KEPT_NS, with_texts(b"", texts))

@@ -65,8 +65,10 @@ def reason_to_notify(
     logged_firing = frozenset(() if entry is None else entry.firing)
     unacknowledged = [one for one in firing if one not in acknowledged] if acknowledged else firing
     if not logged_firing.issuperset(unacknowledged):
+        # The receiver does not know of an alert that fires.
         return MORE_FIRING if logged_firing else FIRST
     if entry is None or not firing:
+        # Nothing fires that the log knows of, so the only news can be the end of what was notified.
         if send_resolved:
             # Alertmanager accepts any resolved alert here. A node that has not received the alerts which its peers have
             # notified would then clear the entry, and their resolution would never be notified.
@@ -76,5 +78,7 @@ def reason_to_notify(
             is_over = bool(logged_firing and resolved)
         return (SOME_RESOLVED if firing else ALL_RESOLVED) if is_over else None
     if send_resolved and resolved and not frozenset(entry.resolved).issuperset(resolved):
+        # Some alerts fire on, and another has ended since the last message.
         return SOME_RESOLVED
+    # Nothing has changed. Only an alert on which nobody works is worth a reminder.
     return REPEAT if unacknowledged and age_ns > repeat_interval_ns else None

@@ -13,7 +13,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
+from amfast.notify.acknowledged import note_recoveries, relapsed, repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
@@ -135,9 +135,17 @@ class Delivery:
         return nflog.pending_resolved.of(key)
 
     def has_resolution(self, flush: Flush) -> bool:
-        """Whether a muted alert has resolved that may matter although no alert has passed the stages."""
+        """Whether a muted alert has resolved or relapsed, which may matter although none has passed the stages."""
         acknowledged = flush.acknowledged
-        return (acknowledged is not None and acknowledged.has_resolved) or self._has_muted_resolution(flush)
+        if acknowledged is not None and (acknowledged.firing != acknowledged.hashes or self._relapsed(flush)):
+            return True
+        return self._has_muted_resolution(flush)
+
+    def _relapsed(self, flush: Flush) -> frozenset[int]:
+        """See :func:`amfast.notify.acknowledged.relapsed`."""
+        if flush.acknowledged is None or not self.integration.send_resolved:
+            return _NOTHING
+        return relapsed(self._context.nflog, self.key(flush), flush.acknowledged)
 
     def _has_muted_resolution(self, flush: Flush) -> bool:
         """Whether a muted alert is resolved that the log has as firing, and the log must forget it.
@@ -201,7 +209,7 @@ class Delivery:
             resolved,
             nflog.omitted(key),
             send_resolved=send_resolved,
-            acknowledged=_NOTHING if acknowledged is None else acknowledged.hashes,
+            acknowledged=_NOTHING if acknowledged is None else acknowledged.hashes - self._relapsed(flush),
             repeat_interval_ns=interval_ns,
             age_ns=age_ns,
         )
@@ -212,15 +220,20 @@ class Delivery:
             nflog.forget_omitted(key)
         if reason is None or not restored.allows(reason, alerts):
             return None
-        sent_alerts = alerts
-        if resolved and not send_resolved:
-            sent_alerts = _without(alerts, frozenset(resolved) - missed) if missed else alerts.still_firing()
-        elif flush.lingering and entry is not None:
-            # The new entry keeps them all the same, or a resolution that is posted again would be sent again.
-            sent_alerts = (
-                _without(alerts, flush.lingering.intersection(resolved, entry.resolved) - missed) or alerts
-            )
+        sent_alerts = self._sent_alerts(flush, alerts, entry, missed) if resolved else alerts
         return Due(key, entry, alerts, firing, resolved, reason, sent_alerts, missed, age_ns > interval_ns)
+
+    def _sent_alerts(
+        self, flush: Flush, alerts: Alerts, entry: EntryFields | None, missed: frozenset[int]
+    ) -> Alerts:
+        """The alerts of a message, which may lack resolved ones that its entry in the log has."""
+        if not self.integration.send_resolved:
+            return _without(alerts, frozenset(alerts.resolved) - missed) if missed else alerts.still_firing()
+        if flush.lingering and entry is not None:
+            # The new entry keeps them all the same, or a resolution that is posted again would be sent again.
+            known = flush.lingering.intersection(alerts.resolved, entry.resolved)
+            return _without(alerts, known - missed) or alerts
+        return alerts
 
     def _choose_alerts(self, key: Key, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> Alerts:
         """The alerts that a message may have, given those that have passed the stages."""
@@ -230,6 +243,7 @@ class Delivery:
             notified = (
                 *(() if entry is None else entry.firing),
                 *(nflog.omitted(key) if send_resolved else ()),
+                *self._relapsed(flush),
             )
             alerts = with_acknowledged(alerts, acknowledged, notified)
         if restored.downtimes:
@@ -340,6 +354,8 @@ class Delivery:
             nflog.note_collision(latest, sent_us)
         if self.logged_as:
             interval_ns = max(interval_ns, FALLBACK_KEPT_NS)
+        if flush.acknowledged is not None and self.integration.send_resolved:
+            note_recoveries(nflog, due, flush.acknowledged)
         return nflog.record(
             due.key, due.firing, due.resolved, interval_ns, receiver_data, is_on_time=is_on_time
         )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from typing import ClassVar
 
 from amfast.dispatch.flush import STAGGER, Background, Flush
 from amfast.model.flush_alerts import Alerts
@@ -13,7 +14,7 @@ from amfast.notify.delivery import Delivery, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback import Fallback, FallbackSettings
 from amfast.notify.outbox import IntegrationKey
-from amfast.notify.stages import MinAge, Stage
+from amfast.notify.stages import Stage
 
 Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
 
@@ -21,15 +22,20 @@ Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
 class Pipeline:
     """See :class:`amfast.dispatch.flush.FlushPipeline`."""
 
+    _delivery_class: ClassVar[type[Delivery]] = Delivery
+
     def __init__(
         self,
         stages: Sequence[Stage],
         integrations: Sequence[Integration | Target],
         context: DeliveryContext,
         fallback: FallbackSettings | None = None,
-        delivery: type[Delivery] = Delivery,
+        min_age_ns: int = 0,
     ) -> None:
-        self.stages = stages
+        self.stages = stages = list(
+            filter(None, (stage.in_pipeline(context, min_age_ns) for stage in stages))
+        )
+        delivery = self._delivery_class
         self.context = context
         self._steps = [(stage, self._step(stage)) for stage in stages]
         self.deliveries = tuple(
@@ -38,7 +44,7 @@ class Pipeline:
         self.fallback = None if fallback is None else Fallback(fallback, self.deliveries, context, delivery)
         self._all = self.deliveries + (() if self.fallback is None else self.fallback.deliveries)
         self.has_receivers = bool(integrations)
-        self.min_age_ns = max((one.min_age_ns for one in stages if isinstance(one, MinAge)), default=0)
+        self.min_age_ns = min_age_ns
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """Run one flush."""
@@ -110,14 +116,6 @@ class Pipeline:
                 muted_among=alerts,
                 muted_resolved=tuple([one for one in alerts.resolved if one not in kept]),
             )
-        cold_start = context.cold_start
-        if (
-            cold_start is not None
-            and not cold_start.is_over
-            and (held := await cold_start.maybe_inhibited(passed))
-        ):
-            flush = flush._replace(maybe_inhibited=held)
-            flush.group.flush_by(cold_start.until_us)
         return flush, passed
 
     def _background(self, flush: Flush, alerts: Alerts) -> Background:

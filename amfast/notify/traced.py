@@ -5,7 +5,6 @@ Each wrapper calls the step that it wraps and decides nothing, so the same code 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from functools import partial
 
 from amfast.dispatch.flush import Flush
@@ -14,52 +13,11 @@ from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.notify.dedup import Due
 from amfast.notify.delivery import Delivery, Target
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.fallback import FallbackSettings
 from amfast.notify.outgoing import Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline, Step
 from amfast.notify.stages import Stage
 from amfast.runtime.tracing import Attribute, Tracing
-
-
-class TracedPipeline(Pipeline):
-    """A pipeline with a span for each flush and each stage."""
-
-    def __init__(
-        self,
-        stages: Sequence[Stage],
-        integrations: Sequence[Integration | Target],
-        context: DeliveryContext,
-        fallback: FallbackSettings | None = None,
-    ) -> None:
-        super().__init__(stages, integrations, context, fallback, _TracedDelivery)
-
-    async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        tracing, count = self.context.tracing, {"alerting.alerts.count": len(alerts)}
-        group: dict[str, Attribute] = {"alerting.aggregation_group.key": flush.group_key, **count}
-        routing: dict[str, Attribute] = {"alerting.notify.receiver.name": flush.receiver, **count}
-        # A flush begins its own trace, whichever request has made the group.
-        with (
-            tracing.span("dispatch.AggregationGroup.flush", group, caller={}) as span,
-            tracing.span("notify.RoutingStage.Exec", routing),
-        ):
-            try:
-                return await super().__call__(flush, alerts)
-            except NotifyError:
-                span.fail("notification failed")
-                raise
-
-    def _step(self, stage: Stage) -> Step:
-        return partial(self._run_stage, stage)
-
-    async def _run_stage(self, stage: Stage, flush: Flush, alerts: Alerts) -> Alerts:
-        with self.context.tracing.span(stage.span_name, _attributes(flush, alerts), stays=True) as span:
-            passed = await stage(flush, alerts)
-            if len(passed) < len(alerts):
-                span.set("alerting.alerts.muted.count", len(alerts) - len(passed))
-                span.set("alerting.alerts.filtered.count", len(passed))
-                span.set("alerting.suppressed.reason", stage.reason)
-            return passed
 
 
 class _TracedDelivery(Delivery):
@@ -99,6 +57,39 @@ class _TracedDelivery(Delivery):
             span.set("alerting.alerts.firing.count", len(due.firing))
             span.set("alerting.alerts.resolved.count", len(due.resolved))
             return super()._write_log(flush, due, receiver_data, due_us, sent_us)
+
+
+class TracedPipeline(Pipeline):
+    """A pipeline with a span for each flush and each stage."""
+
+    _delivery_class = _TracedDelivery
+
+    async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        tracing, count = self.context.tracing, {"alerting.alerts.count": len(alerts)}
+        group: dict[str, Attribute] = {"alerting.aggregation_group.key": flush.group_key, **count}
+        routing: dict[str, Attribute] = {"alerting.notify.receiver.name": flush.receiver, **count}
+        # A flush begins its own trace, whichever request has made the group.
+        with (
+            tracing.span("dispatch.AggregationGroup.flush", group, caller={}) as span,
+            tracing.span("notify.RoutingStage.Exec", routing),
+        ):
+            try:
+                return await super().__call__(flush, alerts)
+            except NotifyError:
+                span.fail("notification failed")
+                raise
+
+    def _step(self, stage: Stage) -> Step:
+        return partial(self._run_stage, stage) if stage.span_name else stage.__call__
+
+    async def _run_stage(self, stage: Stage, flush: Flush, alerts: Alerts) -> Alerts:
+        with self.context.tracing.span(stage.span_name, _attributes(flush, alerts), stays=True) as span:
+            passed = await stage(flush, alerts)
+            if len(passed) < len(alerts):
+                span.set("alerting.alerts.muted.count", len(alerts) - len(passed))
+                span.set("alerting.alerts.filtered.count", len(passed))
+                span.set("alerting.suppressed.reason", stage.reason)
+            return passed
 
 
 class _TracedIntegration:

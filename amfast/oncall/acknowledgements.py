@@ -1,139 +1,140 @@
-"""Makes acknowledgements, takes them back, and ends them when their alerts are over (docs/on-call.md)."""
+"""Makes acknowledgements and takes them back (docs/on-call.md).
+
+An acknowledgement is a silence that *names* its alerts by their fingerprints. It mutes no other alert that fulfils its
+matchers, which are there for Go members and karma. ``incident_ends.py`` releases each alert when its incident is over.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple, Protocol
+from typing import Final, NamedTuple
 
+from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.matching.matcher import Matcher
+from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key
 from amfast.model.silence import ACKNOWLEDGED, Silence, SilenceRefused
-from amfast.model.timestamp import Time, format_ms
+from amfast.model.timestamp import NS, Time, format_ms
 from amfast.mute.large_silences import compile_sets
 from amfast.mute.silences import Silences
-from amfast.oncall.coverage import Coverage, coverages
+from amfast.oncall.coverage import coverages
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import batches
 
-LINGER_S: Final = 300
-"""An acknowledgement outlasts its last alert by this long, so that an alert that flaps does not page again."""
+LINGER_S: Final = QUIET_S
+"""An acknowledgement covers an alert for this long after it has last fired."""
+AT_MOST_NS: Final = 4 * 3600 * NS
+"""This is the deadline unless somebody gives another, or the rules for silences allow less."""
 ALERTS_MAX: Final = 10_000
 """One request acknowledges at most this many alerts."""
 
+Matching = Callable[[Sequence[Matcher]], Awaitable[Sequence[Labels]]]
+"""Gives the labels of the firing alerts that fulfil matchers, up to :data:`ALERTS_MAX`."""
 
-class FiringAlerts(Protocol):
-    """Knows the alerts that fire."""
 
-    def alerts_state(self) -> object:
-        """Return a value that changes when alerts begin to fire or resolve."""
-        ...
+class OnlyMuted(SilenceRefused):
+    """All alerts that were asked for are muted by something else, so nobody has seen them."""
 
-    async def matching(self, matchers: Sequence[Matcher], most: int, /) -> Sequence[Labels]:
-        """The labels of at most so many alerts that fulfil the matchers."""
-        ...
 
-    async def counts_by_silence(self) -> Mapping[str, int]:
-        """How many alerts each silence matches. Those that match none are left out."""
-        ...
+class NotConfirmed(SilenceRefused):
+    """A heartbeat would be acknowledged, and the person has not confirmed that."""
 
 
 class Made(NamedTuple):
     """A new acknowledgement."""
 
     silence: Silence
-    coverage: Coverage
-    other_alerts: int
-    """It also covers this many firing alerts that were not asked for."""
+    left_out: Mapping[str, int]
+    """How many alerts the whole request has left out, by what mutes them."""
 
 
 class Acknowledgements:
     """Acknowledgements are silences, so nothing here is replicated, and no node leads."""
 
-    def __init__(self, silences: Silences, alerts: FiringAlerts, clock: Clock) -> None:
+    def __init__(self, silences: Silences, matching: Matching, clock: Clock) -> None:
         self._silences = silences
-        self._alerts = alerts
+        self._matching = matching
         self._clock = clock
-        self._counted_at: object = None
-        self._quiet_since_us: dict[str, int] = {}
-        """By id, since when this process has seen no alert of an active acknowledgement fire."""
+        self._changing = asyncio.Lock()
+        """Of two people who acknowledge at the same moment, the second has to see what the first has made."""
 
     async def make(
         self, alerts: Sequence[Labels], author: str, comment: str, at_most_ns: int, user: str = ""
-    ) -> list[Made]:
-        """Acknowledge alerts. Raises SilenceRefused, and then none is acknowledged."""
-        now_ns = self._clock.now_ns()
-        annotations = {ACKNOWLEDGED: format_ms(Time(now_ns))}
-        wish = Silence("", (), now_ns, now_ns + at_most_ns, now_ns, author, comment, annotations)
-        made = await self._cover(wish, alerts, (), user)
-        counts = await self._alerts.counts_by_silence()
-        return [Made(one, its, max(counts.get(one.id, 0) - len(its.alerts), 0)) for one, its in made]
-
-    async def _cover(
-        self, wish: Silence, alerts: Sequence[Labels], avoided: Sequence[Labels], user: str
-    ) -> list[tuple[Silence, Coverage]]:
-        made: list[tuple[Silence, Coverage]] = []
-        try:
-            for coverage in coverages(alerts, avoided):
-                silence = replace(wish, id="", matcher_sets=(coverage.matchers(),))
-                made.append((replace(silence, id=self._silences.set(silence, user)), coverage))
-                await self._clock.pause()
-        except SilenceRefused:
-            for silence, _ in made:
-                self._silences.expire(silence.id, user)
-            raise
-        return made
+    ) -> list[Silence]:
+        """Acknowledge alerts, in place of their earlier acknowledgements. Raises SilenceRefused."""
+        async with self._changing:
+            earlier = await self._acknowledging(alerts)
+            now_ns = self._clock.now_ns()
+            annotations = {ACKNOWLEDGED: format_ms(Time(now_ns))}
+            wish = Silence("", (), now_ns, now_ns + at_most_ns, now_ns, author, comment, annotations)
+            return await self._replace(earlier, list(_covering(wish, alerts, ())), user)
 
     async def take_back(self, alerts: Sequence[Labels], user: str = "") -> list[Silence]:
         """End the acknowledgements of alerts, and return them. Their other alerts stay acknowledged.
 
         Raises SilenceRefused if a limit forbids the silences for those others.
         """
+        async with self._changing:
+            earlier = await self._acknowledging(alerts)
+            await self._replace(earlier, [], user)
+        return [silence for silence, _ in earlier]
+
+    async def _acknowledging(self, alerts: Sequence[Labels]) -> list[tuple[Silence, list[Labels]]]:
+        """The active acknowledgements of some alerts, each with those of the alerts that it covers."""
         silences = self._silences
-        asked: dict[str, list[Labels]] = {}
-        for labels in alerts:
+        covered: dict[str, list[Labels]] = {}
+        for labels in alerts if silences.kinds.acknowledgements else ():
             matching, _ = await silences.search(labels, label_key(labels))
             for silence_id in filter(silences.kinds.acknowledgements.__contains__, silences.active(matching)):
-                asked.setdefault(silence_id, []).append(labels)
+                covered.setdefault(silence_id, []).append(labels)
             await self._clock.pause()
-        ended = list(filter(None, map(silences.get, asked)))
-        for silence in ended:
-            if ACKNOWLEDGED in silence.annotations:
-                keys = set(map(label_key, asked[silence.id]))
-                for matchers in compile_sets(silence):
-                    covered = await self._alerts.matching(matchers, ALERTS_MAX)
-                    others = [labels for labels in covered if label_key(labels) not in keys]
-                    await self._cover(silence, others, asked[silence.id], user)
-            silences.expire(silence.id, user)
-        return ended
+        return [(silence, covered[silence.id]) for silence in filter(None, map(silences.get, covered))]
 
-    async def check(self) -> None:
-        """End the acknowledgements whose alerts have been over for :data:`LINGER_S`.
+    async def _replace(
+        self, earlier: Sequence[tuple[Silence, list[Labels]]], wishes: Sequence[Silence], user: str
+    ) -> list[Silence]:
+        """Store new acknowledgements, and release some alerts from earlier ones. A refusal changes nothing.
 
-        That time is measured by this process, so one that has just started ends none. Those of karma are left alone.
+        The matchers of a silence cannot change, so its other alerts get a new one.
         """
-        silences = self._silences
-        if not silences.kinds.acknowledgements:
-            self._quiet_since_us.clear()
-            return
-        state = self._alerts.alerts_state(), silences.version
-        if state != self._counted_at:
-            await self._find_quiet()
-            self._counted_at = state
-        due_us = self._clock.monotonic_us() - LINGER_S * 1_000_000
-        for some in batches([key for key, since_us in self._quiet_since_us.items() if since_us <= due_us]):
-            for silence_id in some:
-                silences.expire(silence_id, is_automatic=True)
-            await self._clock.pause()
+        rests = [rest for silence, released in earlier for rest in await self._rest_of(silence, released)]
+        stored: list[Silence] = []
+        try:
+            for wish in (*wishes, *rests):
+                stored.append(replace(wish, id=self._silences.set(wish, user, is_exempt=True)))
+                await self._clock.pause()
+        except SilenceRefused:
+            for silence in stored:
+                self._silences.expire(silence.id, user)
+            raise
+        for silence, _ in earlier:
+            self._silences.expire(silence.id, user)
+        return stored[: len(wishes)]
 
-    async def _find_quiet(self) -> None:
-        silences, quiet = self._silences, {}
-        active = silences.active(tuple(silences.kinds.acknowledgements))
-        counts = await self._alerts.counts_by_silence() if active else {}
-        now_us = self._clock.monotonic_us()
-        for some in batches([silence_id for silence_id in active if silence_id not in counts]):
-            for silence in filter(None, map(silences.get, some)):
-                if ACKNOWLEDGED in silence.annotations:
-                    quiet[silence.id] = self._quiet_since_us.get(silence.id, now_us)
-            await self._clock.pause()
-        self._quiet_since_us = quiet
+    async def _rest_of(self, silence: Silence, released: Sequence[Labels]) -> list[Silence]:
+        """Silences like one that is about to end, for the alerts that it covers besides the released ones."""
+        named, gone = silence.named_alerts, set(map(label_fingerprint, released))
+        if named is not None and named <= gone:
+            return []
+        firing = {
+            fingerprint: labels
+            for matchers in compile_sets(silence)
+            for labels in await self._matching(matchers)
+            if (fingerprint := label_fingerprint(labels)) not in gone
+            and (named is None or fingerprint in named)
+        }
+        since = {ACKNOWLEDGED: format_ms(Time(silence.acknowledged_at_ns))}
+        wish = replace(silence, id="", annotations={**silence.annotations, **since})
+        rests = list(_covering(wish, list(firing.values()), released))
+        # The labels of an alert in a gap of its incident are not at hand, so it keeps the old matchers.
+        if in_gap := (named or frozenset()).difference(gone, firing):
+            rests.append(wish.naming(in_gap))
+        return rests
+
+
+def _covering(wish: Silence, alerts: Sequence[Labels], avoided: Sequence[Labels]) -> Iterable[Silence]:
+    for coverage in coverages(alerts, avoided):
+        yield replace(wish, matcher_sets=(coverage.matchers(),)).naming(
+            map(label_fingerprint, coverage.alerts)
+        )

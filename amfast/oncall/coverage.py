@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import math
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import islice, product
 from typing import Final, NamedTuple
 
 from amfast.matching.matcher import MatchType
@@ -44,17 +42,6 @@ class Coverage(NamedTuple):
     def covers(self, labels: Labels) -> bool:
         """Whether the matchers take an alert."""
         return all(labels.get(name, "") in values for name, values in self.values.items())
-
-    def other_combinations(self) -> int:
-        """The number of combinations of the values that none of the alerts has."""
-        return math.prod(map(len, self.values.values())) - len(self.alerts)
-
-    def examples(self, count: int) -> list[Labels]:
-        """Some of the other combinations, with only the labels in which the alerts differ."""
-        names = [name for name, values in self.values.items() if len(values) > 1]
-        known = {tuple(labels[name] for name in names) for labels in self.alerts}
-        others = (one for one in product(*map(self.values.__getitem__, names)) if one not in known)
-        return [dict(zip(names, one, strict=True)) for one in islice(others, count)]
 
 
 def coverages(alerts: Sequence[Labels], avoided: Sequence[Labels] = ()) -> Iterator[Coverage]:

@@ -16,6 +16,7 @@ import { formatTime } from "./times.js";
 const AUTHOR = "defaultCreator";
 /** A button takes no second tap for this long, in which the node reports the change. */
 const BUSY_MS = 1_500;
+const NOT_CONFIRMED = 409;
 
 /** The user who is signed in, or an empty text, once the node has said it. @type {string | undefined} */
 let user;
@@ -45,11 +46,18 @@ export async function acknowledge(group, wanted) {
   if (!author) {
     return false;
   }
-  const made = await api.acknowledge(group.id, wanted, author);
+  const made = await api.acknowledge(group.id, wanted, author, false).catch((error) => {
+    if (!(error instanceof api.Failed && error.status === NOT_CONFIRMED)) {
+      throw error;
+    }
+    const question = `${error.message.replace(/ \(confirm=.*/, "")}. Acknowledge it all the same?`;
+    return confirm(question) ? api.acknowledge(group.id, wanted, author, true) : [];
+  });
+  if (made.length === 0) {
+    return false;
+  }
   const count = made.reduce((sum, one) => sum + one.alerts, 0);
-  const others = made.reduce((sum, one) => sum + one.alsoCovers.firingAlerts, 0);
-  const also = others > 0 ? ` That also covers ${alertCount(others)} with further or similar labels.` : "";
-  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${also}`, {
+  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.`, {
     label: "Undo",
     act: () => Promise.all(made.map(({ silenceID }) => api.expire(silenceID))),
   });

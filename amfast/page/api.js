@@ -382,10 +382,12 @@ export function series(windows) {
  * @param {string} id
  * @param {Wanted} wanted
  * @param {string} createdBy
- * @returns {Promise<{ silenceID: string, endsAt: string, alerts: number, alsoCovers: { firingAlerts: number } }[]>}
+ * @param {boolean} isConfirmed whether heartbeats are meant too
+ * @returns {Promise<{ silenceID: string, endsAt: string, alerts: number }[]>}
  */
-export function acknowledge(id, { matchers, words }, createdBy) {
-  const selection = query({ matchers, words, shown: { silenced: false, inhibited: false } }, { id });
+export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
+  const shown = { silenced: false, inhibited: false };
+  const selection = query({ matchers, words, shown }, { id, confirm: String(isConfirmed) });
   const headers = { "Content-Type": "application/json" };
   return ask(`acknowledgements?${selection}`, { method: "POST", headers, body: JSON.stringify({ createdBy }) });
 }

@@ -11,7 +11,7 @@ from typing import Any, Final
 from amfast.model.errors import AmfastError
 from amfast.model.labels import make_labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING, reminded_of
-from amfast.model.silence import MatcherSpec, Silence
+from amfast.model.silence import RELEASED, MatcherSpec, Silence
 from amfast.model.timestamp import parse_rfc3339
 from amfast.replay.past import Change, Past
 from amfast.template.quoting import unquote
@@ -147,7 +147,10 @@ def _spec(matcher: Any) -> tuple[int, str, str]:  # noqa: ANN401 - JSON
 def _add_silence(timeline: _Timeline, silence: Any, sets: tuple[tuple[MatcherSpec, ...], ...]) -> None:  # noqa: ANN401
     """Keep the last version of a silence, as if it had been written before it began."""
     starts_ns, ends_ns = _ns(silence["startsAt"]), _ns(silence["endsAt"])
-    annotations = make_labels(silence.get("annotations") or {})
+    # The node of the replay releases acknowledged alerts itself, each at its time.
+    annotations = make_labels(
+        pair for pair in (silence.get("annotations") or {}).items() if pair[0] != RELEASED
+    )
     timeline.silences[silence["id"]] = Silence(
         silence["id"],
         sets,

@@ -21,10 +21,12 @@ from amfast.tool.typed_times import Side, parse_time
 _ABOUT: Final = """\
 Acknowledge the alerts that fire now: repeats and escalation stop, and the resolution is still notified.
 
-A new host or another severity notifies. A first word without an operator is the alertname.
+No other alert is covered, nor a later outage of the same one. Muted alerts are left out.
+A first word without an operator is the alertname.
 
   amfast-tool ack HostDown instance=db1 --at-most=2h --comment='On my way'"""
 _NOT_FOUND: Final = 404
+_NOT_CONFIRMED: Final = 409
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -34,12 +36,15 @@ class Options:
     author: str = flag("author", "string", None, "Who acknowledges; the user's name by default.", short="a")
     at_most: str = flag("at-most", "string", "4h", "When the alerts page again, as 2h or 'until 09:00'.")
     comment: str = flag("comment", "string", None, "What is being done.", short="c")
+    confirm: bool = flag(
+        "confirm", "switch", None, "Acknowledge heartbeats too, although their repeats then stop."
+    )
     matchers: tuple[str, ...] = words("matcher", "What the labels of the alerts must fulfil.")
 
 
 def run(options: Options, call: Call) -> None:
     """Acknowledge, and say what is covered. Raises AmfastError."""
-    path = path_for(options.matchers, call)
+    path = path_for(options.matchers, call) + ("&confirm=true" if options.confirm else "")
     wish = {
         "createdBy": options.author or author(call),
         "comment": options.comment,
@@ -51,7 +56,7 @@ def run(options: Options, call: Call) -> None:
         call.write(formats.json_line(made))
         return
     with formats.expected():
-        call.write("".join(f"{formats.printable(line)}\n" for one in made for line in _lines(one, call)))
+        call.write("".join(f"{formats.printable(line)}\n" for line in _lines(made, call)))
 
 
 def _at_most(text: str) -> str:
@@ -76,7 +81,9 @@ def explained(matchers: Sequence[str], call: Call) -> Iterator[None]:
     try:
         yield
     except ApiError as error:
-        if error.status != _NOT_FOUND:
+        if error.status == _NOT_CONFIRMED:
+            raise AmfastError(str(error).replace("confirm=true", "--confirm")) from None
+        if error.status != _NOT_FOUND or "is active" in str(error):
             raise
         if "was not found" in str(error):
             raise AmfastError(
@@ -90,15 +97,15 @@ def explained(matchers: Sequence[str], call: Call) -> Iterator[None]:
 
 
 def _lines(made: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
-    count, until = made["alerts"], times.shown(made["endsAt"], call.common.date_format)
-    matchers = " ".join(one for one in made["matchers"] if not one.endswith('=""'))
-    yield f"Acknowledged {_alerts(count)}, at most until {until}: {matchers}"
-    others = made["alsoCovers"]
-    if others["firingAlerts"]:
-        yield f"  That also covers {_alerts(others['firingAlerts'])} firing now, which matchers cannot tell apart."
-    if others["combinations"]:
-        examples = "; ".join(map(formats.labels, others["examples"]))
-        yield f"  Other combinations of these values would not notify either ({others['combinations']}): {examples}"
+    for silence in made:
+        until = times.shown(silence["endsAt"], call.common.date_format)
+        matchers = " ".join(matcher for matcher in silence["matchers"] if not matcher.endswith('=""'))
+        yield f"Acknowledged {_alerts(silence['alerts'])}, at most until {until}: {matchers}"
+        if (others := silence["alsoCovers"])["firingAlerts"] or others["combinations"]:
+            yield "  This node is of an earlier version, on which that covers all alerts that fulfil these matchers."
+    for state, count in made[0].get("leftOut", {}).items() if made else ():
+        if count:
+            yield f"Left out {_alerts(count)} that {'is' if count == 1 else 'are'} {state}, and may page after that."
 
 
 def _alerts(count: int) -> str:

@@ -7,6 +7,8 @@ from typing import Final
 from urllib.parse import urlencode
 
 from amfast.cli.declare import flag, words
+from amfast.model.silence import UNDO_NS
+from amfast.model.timestamp import NS
 from amfast.tool import formats
 from amfast.tool.ack import explained, path_for
 from amfast.tool.call import Call
@@ -40,7 +42,8 @@ def run(options: Options, call: Call) -> None:
     with formats.expected():
         authors = formats.printable(", ".join(sorted({one["createdBy"] for one in ended})))
     call.write(
-        f"No longer acknowledged by {authors}. The alerts page again at the next flush of their group.\n"
+        f"No longer acknowledged by {authors}. The alerts page again at the next flush of their group,\n"
+        f"unless they were acknowledged less than {UNDO_NS // NS} seconds ago.\n"
     )
 
 

@@ -12,7 +12,7 @@ from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import DurationError, parse_duration
 from amfast.model.silence import Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
-from amfast.oncall.acknowledgements import Made
+from amfast.oncall.acknowledgements import AT_MOST_NS, Made, NotConfirmed, OnlyMuted
 from amfast.web import json_in
 from amfast.web.errors import body_unreadable, required
 from amfast.web.filters import BadParameter
@@ -23,9 +23,9 @@ from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, Decisions, SilenceStore
 
 _NAME_MAX: Final = 200
-AT_MOST_NS: Final = 4 * 3600 * NS
 LONGEST_NS: Final = 366 * 24 * 3600 * NS
-EXAMPLES: Final = 3
+_MUTES: Final = ("silenced", "inhibited", "muted")
+_COVERS_NO_OTHERS: Final = {"firingAlerts": 0, "combinations": 0, "examples": []}
 _FIELDS: Final = ("createdBy", "comment", "atMost")
 
 
@@ -54,10 +54,14 @@ class OnCallApi:
 
     def _post(self, request: Request) -> Answer:
         user = request.user or ""
-        wish = _read_wish(bytes(request.body), user)
+        wish, params = _read_wish(bytes(request.body), user), params_of(request.target.query)
+        also = [state for state in _MUTES if params.last(state) and params.flag(state)]
+        is_confirmed = bool(params.last("confirm")) and params.flag("confirm")
 
         async def acknowledge(wanted: AlertFilter) -> Response:
-            made = await self._decisions.acknowledge(wanted, *wish, user)
+            made = await self._decisions.acknowledge(
+                wanted, *wish, user, also=also, is_confirmed=is_confirmed
+            )
             if not made:
                 return json_response(404, "no such alert fires, so there is nothing to acknowledge")
             return json_response(200, list(map(_made, made)))
@@ -78,6 +82,10 @@ class OnCallApi:
         async def once_kept(wanted: AlertFilter) -> Response:
             try:
                 response = await change(wanted)
+            except OnlyMuted as error:
+                return json_response(404, str(error))
+            except NotConfirmed as error:
+                return json_response(409, f"{error} (confirm=true acknowledges it all the same)")
             except SilenceRefused as error:
                 return json_response(400, str(error))
             if (on_disk := self._silences.settled()) is not None:
@@ -91,7 +99,7 @@ class OnCallApi:
 
     def _selection(self, request: Request, budget: Budget | None) -> AlertFilter:
         wanted = self._read_filter(request, budget)
-        if not (wanted.matchers or wanted.group_id or wanted.words):
+        if not (wanted.matchers or wanted.group_id or wanted.words or wanted.takes_receivers):
             raise BadParameter("name the alerts with filter, or their group with id")
         return wanted
 
@@ -128,13 +136,9 @@ def brief(silence: Silence) -> dict[str, object]:
 
 
 def _made(made: Made) -> dict[str, object]:
-    coverage = made.coverage
     return brief(made.silence) | {
         "endsAt": format_ms(Time(made.silence.ends_at_ns)),
-        "alerts": len(coverage.alerts),
-        "alsoCovers": {
-            "firingAlerts": made.other_alerts,
-            "combinations": min(coverage.other_combinations(), 1 << 53),  # JavaScript has no larger integers.
-            "examples": coverage.examples(EXAMPLES),
-        },
+        "alerts": len(made.silence.named_alerts or ()),
+        "leftOut": made.left_out,
+        "alsoCovers": _COVERS_NO_OTHERS,
     }

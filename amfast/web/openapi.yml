@@ -203,8 +203,12 @@ paths:
     post:
       operationId: postAcknowledgements
       summary: Acknowledge the selected alerts.
-      description: One of `filter`, `search` and `id` is required.
+      description: >-
+        One of `filter`, `search`, `receiver` and `id` is required. Silenced, inhibited and muted alerts are left out,
+        unless the parameter of that name is given as true.
       tags: [amfast]
+      parameters:
+      - {name: confirm, in: query, description: Acknowledge heartbeats too., schema: {type: boolean, default: false}}
       requestBody:
         content:
           application/json:
@@ -220,12 +224,13 @@ paths:
           description: The silences that stand for the acknowledgement.
           content:
             application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Acknowledgement'}}}
-        '404': {description: No such alert fires., content: *reason}
+        '404': {description: No such alert is active., content: *reason}
+        '409': {description: One of the alerts is a heartbeat and `confirm` is not set., content: *reason}
         <<: *writing
     delete:
       operationId: deleteAcknowledgements
       summary: Take back the acknowledgements of the selected alerts.
-      description: One of `filter`, `search` and `id` is required.
+      description: One of `filter`, `search`, `receiver` and `id` is required.
       tags: [amfast]
       responses:
         '200':
@@ -672,14 +677,19 @@ components:
       properties: &brief {silenceID: *string, matchers: *texts, createdBy: *string, comment: *string}
     Acknowledgement:
       type: object
-      required: [silenceID, matchers, createdBy, comment, endsAt, alerts, alsoCovers]
+      required: [silenceID, matchers, createdBy, comment, endsAt, alerts, leftOut, alsoCovers]
       properties:
         <<: *brief
         endsAt: *time
         alerts: *integer
+        leftOut:
+          type: object
+          description: How many alerts the whole request has left out, by what mutes them.
+          required: [silenced, inhibited, muted]
+          properties: {silenced: *integer, inhibited: *integer, muted: *integer}
         alsoCovers:
           type: object
-          description: What the silence matches besides the selected alerts.
+          description: It is empty, because an acknowledgement covers no other alerts.
           required: [firingAlerts, combinations, examples]
           properties: {firingAlerts: *integer, combinations: *integer, examples: {type: array, items: *labels}}
     Series:

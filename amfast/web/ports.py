@@ -193,9 +193,21 @@ class Decisions(Protocol):
     """Acknowledges alerts, and knows the series of maintenance windows. ``user`` is whom the history names."""
 
     async def acknowledge(
-        self, wanted: AlertFilter, author: str, comment: str, at_most_ns: int, user: str, /
+        self,
+        wanted: AlertFilter,
+        author: str,
+        comment: str,
+        at_most_ns: int,
+        user: str,
+        /,
+        *,
+        also: Collection[str],
+        is_confirmed: bool,
     ) -> Sequence[Made]:
-        """Acknowledge the wanted alerts that fire now. Raises SilenceRefused."""
+        """Acknowledge the wanted alerts that fire now. Raises SilenceRefused.
+
+        Alerts that are ``silenced``, ``inhibited`` or ``muted`` are left out, unless ``also`` has that word.
+        """
         ...
 
     async def unacknowledge(self, wanted: AlertFilter, user: str, /) -> Sequence[Silence]:

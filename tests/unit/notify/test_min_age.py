@@ -69,31 +69,80 @@ def test_the_lead_is_notified_once_and_on_time_and_then_of_the_resolution(count)
         assert got(nodes) == [(1100, 1, 0), (1490, 0, 1)]
 
 
-@pytest.mark.parametrize("config", [CONFIG, HOURLY], ids=["7m", "1h"])
-def test_an_alert_that_joins_an_escalated_group_waits_for_its_own_time(config):
+@pytest.mark.parametrize(("config", "at_s"), [(CONFIG, 2330), (HOURLY, 3830)], ids=["7m", "1h"])
+def test_an_alert_that_joins_an_escalated_group_waits_for_its_age_and_then_for_a_regular_flush(config, at_s):
     with firing(config) as nodes:
         nodes.until(1200)
         nodes.post(B)
+        assert forecast_s(nodes, "b") == pytest.approx(at_s, abs=0.1)
+        nodes.until(4000)
+        assert got(nodes) == [(1100, 1, 0), (at_s, 2, 0)]
+
+
+def test_an_old_start_does_not_wake_the_lead_with_the_pager():
+    with Nodes(HOURLY, 1, "pager lead sms", EXTRA) as nodes:
+        nodes.until(BEGIN_S)
+        nodes.post(A, began_s=5000)
         nodes.until(3000)
-        assert got(nodes) == [(1100, 1, 0), (2100, 2, 0)]
+        assert got(nodes) == [(1100, 1, 0)]
 
 
-def test_an_alert_that_fires_again_after_its_resolution_was_repeated_is_on_time():
-    with firing(HOURLY) as nodes:
-        nodes.until(1200)
-        nodes.post(B, ends_in_s=-100)
-        nodes.until(1300)
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize(("gap_s", "first"), [(60, [(1100, 1, 0)]), (310, [])])
+def test_the_age_goes_on_through_gaps_of_less_than_five_minutes(count, gap_s, first):
+    with firing(CONFIG.replace("7m", "20s"), count) as nodes:
+        for _ in range(3):
+            nodes.pass_s(540)
+            nodes.post(A, ends_in_s=0)
+            nodes.pass_s(gap_s / 2)
+            nodes.restart(0)
+            nodes.pass_s(gap_s / 2)
+            nodes.post(A)
+        assert got(nodes)[:1] == first
+
+
+def test_the_age_survives_the_replacement_of_all_nodes_one_by_one():
+    with firing(HOURLY, 3) as nodes:
+        for index in range(3):
+            nodes.pass_s(100)
+            nodes.replace(index)
+        nodes.until(2000)
+        assert got(nodes) == [(1100, 1, 0)]
+
+
+def test_a_long_stop_does_not_wake_the_lead_with_the_pager():
+    with firing() as nodes:
+        nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].stop, lambda: None)
+        nodes.until(2000)
+        nodes.start(0)
+        nodes.post(A, began_s=1800)
+        nodes.until(4000)
+        assert got(nodes)[0][0] == pytest.approx(2900, abs=2)
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_the_time_before_and_after_a_silence_adds_up_also_over_restarts(count):
+    with firing(count=count) as nodes:
+        nodes.until(500)
+        nodes.silence("host=a", for_s=1000)
+        for at_s in (800, 2000):
+            nodes.until(at_s)
+            for index in range(count):
+                nodes.replace(index) if count > 1 else nodes.restart(index)
+                nodes.pass_s(20)
+        nodes.until(4000)
+        # Five minutes were before the silence. The other ten count from the first flush after it.
+        assert 2100 <= got(nodes)[0][0] <= 2510
+
+
+def test_the_working_integration_does_not_wait_a_long_interval_beside_a_failing_one():
+    config = HOURLY.replace('{url: "http://lead/"}', '{url: "http://lead/"}, {url: "http://sms/"}')
+    with firing(config) as nodes:
+        nodes.receivers["sms"].mode = "fails"
+        nodes.until(500)
         nodes.post(B)
         nodes.until(3000)
-        assert got(nodes) == [(1100, 1, 0), (2200, 2, 0)]
-
-
-def test_an_old_alert_that_arrives_late_waits_only_for_others_like_it():
-    with firing(HOURLY) as nodes:
-        nodes.until(1200)
-        nodes.post(B, began_s=5000)
-        nodes.until(3000)
-        assert got(nodes) == [(1100, 1, 0), (1230, 2, 0)]
+        assert got(nodes) == [(1100, 1, 0), (2300, 2, 0)]
 
 
 def test_the_lead_gets_no_resolution_of_an_alert_that_was_too_short():
@@ -160,7 +209,7 @@ def test_an_acknowledgement_stops_the_escalation_and_its_end_repeats_nothing_els
         acknowledge(nodes, "b", "20m")
         nodes.until(5000)
         assert got(nodes, "pager")[-1] == (3170, 2, 0)
-        assert got(nodes) == [(1100, 1, 0), (4070, 2, 0)]
+        assert got(nodes) == [(1100, 1, 0), (4010, 2, 0)]
 
 
 def test_a_lead_who_was_notified_is_paged_with_the_pager_at_the_deadline_of_an_acknowledgement():
@@ -208,16 +257,15 @@ def test_the_second_node_escalates_after_its_peer_wait_if_the_first_cannot():
 
 
 def test_a_storm_is_escalated_in_few_notifications_and_each_as_explain_says():
-    with firing(HOURLY) as nodes:
+    with firing() as nodes:
         for host in range(60):
             nodes.until(BEGIN_S + 1 + 10 * host)
             nodes.post({"alertname": "Down", "host": str(host)})
         forecasts_s = [forecast_s(nodes, str(host)) for host in range(60)]
         nodes.until(3000)
-        assert len(got(nodes)) <= 22
+        assert [time_s for time_s, _, _ in got(nodes)] == [1121, 1490, 1910]
         for host, at_s in enumerate(forecasts_s):
             assert int(at_s) == next(time_s for time_s, count, _ in got(nodes) if count > host + 1)
-            assert 0 <= at_s - (1101 + 10 * host) <= 30
 
 
 def test_the_fallback_of_the_lead_gets_the_alert_and_its_resolution():
@@ -257,7 +305,7 @@ def test_replay_gives_what_a_node_sends(seed):
                 starts_ns[host] = now_ns
             changes.append(Change(now_ns, labels, began_ns or now_ns, began_ns and now_ns))
             nodes.post(labels, ends_in_s=0 if began_ns else 100_000)
-            if began_ns is None and random.random() < 0.3:
+            if began_ns is None and host != "0" and random.random() < 0.3:
                 nodes.pass_s(random.choice((100, 1000)))
                 acknowledge(nodes, host, "30m")
         nodes.until(20_000)

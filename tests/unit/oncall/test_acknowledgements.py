@@ -95,19 +95,21 @@ def test_a_new_host_and_a_worse_severity_notify_and_their_end_does_not_resolve_t
 
 
 @pytest.mark.parametrize("paged", [1, 3], indirect=True)
-def test_flapping_does_not_page_but_a_new_outage_after_five_quiet_minutes_does(paged: Nodes) -> None:
+def test_a_relapse_is_notified_once_and_only_a_new_outage_after_five_quiet_minutes_repeats(
+    paged: Nodes,
+) -> None:
     ack(paged)
     paged.post(DB1, DB2, ends_in_s=0)
     assert after(paged, 240) == [("", "12")]
     paged.post(DB1)
-    assert after(paged, 400) == []
+    assert after(paged, 1500) == [("1", "")]
     paged.post(DB1, ends_in_s=0)
-    assert after(paged, 295) == []
+    assert after(paged, 295) == [("", "1")]
     assert states(paged) == ["active"]
     paged.pass_s(40)
     assert states(paged) == ["expired"]
     paged.post(DB1)
-    assert after(paged, 60) == [("1", "")]
+    assert after(paged, 700) == [("1", "")] * 2
 
 
 @pytest.mark.parametrize(("count", "interval", "seconds"), [(3, "1m", 300), (1, "40m", 5000)])
@@ -166,16 +168,16 @@ def test_a_receiver_without_resolutions_gets_nothing_until_the_next_outage() -> 
         assert after(nodes, 60) == [("1", "")]
 
 
-def test_a_node_that_has_just_started_ends_none() -> None:
+def test_a_restart_within_the_quiet_minutes_neither_ends_nor_prolongs_it() -> None:
     with Nodes(CONFIG) as nodes:
         nodes.post(DB1)
         ack(nodes)
         nodes.post(DB1, ends_in_s=0)
-        nodes.pass_s(280)
+        nodes.pass_s(200)
         nodes.restart(0)
-        nodes.pass_s(280)
+        nodes.pass_s(95)
         assert states(nodes) == ["active"]
-        nodes.pass_s(60)
+        nodes.pass_s(20)
         assert states(nodes) == ["expired"]
 
 
@@ -222,15 +224,6 @@ def test_an_edit_that_strips_the_annotations_leaves_a_silence_that_ends_at_the_d
     assert paged.request("GET", "/alerts/groups/summary")[1]["groups"][0]["alerts"]["silenced"] == 2
     assert after(paged, 1790) == []
     assert after(paged, 100) == [("12", "")]
-
-
-def test_the_answer_says_what_else_is_covered() -> None:
-    with Nodes(CONFIG) as nodes:
-        disk = {"alertname": "Disk", "instance": "a", "mount": "/x"}
-        nodes.post(disk, disk | {"instance": "b", "mount": "/y"}, disk | {"team": "other"})
-        (made,) = ack(nodes, "alertname=Disk", 'team=""')
-        examples = [{"instance": "a", "mount": "/y"}, {"instance": "b", "mount": "/x"}]
-        assert made["alsoCovers"] == {"firingAlerts": 1, "combinations": 2, "examples": examples}
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,157 @@
+"""Has the amfast members agree on incidents (docs/gossip.md, Incidents).
+
+Members get the same reports and so come to the same incidents, unless one was down, is new, or has missed some. So
+each fetches those of the others when they meet, and now and then. Only fingerprints and times are sent, as in the
+notification log, so this works whether or not alerts are shared.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import struct
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
+from typing import Final
+
+from amfast.alerts.incidents import Incidents
+from amfast.cluster.peer import Peer
+from amfast.cluster.requests import RequestError, understands_requests
+from amfast.cluster.roster import LiveMember
+from amfast.oncall.incident_ends import PeersView
+from amfast.runtime.clock import Clock
+from amfast.runtime.tasks import Tasks
+
+ALL: Final = "incidents"
+QUIET: Final = "incidents.quiet"
+FETCHED_EVERY_S: Final = 240.0
+"""This is less than the quiet time that ends an incident, so a node that lacks an alert keeps up with its incident."""
+TIMEOUT_S: Final = 3.0
+_RETRY_S: Final = 5.0
+_ATTEMPTS: Final = 6
+_START: Final = struct.Struct("<I")
+_HEAD: Final = struct.Struct("<Iq")
+"""An answer begins with the next start, and the wall time of its writer."""
+_NUMBER: Final = struct.Struct("<q")
+_FINGERPRINT: Final = struct.Struct("<Q")
+_UNKNOWN: Final = -1
+_ASKED_MAX: Final = 10_000
+
+
+class PeerIncidents:
+    """Fetches the incidents of the other members, and answers them."""
+
+    def __init__(self, incidents: Incidents, peer: Peer, clock: Clock) -> None:
+        self._incidents = incidents
+        self._peer = peer
+        self._clock = clock
+        self._unasked: dict[str, int] = {}
+        """The members whose incidents are to be fetched, each with the attempts that are left."""
+        self._is_wanted = asyncio.Event()
+
+    def begin(
+        self,
+        tasks: Tasks,
+        settled: Callable[[], Callable[[], Awaitable[None]] | None],
+        on_earlier: Callable[[], Awaitable[None]],
+    ) -> None:
+        """Begin, once the saved incidents are read. ``on_earlier`` is awaited if some began earlier than was known."""
+        self._peer.requests.handle(ALL, self._answer_all)
+        self._peer.requests.handle(QUIET, self._answer_quiet)
+        self._peer.roster.watch(self._want)
+
+        async def fetch_when_wanted() -> None:
+            # The first flushes need the incidents. But only so many are kept before their alerts are here.
+            await self._want_all()
+            if await self._fetch_wanted():
+                await on_earlier()
+            if (wait := settled()) is not None:
+                await wait()
+                await self._want_all()
+            while await self._is_wanted.wait():
+                if await self._fetch_wanted():
+                    await on_earlier()
+                if self._unasked:
+                    await self._clock.sleep(_RETRY_S)
+                else:
+                    self._is_wanted.clear()
+
+        tasks.keep(fetch_when_wanted)
+        tasks.every(FETCHED_EVERY_S, self._want_all)
+
+    def _want(self, name: str) -> None:
+        self._unasked[name] = _ATTEMPTS
+        self._is_wanted.set()
+
+    async def _want_all(self) -> None:
+        for member in self._peer.roster.others():
+            self._want(member.name)
+
+    async def _fetch_wanted(self) -> int:
+        """Return the number of incidents that began earlier. A member that has just started may not answer yet."""
+        earlier, wanted, self._unasked = 0, self._unasked, {}
+        for name, attempts in wanted.items():
+            member = self._peer.roster.get(name)
+            try:
+                earlier += await self._fetch(name) if member and understands_requests(member) else 0
+            except (RequestError, ValueError, struct.error):
+                if attempts > 1:
+                    self._unasked.setdefault(name, attempts - 1)
+        return earlier
+
+    async def _fetch(self, name: str) -> int:
+        earlier, start = 0, 0
+        while True:
+            answer = await self._peer.requests.ask(name, ALL, _START.pack(start), TIMEOUT_S)
+            following, written_ns = _HEAD.unpack_from(answer)
+            earlier += self._incidents.merge(
+                answer[_HEAD.size :], _skew_ns(self._clock.now_ns() - written_ns)
+            )
+            if following <= start:
+                return earlier
+            start = following
+
+    async def _answer_all(self, _asker: LiveMember, request: bytes) -> bytes:
+        if len(request) != _START.size:
+            raise RequestError("it cannot read the request")
+        following, records = self._incidents.dump(*_START.unpack(request))
+        return _HEAD.pack(following, self._clock.now_ns()) + records
+
+    async def view(self, fingerprints: Sequence[int]) -> PeersView:
+        """See :data:`amfast.oncall.incident_ends.AskPeers`."""
+        fingerprints = fingerprints[:_ASKED_MAX]
+        request = b"".join(map(_FINGERPRINT.pack, fingerprints))
+        members = self._peer.roster.others()
+        answers = await asyncio.gather(*[self._ask_quiet(member.name, request) for member in members])
+        now_ns = self._clock.now_ns()
+        known: dict[int, list[tuple[int, int]]] = {fingerprint: [] for fingerprint in fingerprints}
+        for ages_ns in filter(None, answers):
+            for fingerprint, began_ns, quiet_ns in zip(
+                fingerprints, ages_ns[::2], ages_ns[1::2], strict=True
+            ):
+                if began_ns != _UNKNOWN:
+                    known[fingerprint].append((now_ns - began_ns, now_ns - quiet_ns))
+        is_complete = None not in answers and not any(gone.is_missing for gone in self._peer.absent())
+        return PeersView(known, is_complete)
+
+    async def _ask_quiet(self, name: str, request: bytes) -> list[int] | None:
+        with suppress(RequestError):
+            answer = await self._peer.requests.ask(name, QUIET, request, TIMEOUT_S)
+            if len(answer) == 2 * len(request):
+                return [number for (number,) in _NUMBER.iter_unpack(answer)]
+        return None
+
+    async def _answer_quiet(self, _asker: LiveMember, request: bytes) -> bytes:
+        """For each fingerprint: how long ago its incident began, and for how long its alert has not fired."""
+        if len(request) % _FINGERPRINT.size or len(request) > _ASKED_MAX * _FINGERPRINT.size:
+            raise RequestError("it cannot read the request")
+        now_ns, answer = self._clock.now_ns(), bytearray()
+        for (fingerprint,) in _FINGERPRINT.iter_unpack(request):
+            incident = self._incidents.of(fingerprint)
+            for time_ns in (None, None) if incident is None else incident[:2]:
+                answer += _NUMBER.pack(_UNKNOWN if time_ns is None else max(now_ns - time_ns, 0))
+        return bytes(answer)
+
+
+def _skew_ns(difference_ns: int) -> int:
+    """How far a member's clock is behind. A difference that the answer's way may explain counts as none."""
+    return difference_ns if abs(difference_ns) > TIMEOUT_S * 1e9 else 0

@@ -1,0 +1,94 @@
+"""What a stage of a flush is, and what it may ask. ``stages.py`` has the list of them."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Sequence
+from typing import ClassVar, NamedTuple, Protocol
+
+from amfast.dispatch.flush import Flush
+from amfast.model.flush_alerts import Alerts
+from amfast.notify.delivery_context import DeliveryContext
+
+
+class Muter(Protocol):
+    """Knows which alerts are muted, by inhibition rules or by silences."""
+
+    async def muted(self, alerts: Alerts, now_ns: int, /, *, is_recorded: bool) -> list[int]:
+        """The positions of the alerts that are muted at a time, in order."""
+        ...
+
+
+class Silencer(Muter, Protocol):
+    """Knows which alerts are silenced, and until when."""
+
+    async def next_change_ns(self, alerts: Alerts, since_ns: int, /) -> int | None:
+        """The first time after ``since_ns`` at which a silence of one of the alerts begins or ends."""
+        ...
+
+    @property
+    def has_acknowledgements(self) -> bool:
+        """Whether any stored silence is an acknowledgement."""
+        ...
+
+    async def acknowledged(self, alerts: Alerts, now_ns: int, /) -> tuple[list[int], dict[int, int]]:
+        """The positions of the alerts that only acknowledgements silence, and by position when the last one ended."""
+        ...
+
+
+class TimeIntervals(Protocol):
+    """Knows the named time intervals of a configuration."""
+
+    def holding(self, names: Sequence[str], now_ns: int, /) -> tuple[str, ...]:
+        """The names of those intervals that contain a time."""
+        ...
+
+    def next_change_ns(self, names: tuple[str, ...], since_ns: int, /) -> int | None:
+        """The first time after ``since_ns`` at which one of the intervals begins or ends."""
+        ...
+
+
+class Muters(NamedTuple):
+    """What the stages ask."""
+
+    inhibitions: Muter
+    silences: Silencer
+    intervals: TimeIntervals
+
+
+class Stage(ABC):
+    """Lets some alerts of a flush pass. If none passes, the flush ends with success.
+
+    Explain runs the same objects for flushes that are yet to come. So a stage takes the time from the flush, changes
+    nothing except through ``flush.group`` and the context of its pipeline, and records events only if the flush has a
+    ``group_info``.
+    """
+
+    span_name: ClassVar[str]
+    """Empty for a stage that drops nothing."""
+    reason: ClassVar[str]
+    """Why alerts do not pass, as metrics and traces name it."""
+    needs_background: ClassVar[bool] = False
+    """Whether the stage reads ``flush.background``. Such a stage runs even if no alert has reached it."""
+
+    def __init__(self, muters: Muters) -> None:
+        self._muters = muters
+
+    def in_pipeline(self, _context: DeliveryContext, _min_age_ns: int, /) -> Stage | None:
+        """The stage as one receiver's pipeline runs it; None if it has nothing to do there."""
+        return self
+
+    def annotate(self, _flush: Flush, _alerts: Alerts, /) -> Awaitable[Flush] | None:
+        """Before the stage runs: give the flush with what the deliveries need to know, or None if that is nothing."""
+        return None
+
+    @abstractmethod
+    async def __call__(self, flush: Flush, alerts: Alerts, /) -> Alerts:
+        """Give the alerts that pass."""
+
+    async def next_change_ns(self, flush: Flush, _alerts: Alerts, /) -> int | None:
+        """The first time at which the stage may decide otherwise although no alert has changed; None for never.
+
+        Explain and replay skip the flushes until then. A stage that does not override this has none skipped.
+        """
+        return flush.now_ns

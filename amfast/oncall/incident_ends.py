@@ -1,0 +1,136 @@
+"""Releases an alert from its acknowledgement when its incident has ended, so that the next one pages.
+
+A node does that only if it has seen the incident, and no member knows better. An alert that has merely expired here may
+still be reported to the others, so then all of them have to answer.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from typing import NamedTuple
+
+from amfast._ext.alerts.fingerprint import label_fingerprint
+from amfast.model.incident import Incident
+from amfast.model.silence import ACKNOWLEDGED, Silence
+from amfast.model.timestamp import NS
+from amfast.mute.large_silences import compile_sets
+from amfast.mute.silences import Silences
+from amfast.oncall.acknowledgements import LINGER_S, Matching
+from amfast.runtime.clock import Clock
+
+
+class PeersView(NamedTuple):
+    """What the other members know of some alerts."""
+
+    incidents: Mapping[int, Sequence[tuple[int, int]]]
+    """By fingerprint, for each member that knows an incident: when it began, and when its alert last fired."""
+    is_complete: bool
+    """Whether all members have answered, and none is missing."""
+
+
+AskPeers = Callable[[Sequence[int]], Awaitable[PeersView]]
+"""Asks the other members about alerts by their fingerprints. The view may lack those beyond a limit."""
+
+
+async def no_peers(fingerprints: Sequence[int]) -> PeersView:
+    """The view of a node without a cluster."""
+    return PeersView(dict.fromkeys(fingerprints, ()), is_complete=True)
+
+
+class IncidentEnds:
+    """Watches the incidents of all active acknowledgements, except karma's, which only their makers end."""
+
+    def __init__(
+        self,
+        silences: Silences,
+        incident_of: Callable[[int], Incident | None],
+        matching: Matching,
+        ask_peers: AskPeers,
+        clock: Clock,
+    ) -> None:
+        self._silences = silences
+        self._incident_of = incident_of
+        self._matching = matching
+        self._ask_peers = ask_peers
+        self._clock = clock
+        self._watched: dict[str, dict[int, Incident]] = {}
+        """By the id of an acknowledgement and the fingerprint of an alert, the incident as it was last seen."""
+
+    async def check(self) -> None:
+        """Release the alerts whose incidents have ended, and end an acknowledgement with its last one."""
+        ended = await self.look()
+        if not ended:
+            return
+        view = await self._ask_peers(sorted({fingerprint for over in ended.values() for fingerprint in over}))
+        for silence_id, over in ended.items():
+            certain = [
+                fingerprint for fingerprint in over if self._is_certain(fingerprint, over[fingerprint], view)
+            ]
+            if certain:
+                self._release(silence_id, certain)
+            await self._clock.pause()
+
+    async def look(self) -> dict[str, dict[int, Incident]]:
+        """Note the incidents of acknowledged alerts, and return those that have ended for all this node knows."""
+        silences = self._silences
+        active = silences.active(tuple(silences.kinds.acknowledgements))
+        self._watched = {silence_id: self._watched.get(silence_id, {}) for silence_id in active}
+        ended: dict[str, dict[int, Incident]] = {}
+        for silence_id, watched in list(self._watched.items()):
+            silence = silences.get(silence_id)
+            if silence is None or ACKNOWLEDGED not in silence.annotations:
+                continue
+            fingerprints = await self._alerts_of(silence, watched)
+            over = {
+                fingerprint: watched[fingerprint]
+                for fingerprint in fingerprints
+                if self._has_ended(fingerprint, watched)
+            }
+            # One that names no alerts cannot release some of them.
+            if over and (silence.named_alerts is not None or len(over) == len(fingerprints)):
+                ended[silence_id] = over
+            await self._clock.pause()
+        return ended
+
+    async def _alerts_of(self, silence: Silence, watched: dict[int, Incident]) -> Collection[int]:
+        if (named := silence.named_alerts) is not None:
+            return named
+        # An earlier version has made it, and it covers whatever fulfils its matchers.
+        for matchers in compile_sets(silence):
+            for fingerprint in map(label_fingerprint, await self._matching(matchers)):
+                if (incident := self._incident_of(fingerprint)) is not None:
+                    watched[fingerprint] = incident
+        return list(watched)
+
+    def _has_ended(self, fingerprint: int, watched: dict[int, Incident]) -> bool:
+        """Bring what is watched of an alert up to date, and say whether that incident is over."""
+        seen, latest = watched.get(fingerprint), self._incident_of(fingerprint)
+        if seen is not None and latest is not None and not _is_same(seen, latest.began_ns):
+            return True
+        if latest is not None:
+            seen = watched[fingerprint] = latest
+        return seen is not None and self._is_quiet(seen.fired_until_ns)
+
+    def _is_quiet(self, fired_until_ns: int) -> bool:
+        return fired_until_ns + LINGER_S * NS <= self._clock.now_ns()
+
+    def _is_certain(self, fingerprint: int, seen: Incident, view: PeersView) -> bool:
+        theirs = view.incidents.get(fingerprint)
+        if theirs is None or not (seen.was_resolved or view.is_complete):
+            return False
+        return all(self._is_quiet(until_ns) for began_ns, until_ns in theirs if _is_same(seen, began_ns))
+
+    def _release(self, silence_id: str, fingerprints: Collection[int]) -> None:
+        if (silence := self._silences.get(silence_id)) is None:
+            return
+        named = silence.named_alerts
+        covered = frozenset(self._watched.get(silence_id, ())) if named is None else named
+        if covered.issubset(fingerprints):
+            self._silences.expire(silence_id, is_automatic=True)
+        elif named is not None:
+            self._silences.add(silence.releasing(fingerprints), self._clock.now_ns())
+
+
+def _is_same(incident: Incident, began_ns: int) -> bool:
+    """Whether a start is that of an incident. Nodes see it a little apart, but the next cannot begin that soon."""
+    return began_ns < incident.began_ns + LINGER_S * NS

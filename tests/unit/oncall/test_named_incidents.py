@@ -1,0 +1,185 @@
+"""An acknowledgement covers the incidents that were named, and nothing else."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from amfast.sim.contract.node import Node
+from tests.support.nodes import Nodes
+from tests.unit.oncall.test_acknowledgements import CONFIG, DB1, DB2, DB3, SELDOM, ack, after, path, states
+
+QUIET = SELDOM.replace('/"}', '/", send_resolved: false}')
+ADA = {"createdBy": "ada"}
+
+
+def active(nodes: Nodes, node: int = 0) -> list[str]:
+    alerts = nodes.request("GET", "/alerts?silenced=false", node=node)[1]
+    return sorted(
+        "".join(alert["labels"].get(name, "") for name in ("instance", "mount")) for alert in alerts
+    )
+
+
+def post_silence(nodes: Nodes, **fields: object) -> None:
+    matchers = [{"name": "alertname", "value": "HostDown", "isRegex": False}]
+    times = {"startsAt": "2027-01-15T08:00:00Z", "endsAt": "2027-01-15T12:00:00Z"}
+    silence = {"matchers": matchers, **ADA, "comment": "x", **times, **fields}
+    assert nodes.request("POST", "/silences", silence)[0] == 200
+
+
+@pytest.fixture
+def without_sharing(monkeypatch):
+    usual = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=False))
+
+
+def test_another_combination_of_the_values_and_a_further_label_are_not_covered() -> None:
+    with Nodes(CONFIG, 2) as nodes:
+        disk = {"alertname": "Disk", "instance": "a", "mount": "/x"}
+        nodes.post(disk, disk | {"instance": "b", "mount": "/y"})
+        ack(nodes, "alertname=Disk")
+        nodes.post(disk | {"mount": "/y"}, disk | {"team": "other"})
+        nodes.pass_s(2)
+        assert active(nodes, 0) == active(nodes, 1) == ["a/x", "a/y"]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("config", [SELDOM, QUIET], ids=["with resolutions", "without"])
+def test_the_next_incident_of_one_alert_pages_while_the_other_stays_acknowledged(
+    config: str, count: int
+) -> None:
+    with Nodes(config, count) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(320)
+        nodes.post(DB1)
+        assert [active(nodes, node) for node in range(count)] == [["db1"]] * count
+        if config is SELDOM:
+            assert after(nodes, 100) == [("12", "")]
+
+
+def test_a_relapse_is_notified_although_another_message_has_come_between() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(60)
+        ack(nodes)
+        for alert in (DB1, DB2):
+            nodes.post(alert, ends_in_s=0)
+            nodes.pass_s(70)
+        nodes.restart(0)
+        nodes.post(DB1)
+        assert after(nodes, 600) == [("1", "")]
+
+
+def test_muted_alerts_are_left_out_and_counted_unless_they_are_asked_for() -> None:
+    inhibited = (
+        CONFIG + "inhibit_rules: [{source_matchers: [alertname=Rack], target_matchers: [instance=db3]}]"
+    )
+    with Nodes(inhibited) as nodes:
+        nodes.silence("instance=db2", for_s=100)
+        nodes.post(DB1, DB2, DB3, {"alertname": "Rack"})
+        (made,) = ack(nodes)
+        assert (made["alerts"], made["leftOut"]) == (1, {"silenced": 1, "inhibited": 1, "muted": 0})
+        status, reason = nodes.request("POST", path("instance=db2"), ADA)
+        assert (status, "1 silenced" in reason) == (404, True)
+        assert nodes.request("POST", path("instance=db2") + "&silenced=true", ADA)[0] == 200
+
+
+def test_a_receiver_selects_and_a_time_interval_leaves_out() -> None:
+    config = """
+route: {receiver: page, routes: [{receiver: db, matchers: [instance=db1]},
+        {receiver: db, matchers: [instance=db2], mute_time_intervals: [always]}]}
+receivers: [{name: page}, {name: db}]
+time_intervals: [{name: always, time_intervals: [{years: ['2000:2100']}]}]
+"""
+    with Nodes(config) as nodes:
+        nodes.post(DB1, DB2, DB3)
+        (made,) = nodes.request("POST", "/acknowledgements?receiver=db", ADA)[1]
+        assert (active(nodes), made["leftOut"]["muted"]) == (["db2", "db3"], 1)
+
+
+def test_a_later_acknowledgement_replaces_the_earlier_one_for_its_alerts_only() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(60)
+        ack(nodes, atMost="4d")
+        ack(nodes, "instance=db1", atMost="5m")
+        assert after(nodes, 290) == []
+        assert (after(nodes, 100), active(nodes)) == ([("12", "")], ["db1"])
+
+
+def test_taking_back_one_alert_keeps_another_that_is_in_a_gap() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB2)
+        ack(nodes)
+        nodes.post(DB2, ends_in_s=0)
+        assert nodes.request("DELETE", path("instance=db1"))[0] == 200
+        nodes.post(DB2)
+        assert active(nodes) == ["db1"]
+
+
+def test_taking_back_one_alert_of_karma_keeps_the_other() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB2)
+        post_silence(nodes, comment="ACK! me")
+        assert nodes.request("DELETE", path("instance=db1"))[0] == 200
+        assert active(nodes) == ["db1"]
+
+
+@pytest.mark.parametrize(("after_s", "pages"), [(5, []), (40, [("1", "")])])
+def test_an_undo_within_seconds_notifies_nobody(after_s: int, pages: list[object]) -> None:
+    with Nodes(SELDOM, 2) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        (made,) = ack(nodes)
+        nodes.pass_s(after_s)
+        nodes.expire(made["silenceID"])
+        assert after(nodes, 300) == pages
+
+
+def test_the_rules_for_silences_shorten_the_default_deadline_and_refuse_no_plain_one() -> None:
+    with Nodes(CONFIG, extra="silences: {max_duration: 1h, must_name_one_of: [team]}") as nodes:
+        nodes.post(DB1)
+        assert ack(nodes)[0]["endsAt"].startswith("2027-01-15T09:00:")
+        assert nodes.request("POST", path(), ADA | {"atMost": "2h"})[0] == 400
+
+
+@pytest.mark.parametrize("name", ["Watchdog", "Alive"])
+def test_a_heartbeat_needs_a_confirmation(name: str) -> None:
+    with Nodes(CONFIG, extra="expect: [{name: prod, matchers: [alertname=Alive], within: 5m}]") as nodes:
+        nodes.post({"alertname": name})
+        assert (nodes.request("POST", path(f"alertname={name}"), ADA)[0], states(nodes)) == (409, [])
+        assert nodes.request("POST", path(f"alertname={name}") + "&confirm=true", ADA)[0] == 200
+
+
+@pytest.mark.usefixtures("without_sharing")
+@pytest.mark.parametrize("has_had_it", [False, True])
+def test_a_node_that_lacks_the_alert_ends_none(has_had_it: bool) -> None:
+    with Nodes(SELDOM, 2) as nodes:
+        nodes.post(DB1, only=0)
+        if has_had_it:
+            nodes.post(DB1, ends_in_s=100, only=1)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.pass_s(1200)
+        nodes.crash(0)
+        nodes.pass_s(1200)
+        assert states(nodes, 1) == ["active"]
+
+
+def test_one_of_an_earlier_version_covers_what_it_matches_until_the_last_incident_has_ended() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        post_silence(nodes, annotations={"amfast_acknowledged": "2027-01-15T08:00:30.000Z"})
+        nodes.post(DB2)
+        assert after(nodes, 60) == []
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(400)
+        nodes.post(DB2, ends_in_s=0)
+        nodes.pass_s(290)
+        assert states(nodes) == ["active"]
+        nodes.pass_s(30)
+        assert states(nodes) == ["expired"]
