@@ -30,6 +30,8 @@ WITH_ONE_INCIDENT: Final = {
     "victorops": "incident",
 }
 """These kinds keep one thing for each group, which has this name at their service."""
+ESCALATION_LABEL: Final = "amfast_escalated_after"
+"""The notifications of a receiver with ``min_age`` have that duration in this route label, such as ``15m``."""
 
 
 @dataclass(slots=True, eq=False)

@@ -378,11 +378,14 @@ class Everything:
         if url.startswith("http://pager"):
             return Answer(403, b"wrong key", {})
         self.text += unquote_plus(url + (body or b"").decode())
-        return Answer(200, ACCEPTED[2].encode(), {"content-type": "application/json"})
+        accepted = (
+            '{"code": 0}' if "msg_type" in self.text else ACCEPTED[2]
+        )  # Feishu has a verdict of its own.
+        return Answer(200, accepted.encode(), {"content-type": "application/json"})
 
     async def send(self, _config: object, mail: Mail) -> Mapping[str, NotifyError]:
         message = email.message_from_bytes(await mail.render(Format()), policy=email.policy.default)
-        self.text += message.get_body().get_content()
+        self.text += message["Subject"] + message.get_body().get_content()
         return {}
 
 
