@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from amfast.dispatch.flush import MARGIN_US, Background, Escalation, Flush, spacing_ns
+from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
+from amfast.model.notification import ESCALATION_LABEL
 from amfast.notify import ages
 from amfast.notify.ages import Reading
 from amfast.notify.delivery_context import DeliveryContext
@@ -33,6 +35,10 @@ class MinAge(Stage):
         stage = MinAge(self._muters)
         stage._context, stage._min_age_ns = context, min_age_ns
         return stage
+
+    async def annotate(self, flush: Flush, _alerts: Alerts) -> Flush:
+        labels = {**flush.route_labels, ESCALATION_LABEL: format_duration(self._min_age_ns)}
+        return flush._replace(route_labels=dict(sorted(labels.items())))
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.background) is None:  # The receiver has no integrations.

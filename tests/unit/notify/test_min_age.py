@@ -15,6 +15,8 @@ from amfast.replay.past import Change, Past
 from amfast.replay.sources import of_node
 from amfast.sim.contract.loop import START_NS
 from tests.support.nodes import Nodes
+from tests.support.small_cluster import Cluster, Hook
+from tests.support.virtual import run_virtual
 
 CONFIG = """
 route:
@@ -320,3 +322,16 @@ def test_replay_gives_what_a_node_sends(seed):
     assert [(one.at_ns - START_NS) // NS for one in replayed] == pytest.approx(
         [one[0] for one in sent], abs=1
     )
+
+
+def test_only_the_messages_of_the_lead_say_that_they_are_escalations():
+    pager, lead = Hook(), Hook()
+
+    async def main(clock):
+        async with Cluster(clock, CONFIG, {"pager": pager, "lead": lead}, 1, EXTRA) as cluster:
+            cluster.post(A)
+            await clock.sleep(1000)
+
+    run_virtual(main)
+    labels = [hook.arrived[0].message.get("routeLabels") or {} for hook in (pager, lead)]
+    assert labels == [{}, {"amfast_escalated_after": "15m"}]
