@@ -22,7 +22,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
-from amfast.notify.stages import Inhibit
+from amfast.notify.stages import AwaitInhibitors, Inhibit
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.storage.alerts import AlertsFile, Contents
@@ -137,7 +137,9 @@ class Life:
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),
                 store=self.store,
                 queries=self.queries,
-                stages=lambda _config, inhibitor: [Inhibit(muters(inhibitor, None, self.clock))],
+                stages=lambda _config, inhibitor: [
+                    stage(muters(inhibitor, None, self.clock)) for stage in (Inhibit, AwaitInhibitors)
+                ],
                 context=context,
                 http=self._people,  # type: ignore[arg-type]
                 mail=self.mail,

@@ -20,6 +20,7 @@ from amfast.events import Kept
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
+from amfast.notify.min_age import MinAge
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.stages import Inhibit
 from amfast.receivers.mail.client import MailClient
@@ -89,7 +90,9 @@ class Member:
                 ),
                 store=self.store,
                 queries=AlertQueries(self.store, Mutes(self.store.table, silences, clock), clock),
-                stages=lambda _config, inhibitor: [Inhibit(muters(inhibitor, None, clock))],
+                stages=lambda _config, inhibitor: [
+                    stage(muters(inhibitor, None, clock)) for stage in (Inhibit, MinAge)
+                ],
                 context=self.context,
                 http=self,
                 mail=cluster.mail,

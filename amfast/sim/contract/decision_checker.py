@@ -6,10 +6,8 @@ from collections import defaultdict
 from typing import Final
 
 from amfast.daemon.on_call import CHECK_INTERVAL_S
-from amfast.matching.matcher_index import fulfils_any
 from amfast.model.silence import SERIES, Silence
 from amfast.model.timestamp import NS
-from amfast.mute.large_silences import compile_sets
 from amfast.oncall.acknowledgements import LINGER_S
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
@@ -30,8 +28,6 @@ class DecisionChecker:
         self._world = world
         self._violations = violations
         self._people = people
-        self._rules: dict[str, list[Rule]] = {}
-        """The alerts that each acknowledgement covers."""
         self._fired_s: dict[str, list[float]] = defaultdict(list)
         """By fingerprint, the times of the polls at which an alert fired."""
         self._known: dict[tuple[int, int, str], tuple[float, Silence]] = {}
@@ -64,10 +60,8 @@ class DecisionChecker:
 
     def _look_at_acknowledgement(self, node: Node, silence: Silence) -> None:
         world, since_s = self._world, self._since_s(node, silence)
-        if silence.id not in self._rules:
-            sets = compile_sets(silence)
-            self._rules[silence.id] = [rule for rule in world.rules() if fulfils_any(sets, rule.labels)]
-        rules, ends_s = self._rules[silence.id], (silence.ends_at_ns - START_NS) / NS
+        named, ends_s = silence.named_alerts or (), (silence.ends_at_ns - START_NS) / NS
+        rules = [rule for rule in world.rules() if int(rule.fingerprint, 16) in named]
         is_active = silence.state(node.now_ns()) == "active"
         for rule in rules:
             world.acknowledged[rule.fingerprint].note(

@@ -9,9 +9,10 @@ from typing import Final
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.flush import SPACINGS
+from amfast.model.incident import QUIET_S
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.config import LEAD
+from amfast.sim.contract.config import GROUPED_BY, LEAD
 from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.node import Node
 from amfast.sim.contract.notification_checker import MissedNotifications
@@ -33,8 +34,12 @@ class MissedEscalations(MissedNotifications):
         since_us, promises = super()._clear_since_us(rule), self._world.promises
         if since_us is None or rule.labels["severity"] == "info":
             return None
-        # After a mute, the age counts from the next flush.
-        return since_us + round((promises.min_age_s + promises.flush_s) * MILLION) if rule.fires else since_us
+        # After a mute the age counts from the next flush. An alert that is old enough may wait for another.
+        return (
+            since_us + round((promises.min_age_s + 2 * promises.flush_s) * MILLION)
+            if rule.fires
+            else since_us
+        )
 
 
 @dataclass(slots=True)
@@ -44,6 +49,9 @@ class _Seen:
     starts_s: float
     since_s: float
     """From this time on the process has had the alert, and has flushed."""
+    first_s: float
+    """When the process first had the alert. Its incident has begun by then."""
+    group: str
     seen_s: float = 0.0
     silenced_s: tuple[float, float] = (0.0, -1.0)
     """The last period in which it was silenced."""
@@ -69,7 +77,10 @@ class EscalationChecker:
         """By receiver and fingerprint, the last notification that has the alert as firing."""
         self._silenced_s: dict[tuple[int, str], float] = {}
         """By node and fingerprint, when the alert was last silenced, even if it did not fire then."""
-        self._resolved_s: dict[str, float] = {}
+        self._resolved_s: dict[tuple[str, str], float] = {}
+        """The same for the last notification that has the alert as resolved."""
+        self._incidents_s: dict[str, tuple[float, float]] = {}
+        """By fingerprint, when any node first had the alert in its present incident, and when any last had it."""
         self._groups: dict[str, bytes] = {}
         """By fingerprint, the key of the lead's group, once that was notified of the alert."""
         # A flush may be under way, and the next may be put off after a collision.
@@ -101,8 +112,11 @@ class EscalationChecker:
             if seen is not None:
                 self._before[key] = seen
             ready_s = node.started_us / MILLION + world.promises.ready_s
-            seen = self._seen[key] = _Seen(starts_s, max(now_s, ready_s))
+            seen = self._seen[key] = _Seen(starts_s, max(now_s, ready_s), now_s, stored.labels[GROUPED_BY])
         seen.seen_s = now_s
+        began_s, fired_s = self._incidents_s.get(fingerprint, (now_s, now_s))
+        goes_on = now_s - fired_s < QUIET_S + 2 * _POLLED_S or stored.is_restored
+        self._incidents_s[fingerprint] = began_s if goes_on else now_s, now_s
         if stored.is_restored:  # It is not notified if a peer's entry is newer.
             seen.since_s = max(seen.since_s, now_s + world.promises.flush_s)
         if silencing := silences.silencing(stored.labels, stored.key):
@@ -118,24 +132,41 @@ class EscalationChecker:
     def _check_overdue(self, node: Node, fingerprint: str, seen: _Seen) -> None:
         promises, now_s = self._world.promises, self._world.now_s
         unmuted_s = self._silenced_s.get((node.index, fingerprint), -math.inf)
-        counted_s = max(seen.starts_s, unmuted_s + promises.flush_s + promises.wait_s)
+        counted_s = max(seen.first_s, unmuted_s + promises.flush_s + promises.wait_s)
         due_s = (
             max(counted_s + promises.min_age_s, seen.since_s)
             + _PROMETHEUS_WRONG_S
             + promises.min_age_s / SPACINGS
         )
+        if now_s > due_s and not seen.is_logged and self._has_escalated(seen.group, due_s - promises.flush_s):
+            due_s += promises.flush_s
         is_escalated = seen.is_logged or self._firing_s.get((LEAD, fingerprint), -1.0) > seen.starts_s
         if not is_escalated and now_s > due_s + self._turn_s:
             seen.is_judged = True
             self._add(f"node{node.index} has not escalated {fingerprint}, which was due at {due_s:.0f}s")
         if seen.acknowledgements and now_s > max(unmuted_s, seen.since_s) + promises.flush_s + self._turn_s:
             ended = filter(None, map(node.app.silences.get, seen.acknowledgements))
-            ended_s = (max(one.ends_at_ns for one in ended) - START_NS) / 1e9
+            ends_ns = [
+                silence.ends_at_ns
+                for silence in ended
+                if not silence.is_undone and int(fingerprint, 16) in (silence.named_alerts or ())
+            ]
+            ended_s = (max(ends_ns, default=0) - START_NS) / 1e9
             seen.acknowledgements = ()
             if self._firing_s.get(("page", fingerprint), -1.0) < ended_s - promises.answer_s:
                 self._add(
                     f"node{node.index} has not paged for {fingerprint}, acknowledged until {ended_s:.0f}s"
                 )
+
+    def _has_escalated(self, group: str, since_s: float) -> bool:
+        """Whether the lead has taken some alert of a group for firing since a time."""
+        groups = {fingerprint: seen.group for (_, _, fingerprint), seen in self._seen.items()}
+        return any(
+            groups.get(fingerprint) == group
+            and not fired_s < self._resolved_s.get((LEAD, fingerprint), -1.0) < since_s
+            for (receiver, fingerprint), fired_s in self._firing_s.items()
+            if receiver == LEAD
+        )
 
     def on_notification(self, notification: Notification) -> None:
         """Check that the notification is not early, and that more than acknowledged alerts have caused it."""
@@ -147,9 +178,10 @@ class EscalationChecker:
                 self._check_lead(node, notification)
         for fingerprint in notification.firing:
             self._firing_s[notification.receiver, fingerprint] = now_s
+        for fingerprint in notification.resolved:
+            self._resolved_s[notification.receiver, fingerprint] = now_s
         if notification.receiver == LEAD:
             self._groups.update(dict.fromkeys(notification.firing, notification.group.encode()))
-            self._resolved_s.update(dict.fromkeys(notification.resolved, now_s))
 
     def _check_acknowledged(self, node: Node, notification: Notification) -> None:
         now_s, stale_s = self._world.now_s, self._world.promises.flush_s
@@ -161,7 +193,13 @@ class EscalationChecker:
             and seen.silenced_s[1] == now_s
         }
         is_news = any((notification.receiver, one) not in self._firing_s for one in acknowledged)
-        if is_news or (acknowledged == notification.firing and not notification.resolved):
+        # The checker of duplicates counts how often a relapse is notified.
+        resolved_s = [
+            self._resolved_s.get((notification.receiver, fingerprint), -math.inf)
+            for fingerprint in acknowledged
+        ]
+        has_relapse = max(resolved_s, default=-math.inf) > now_s - QUIET_S - 2 * stale_s
+        if is_news or (acknowledged == notification.firing and not (notification.resolved or has_relapse)):
             self._add(f"node{node.index} notifies {notification.receiver} because of acknowledged alerts")
 
     def _check_lead(self, node: Node, notification: Notification) -> None:
@@ -170,27 +208,30 @@ class EscalationChecker:
             key = node.index, node.lives, fingerprint
             known = [one for one in (self._seen.get(key), self._before.get(key)) if one is not None]
             known = [one for one in known if now_s - one.seen_s <= promises.flush_s]
-            if known and not any(one.is_logged or self._earliest_s(one) <= now_s for one in known):
+            if known and not any(
+                one.is_logged or self._earliest_s(fingerprint, one) <= now_s for one in known
+            ):
                 self._add(
-                    f"node{node.index} escalates {fingerprint} before {self._earliest_s(known[0]):.0f}s"
+                    f"node{node.index} escalates {fingerprint} before {self._earliest_s(fingerprint, known[0]):.0f}s"
                 )
         calm_us = self._world.troubles.calm_since_us()
         for fingerprint in sorted(notification.resolved):
             fired_s = self._firing_s.get((LEAD, fingerprint))
             # During faults, another node may notify the same resolution again.
             is_known = fired_s is not None and (
-                not fired_s < self._resolved_s.get(fingerprint, -1.0) < now_s - promises.flush_s
+                not fired_s < self._resolved_s.get((LEAD, fingerprint), -1.0) < now_s - promises.flush_s
                 or calm_us is None
                 or calm_us / MILLION + promises.quiet_s > fired_s
             )
             if not is_known:
                 self._add(f"node{node.index} resolves {fingerprint}, of which the lead was not notified")
 
-    def _earliest_s(self, seen: _Seen) -> float:
-        """The age counts from the end of a silence if that has lasted so long that a flush must have seen it."""
+    def _earliest_s(self, fingerprint: str, seen: _Seen) -> float:
+        """The age counts from the incident, without a silence so long that a flush must have seen it."""
         promises, (began_s, ended_s) = self._world.promises, seen.silenced_s
-        was_seen = ended_s - max(began_s, seen.since_s) > promises.flush_s + self._turn_s
-        return (ended_s if was_seen else seen.starts_s - _PROMETHEUS_WRONG_S) + promises.min_age_s
+        earliest_s = self._incidents_s[fingerprint][0] - _POLLED_S + promises.min_age_s
+        seen_from_s = max(began_s, seen.since_s) + promises.flush_s + self._turn_s
+        return earliest_s + max(ended_s - seen_from_s, 0) if seen_from_s < earliest_s else earliest_s
 
     def _add(self, text: str) -> None:
         self._violations.add(self._world.now_us, text)

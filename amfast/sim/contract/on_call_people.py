@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Final, Literal
@@ -10,6 +11,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.schedule import parse_schedule
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_ms
+from amfast.oncall.acknowledgements import OnlyMuted
 from amfast.oncall.series import window_id
 from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.loop import START_NS
@@ -48,6 +50,7 @@ class People:
         self.deadlines_ns: dict[str, int] = {}
         """By id, the deadline of each acknowledgement that somebody has asked for."""
         self.taken_back: set[str] = set()
+        """The ids of those that somebody has ended or replaced."""
         self._world = world
         self._random = random
         at_s = 150.0
@@ -72,8 +75,12 @@ class People:
         self._world.note(f"acknowledge {wanted.matchers[0]} at {node.index} for {at_most_s}")
 
         async def acknowledge() -> None:
-            for made in await node.app.on_call.acknowledge(wanted, "operator", "", at_most_s * NS):
-                self.deadlines_ns[made.silence.id] = made.silence.ends_at_ns
+            silences = node.app.silences
+            earlier = silences.active(tuple(silences.kinds.acknowledgements))
+            with suppress(OnlyMuted):
+                for made in await node.app.on_call.acknowledge(wanted, "operator", "", at_most_s * NS):
+                    self.deadlines_ns[made.silence.id] = made.silence.ends_at_ns
+            self.taken_back.update(set(earlier).difference(silences.active(earlier)))
 
         node.process.spawn(acknowledge())
         if random.random() < _TAKEN_BACK:

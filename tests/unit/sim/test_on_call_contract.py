@@ -8,38 +8,33 @@ import pytest
 
 from amfast.dispatch.flush import Background
 from amfast.dispatch.group import Group
-from amfast.notify import delivery, stages
+from amfast.notify import delivery
+from amfast.notify.ages import Reading
 from amfast.notify.pipeline import Pipeline
-from amfast.oncall import acknowledgements, series
+from amfast.oncall import incident_ends, series
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.run import run
 
 pytestmark = pytest.mark.slow
 
 PROMISES = Promises(2, 5, 120, 3600, 3, 10, maintenance_s=300, answer_s=2, evaluation_s=15, min_age_s=100)
-REAL_YOUNG = stages.young_alerts
 
 
-def _half_the_age(alerts, muted, before, min_age_ns, now_ns):
-    return REAL_YOUNG(alerts, muted, before, min_age_ns // 2, now_ns)
+def _twice_the_age(self, now_ns, _downtimes):
+    return 2 * (self.age_ns + now_ns - self.at_ns)
 
 
 def _all_notified(_self, _flush, alerts):
     return Background(alerts, frozenset(alerts.hashes), frozenset())
 
 
-async def _all_quiet(self):
-    now_us, before = self._clock.monotonic_us(), self._quiet_since_us
-    self._quiet_since_us = {one: before.get(one, now_us) for one in self._silences.kinds.acknowledgements}
-
-
 BROKEN = {
-    "escalates .* before": (1, stages, "young_alerts", _half_the_age),
+    "escalates .* before": (1, Reading, "advanced", _twice_the_age),
     "has not escalated": (1, Group, "flush_by", lambda *_: None),
     "of which the lead was not notified": (2, Pipeline, "_background", _all_notified),
     "has not paged for": (1, delivery, "repeat_after_ns", lambda flush: flush.repeat_interval_ns),
-    "has not ended": (8, acknowledgements, "LINGER_S", 3000),
-    "was ended while": (1, acknowledgements.Acknowledgements, "_find_quiet", _all_quiet),
+    "has not ended": (8, incident_ends, "LINGER_S", 3000),
+    "was ended while": (1, incident_ends.IncidentEnds, "_is_quiet", lambda *_: True),
     "has not made the successor": (1, series.Series, "_continue", lambda *_: None),
     "has the windows": (1, series, "_was_expired", lambda _silence: False),
 }
