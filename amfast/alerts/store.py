@@ -120,7 +120,7 @@ class AlertStore:
         Only a process that goes on needs this, as the simulator's does.
         """
         self.places.close()
-        self.table.make_room = self.table.on_forgotten = self.table.on_shortened = None
+        self.table.make_room = self.table.on_forgotten = self.table.on_shortened = self.table.on_heard = None
         self._on_freed = _ignore
         self.table.recent.clear()
         self.table.watcher = Watcher()

@@ -223,7 +223,7 @@ class Expectation(Block):
     name: str = key(TEXT, "", "Value of the label `expect` of `HeartbeatMissing`.", required=True)
     matchers: tuple[Matcher, ...] = key(MATCHERS, (), "What labels of the alert must be like.", required=True)
     within_ns: int = key(
-        DURATION, 0, "How long no such alert may fire until that is reported.", name="within", required=True
+        DURATION, 0, "How long after its last report the alert is missed.", name="within", required=True
     )
     labels: Pairs = key(TEXT_MAP, (), "More labels of `HeartbeatMissing`, by which it can be routed.")
 

@@ -260,7 +260,9 @@ class App:
         url, warm = self._options.web_external_url, Restored(saved_at_ns=self._clock.now_ns())
         self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, warm)))
         await coordinator.apply(config)
-        return coordinator, Watchers(coordinator, self._store, self._queries, None, self._clock, url)
+        return coordinator, Watchers(
+            coordinator, self._store, self._queries, None, self._clock, url, is_replay=True
+        )
 
     async def _listen(self) -> int:
         """Take the addresses of the web server; returns the port under which people reach it."""

@@ -35,6 +35,7 @@ from amfast.notify.attempts import Known, carried_over
 from amfast.notify.delivery import Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback import FallbackSettings
+from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import Stage
 from amfast.notify.traced import TracedPipeline
@@ -137,6 +138,11 @@ class Coordinator:
         if self._parts.queries.dispatcher is None:
             raise AmfastError("no configuration is in force yet")
         return self._parts.queries.dispatcher
+
+    @property
+    def nflog(self) -> NotificationLog:
+        """The notification log, which all configurations share."""
+        return self._parts.context.nflog
 
     @property
     def has_failed_reload(self) -> bool:

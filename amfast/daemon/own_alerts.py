@@ -18,7 +18,9 @@ from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.own_alerts import SILENCE_ENDS_SOON
 from amfast.notify.cold_start import REPEATED_S
+from amfast.notify.heartbeat_log import HeartbeatEntry
 from amfast.oncall.heartbeats import Answers, Heartbeats, Sighting
+from amfast.oncall.own_alerts import OwnAlert
 from amfast.oncall.reminders import Reminders
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
@@ -41,20 +43,40 @@ class Watchers:
         peer: Peer | None,
         clock: Clock,
         url: str,
+        *,
+        is_replay: bool = False,
     ) -> None:
         self._coordinator = coordinator
         self._queries = queries
         self._peer = peer
-        warm_us = clock.monotonic_us() + int(REPEATED_S * 1e6)
-        self._heartbeats = Heartbeats(store, self._ask_all, clock, url, warm_us)
+        self._url = url
+        self._heartbeats = Heartbeats(
+            store,
+            ask=self._ask_all,
+            open_time=partial(HeartbeatEntry, coordinator.nflog, clock),
+            clock=clock,
+            url=url,
+            repeated_us=int(REPEATED_S * 1e6),
+            assumes_repeats=is_replay,
+        )
+        self._heartbeats.expect(coordinator.config.extra.expect)
         self._reminders = Reminders(
             store, queries.mutes.silences, self._count, queries.alerts_state, clock, url
         )
 
     async def begin(self, tasks: Tasks, is_settled: Callable[[], bool]) -> None:
         """Begin the checks. Before ``is_settled`` the node may not know the other members, or what they have."""
-        await self._heartbeats.alerts.adopt_restored()
-        await self._reminders.alerts.adopt_restored()
+        heartbeats, has_reminders = (
+            self._heartbeats,
+            self._coordinator.config.extra.silences.remind_before > 0,
+        )
+        tasks.keep(heartbeats.listener.run)
+        await heartbeats.alerts.adopt_restored(
+            lambda alert: heartbeats.would_raise(alert.labels) or self._cannot_be_a_copy(alert)
+        )
+        await self._reminders.alerts.adopt_restored(
+            lambda alert: has_reminders or self._cannot_be_a_copy(alert)
+        )
         if self._peer is not None:
             self._peer.requests.handle(KIND, self._answer)
         tasks.every(WATCH_INTERVAL_S, partial(self._check_heartbeats, is_settled))
@@ -65,8 +87,14 @@ class Watchers:
         await self._check_heartbeats(lambda: True)
         await self._check_silences(lambda: True)
 
+    def _cannot_be_a_copy(self, alert: OwnAlert) -> bool:
+        """Whether a restored alert links to this node, and the node knows of no peer that could have raised it."""
+        has_peers = self._peer is not None and bool(self._peer.roster.others() or self._peer.absent())
+        return not has_peers and alert.url.partition("/#/")[0] == self._url
+
     async def _check_heartbeats(self, is_settled: Callable[[], bool]) -> None:
-        await self._heartbeats.look(self._coordinator.config.extra.expect)
+        self._heartbeats.expect(self._coordinator.config.extra.expect)
+        await self._heartbeats.listener.catch_up()
         if is_settled():
             await self._heartbeats.judge()
 
@@ -89,31 +117,37 @@ class Watchers:
         members = peer.roster.others()
         outcomes = await asyncio.gather(*(_ask(peer, member) for member in members))
         return Answers(
-            [one for one in outcomes if isinstance(one, dict)],
-            [member.name for member, one in zip(members, outcomes, strict=True) if isinstance(one, bool)],
-            may_answer_later=any(one is True for one in outcomes),
+            [sightings for answers in outcomes for sightings in answers.sightings],
+            [name for answers in outcomes for name in answers.unasked],
+            may_answer_later=any(answers.may_answer_later for answers in outcomes),
         )
 
 
-async def _ask(peer: Peer, member: LiveMember) -> dict[str, Sighting] | bool:
-    """Return what a member knows, or else whether it may answer another time."""
+async def _ask(peer: Peer, member: LiveMember) -> Answers:
+    """Return what one member says."""
     if not understands_requests(member):
-        return False
+        return Answers(unasked=[member.name])
     try:
-        return decode_sightings(await peer.requests.ask(member.name, KIND, b"", TIMEOUT_S))
+        return Answers([decode_sightings(await peer.requests.ask(member.name, KIND, b"", TIMEOUT_S))])
     except (RefusedError, ValueError):
-        return False
+        return Answers(unasked=[member.name])
     except RequestError:
-        return True
+        return Answers(unasked=[member.name], may_answer_later=True)
 
 
 def decode_sightings(data: bytes) -> dict[str, Sighting]:
     """Read an answer: by name a JSON array, to which later versions may append. Raises ValueError."""
     try:
-        found = {name: Sighting(*row[:2]) for name, row in json.loads(data).items()}
+        sightings = {name: Sighting(*row[:3]) for name, row in json.loads(data).items()}
     except (AttributeError, KeyError, TypeError, RecursionError):
         raise ValueError("the answer has another form") from None
-    for age_us, is_missing in found.values():
-        if not isinstance(is_missing, bool) or not (age_us is None or (type(age_us) is int and age_us >= 0)):
+    for age_us, is_missing, listened_us in sightings.values():
+        if not (
+            isinstance(is_missing, bool) and (age_us is None or _is_age(age_us)) and _is_age(listened_us)
+        ):
             raise ValueError("the answer has other types")
-    return found
+    return sightings
+
+
+def _is_age(value: object) -> bool:
+    return type(value) is int and value >= 0

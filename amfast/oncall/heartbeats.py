@@ -1,37 +1,44 @@
 """Raises ``HeartbeatMissing`` when no member of the cluster has had an expected alert for a while (docs/heartbeats.md).
 
+``heartbeat_listener.py`` finds the reports, and ``last_report.py`` keeps the latest one over restarts. This module
+judges. Take ``within: 5m`` and a last report at 10:00. At 10:05 the node asks the other members, and raises the alert
+unless one of them knows better. If all nodes were down from 10:01 to 10:30, it waits until 10:32, because a living
+Prometheus needs two minutes to repeat. Nodes that restart in turn tell each other that somebody has listened all the
+while, and keep to 10:05.
+
 All times are monotonic, and members exchange only ages, so that wrong clocks do not matter.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from dataclasses import dataclass, field
-from functools import partial
+from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-from amfast._ext.alerts.table import StoredAlert
 from amfast.config.extra import Expectation
-from amfast.matching.budget import Budget
-from amfast.matching.matcher import Matcher, MatchType, format_matchers
-from amfast.matching.search_thread import SearchThread
+from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, make_labels
-from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING, SILENCE_ENDS_SOON
-from amfast.oncall.own_alerts import OwnAlert, OwnAlerts, Store, alerts_having
+from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
+from amfast.oncall.heartbeat_listener import Beat, HeartbeatListener
+from amfast.oncall.last_report import NEVER_US, LastReport, OpenLoggedTime
+from amfast.oncall.own_alerts import OwnAlert, OwnAlerts, Store
 from amfast.runtime.clock import Clock
 
 PATIENCE_US: Final = 30_000_000
 """The alert waits this long for a live member that does not answer. A dead one has left the cluster by then."""
-_NEVER_US: Final = -(1 << 62)
+_LATE_REPEAT_US: Final = 30_000_000
+"""A repeat may be this late before a ``within`` that is shorter than the sender's interval takes effect."""
 
 
 class Sighting(NamedTuple):
     """What one member knows of a heartbeat."""
 
     age_us: int | None
-    """How long ago a matching alert last fired there; None if none has since its start."""
+    """How long ago it was last reported; None if the member knows of no report."""
     is_missing: bool
+    listened_us: int = 0
+    """For how long some node has listened for it without a gap. Older versions do not say."""
 
 
 class Answers(NamedTuple):
@@ -43,126 +50,136 @@ class Answers(NamedTuple):
     """The names of the members that have not answered, or cannot."""
     may_answer_later: bool = False
 
+    def of(self, name: str) -> list[Sighting]:
+        """Return what the members that watch a heartbeat know of it."""
+        return [by_name[name] for by_name in self.sightings if name in by_name]
+
+    def is_missed(self, name: str) -> bool:
+        """Return whether some member misses a heartbeat."""
+        return any(sighting.is_missing for sighting in self.of(name))
+
 
 @dataclass(slots=True)
 class _Watch:
     """What this process knows of one heartbeat."""
 
     expectation: Expectation
-    since_us: int
-    seen_us: int = _NEVER_US
-    """When a matching alert last fired at this node."""
-    seen_elsewhere_us: int = _NEVER_US
+    report: LastReport
+    listening_since_us: int
+    """Since then, this node or a member before it would have received a report at any moment."""
+    repeat_due_us: int = NEVER_US
+    """Until then the sender is taken to live, however short ``within`` is, because it has given an end."""
     doubted_us: int | None = None
     """Since when only the answer of a member is lacking."""
-    alert: StoredAlert | None = None
-    """The matching alert with the latest end. While it fires, no other has to be looked for."""
-    others: set[int] = field(default_factory=set)
-    """The keys of the alerts that have the labels which the matchers name, and do not match."""
+    has_asked: bool = False
+
+    @property
+    def within_us(self) -> int:
+        return self.expectation.within_ns // 1000
 
     def is_alive(self, now_us: int) -> bool:
-        return now_us - max(self.seen_us, self.seen_elsewhere_us) < self.expectation.within_ns // 1000
+        return now_us < max(self.report.known_us + self.within_us, self.repeat_due_us)
 
 
 class Heartbeats:
-    """Watches the heartbeats of ``expect``. Every sender has repeated its alerts by the monotonic time ``warm_us``."""
+    """Watches the heartbeats of ``expect``. A living Prometheus repeats its alerts within ``repeated_us``."""
 
     def __init__(
-        self, store: Store, ask: Callable[[], Awaitable[Answers]], clock: Clock, url: str, warm_us: int
+        self,
+        store: Store,
+        *,
+        ask: Callable[[], Awaitable[Answers]],
+        open_time: OpenLoggedTime,
+        clock: Clock,
+        url: str,
+        repeated_us: int,
+        assumes_repeats: bool,
     ) -> None:
-        self._table = store.table
         self._ask = ask
+        self._open_time = open_time
         self._clock = clock
         self._url = url
-        self._warm_us = warm_us
-        self._thread = SearchThread(clock)
+        self._repeated_us = repeated_us
         self._watches: dict[str, _Watch] = {}
+        self.listener = HeartbeatListener(store.table, clock, self._note, assumes_repeats=assumes_repeats)
         self.alerts = OwnAlerts(HEARTBEAT_MISSING, EXPECT_LABEL, store, clock)
 
-    def sightings(self) -> dict[str, Sighting]:
-        """What this node answers to the others. It passes on nothing that they have said, or that would never age."""
-        found = {}
-        for name, watch in self._watches.items():
-            self._note(watch)
-            age_us = None if watch.seen_us == _NEVER_US else self._clock.monotonic_us() - watch.seen_us
-            found[name] = Sighting(age_us, name in self.alerts.firing)
-        return found
+    def expect(self, expected: Sequence[Expectation]) -> None:
+        """Watch these heartbeats from now on."""
+        self._watches = {expectation.name: self._watch_of(expectation) for expectation in expected}
+        self.listener.listen_for({expectation.name: expectation.matchers for expectation in expected})
 
-    async def look(self, expected: Sequence[Expectation]) -> None:
-        """Note the heartbeats that this node has."""
-        self._watches = {one.name: self._watch_of(one) for one in expected}
-        for watch in self._watches.values():
-            if not self._note(watch):
-                await self._search(watch)
-                self._note(watch)
+    def would_raise(self, labels: Labels) -> bool:
+        """Return whether an entry of ``expect`` raises an alert with exactly these labels."""
+        watch = self._watches.get(labels.get(EXPECT_LABEL, ""))
+        return watch is not None and labels == missing_labels(watch.expectation)
+
+    def sightings(self) -> dict[str, Sighting]:
+        """Return what this node answers to the others."""
+        now_us, sightings = self._clock.monotonic_us(), {}
+        for name, watch in self._watches.items():
+            watch.report.read_log()
+            # The one who asks adds ``within`` to this time, and so waits for a repeat as long as this node does.
+            seen_us = max(watch.report.witnessed_us, watch.repeat_due_us - watch.within_us)
+            sightings[name] = Sighting(
+                age_us=None if seen_us == NEVER_US else max(now_us - seen_us, 0),
+                is_missing=name in self.alerts.firing and not watch.is_alive(now_us),
+                listened_us=now_us - watch.listening_since_us,
+            )
+        return sightings
 
     async def judge(self) -> None:
-        """Raise and resolve the alerts. The other members are asked only about what is not known to be alive."""
-        asked_us = self._clock.monotonic_us()
-        lacking = [watch for watch in self._watches.values() if not watch.is_alive(asked_us)]
-        answers = await self._ask() if lacking else Answers()
-        await self.alerts.set(
-            {
-                watch.expectation.name: self._alert(watch.expectation, answers.unasked)
-                for watch in lacking
-                if self._is_missing(watch, answers, asked_us)
-            }
-        )
+        """Raise and resolve the alerts. While all heartbeats are known to be alive, no member is asked."""
+        watches, asked_us = self._watches, self._clock.monotonic_us()
+        for watch in watches.values():
+            watch.report.read_log()
+        is_all_well = all(watch.has_asked and watch.is_alive(asked_us) for watch in watches.values())
+        answers = Answers() if is_all_well and not self.alerts.firing else await self._ask()
+        # A resolution reaches all nodes, so it would end the alert of a member that still misses the heartbeat.
+        wanted = {name: alert for name, alert in self.alerts.firing.items() if answers.is_missed(name)}
+        for name, watch in watches.items():
+            _learn(watch, answers.of(name), asked_us)
+            watch.report.write_log(watch.expectation.within_ns)
+            if self._is_missing(watch, answers, asked_us):
+                wanted[name] = self._alert(watch.expectation, answers.unasked)
+        await self.alerts.set(wanted)
 
     def _watch_of(self, expectation: Expectation) -> _Watch:
         watch = self._watches.get(expectation.name)
         if watch is None or watch.expectation.matchers != expectation.matchers:
-            return _Watch(expectation, self._clock.monotonic_us())
+            report = LastReport(expectation, self._open_time, self._clock)
+            return _Watch(expectation, report, self._clock.monotonic_us())
         watch.expectation = expectation
         return watch
 
-    def _note(self, watch: _Watch) -> bool:
-        """Note when the alert of a heartbeat last fired, and return whether it fires now."""
-        if watch.alert is None:
-            return False
-        over_ns = self._clock.now_ns() - watch.alert.ends_at_ns
-        watch.seen_us = max(watch.seen_us, self._clock.monotonic_us() - max(over_ns, 0) // 1000)
-        if watch.is_alive(self._clock.monotonic_us()):
-            watch.doubted_us = None
-        return over_ns < 0
-
-    async def _search(self, watch: _Watch) -> None:
-        """Find the matching alert with the latest end. One from disk says nothing about the sender today."""
-        matchers = watch.expectation.matchers
-        pairs = [(one.name, one.value) for one in matchers if one.type is MatchType.EQUAL and one.value]
-        latest, others = None, set()
-        async for stored in alerts_having(self._table, pairs, self._clock):
-            if stored.is_restored or (latest is not None and stored.ends_at_ns <= latest.ends_at_ns):
-                continue
-            if stored.key not in watch.others and await self._thread.within_budget_or_apart(
-                partial(_is_heartbeat, matchers, stored.labels)
-            ):
-                latest = stored
-            else:
-                others.add(stored.key)
-        watch.alert, watch.others = latest, others
+    def _note(self, beat: Beat) -> None:
+        watch = self._watches.get(beat.name)
+        # Prometheus repeats a resolved alert for a while. One that ended before the watch began starts no clock.
+        if watch is not None and beat.at_us >= watch.listening_since_us:
+            watch.report.note_posted(beat.at_us, watch.expectation.within_ns)
+            due_us = min(beat.ends_us, beat.at_us + self._repeated_us + _LATE_REPEAT_US)
+            watch.repeat_due_us = max(watch.repeat_due_us, due_us)
 
     def _is_missing(self, watch: _Watch, answers: Answers, asked_us: int) -> bool:
         name, now_us = watch.expectation.name, self._clock.monotonic_us()
-        sightings = [one[name] for one in answers.sightings if name in one]
-        for age_us, _ in sightings:
-            if age_us is not None:
-                watch.seen_elsewhere_us = max(watch.seen_elsewhere_us, asked_us - age_us)
         if watch.is_alive(asked_us):
             watch.doubted_us = None
             return False
         # A node that cannot know yet must not resolve what it or a peer has raised.
-        if name in self.alerts.firing or any(one.is_missing for one in sightings):
+        if name in self.alerts.firing or answers.is_missed(name):
             return True
-        known_us = max(watch.since_us + watch.expectation.within_ns // 1000, self._warm_us)
-        if watch.seen_us < watch.since_us and now_us < known_us:
+        # A heartbeat that was never reported has the whole of ``within`` for its first report.
+        if watch.report.known_us == NEVER_US and now_us < watch.report.awaited_since_us + watch.within_us:
+            return False
+        # Reports may have been lost while no node listened, so the sender gets the time to repeat.
+        has_gap = watch.report.known_us < watch.listening_since_us
+        if has_gap and now_us < watch.listening_since_us + self._repeated_us:
             return False
         if watch.doubted_us is None:
             watch.doubted_us = now_us
         return not answers.may_answer_later or now_us - watch.doubted_us >= PATIENCE_US
 
     def _alert(self, expectation: Expectation, unasked: Sequence[str]) -> OwnAlert:
-        labels = {**dict(expectation.labels), "alertname": HEARTBEAT_MISSING, EXPECT_LABEL: expectation.name}
         description = (
             f"No alert that matches {format_matchers(expectation.matchers)} has fired for "
             f"{format_duration(expectation.within_ns)}. Its sender may be down, and other alerts may be missing too."
@@ -170,11 +187,24 @@ class Heartbeats:
         if unasked:
             description += f" These members could not be asked whether they have one: {', '.join(unasked)}."
         annotations = {"description": description, "summary": f"The heartbeat {expectation.name} is missing"}
-        return OwnAlert(make_labels(labels), annotations, self._url)
+        return OwnAlert(missing_labels(expectation), annotations, self._url)
 
 
-def _is_heartbeat(matchers: Sequence[Matcher], labels: Labels, budget: Budget | None) -> bool:
-    """The node's own alerts never count, or ``HeartbeatMissing`` could resolve itself."""
-    return labels.get("alertname") not in (HEARTBEAT_MISSING, SILENCE_ENDS_SOON) and all(
-        matcher.matches_labels(labels, budget) for matcher in matchers
+def missing_labels(expectation: Expectation) -> Labels:
+    """Return the labels of the alert that an entry of ``expect`` raises."""
+    return make_labels(
+        {**dict(expectation.labels), "alertname": HEARTBEAT_MISSING, EXPECT_LABEL: expectation.name}
     )
+
+
+def _learn(watch: _Watch, sightings: Sequence[Sighting], asked_us: int) -> None:
+    """Take what the members have answered. Only the first answer counts for ``listening_since_us``.
+
+    A later one would count the time for which the answer was under way again and again.
+    """
+    for sighting in sightings:
+        if sighting.age_us is not None:
+            watch.report.note_answered(asked_us - sighting.age_us)
+        if not watch.has_asked:
+            watch.listening_since_us = min(watch.listening_since_us, asked_us - sighting.listened_us)
+    watch.has_asked = True

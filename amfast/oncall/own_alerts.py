@@ -6,7 +6,7 @@ Every node raises them with the same labels, so the notification log lets only o
 from __future__ import annotations
 
 import json
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from typing import Final, NamedTuple, Protocol
 
 from amfast._ext.alerts.table import StoredAlert, Table
@@ -67,14 +67,19 @@ class OwnAlerts:
         self._starts_ns: dict[str, int] = {}
         self._renew_us = clock.monotonic_us() + RENEWED_US
 
-    async def adopt_restored(self) -> None:
-        """Take over what the last process had raised, so that it goes on firing or is resolved."""
+    async def adopt_restored(self, is_own: Callable[[OwnAlert], bool]) -> None:
+        """Take over what the last process had raised, so that it goes on firing or is resolved.
+
+        The file also has copies of what peers have raised. Those are left to them, and end with their lease.
+        """
         firing = {}
         async for stored in alerts_having(self._store.table, [("alertname", self._alertname)], self._clock):
             labels, annotations, _, _, _, url, _ = stored.fields()
-            if self._label in labels and (left_us := (stored.ends_at_ns - self._clock.now_ns()) // 1000) > 0:
+            alert = OwnAlert(labels, annotations, url)
+            left_us = (stored.ends_at_ns - self._clock.now_ns()) // 1000
+            if self._label in labels and left_us > 0 and is_own(alert):
                 self._renew_us = min(self._renew_us, self._clock.monotonic_us() + left_us - RENEWED_US)
-                firing[labels[self._label]] = OwnAlert(labels, annotations, url)
+                firing[labels[self._label]] = alert
                 self._starts_ns[labels[self._label]] = stored.starts_at_ns
         self.firing = firing
 

@@ -18,6 +18,7 @@ cdef enum RowState:
     KNOWN_TO_FIRE = 16  # the inhibition rules know that it fires, if it is a source of theirs
     RESTORED = 32  # the alert was read from disk and has not been posted since
     NOTED = 64  # the history knows that it fires
+    HEARD = 128  # ``on_heard`` has had the alert, and has not asked for its next report
 
 cdef struct Row:
     # One label set. The row lives while the table stores it, a group holds it or a Python object refers to it.
@@ -121,6 +122,7 @@ cdef class Table:
     cdef public object make_room
     cdef public object on_forgotten
     cdef public object on_shortened
+    cdef public object on_heard
     cdef public bint all_are_sources
     cdef list news, crowded, posted
     cdef bint is_reading  # whether a body is being read, whose alerts may refer to forms of unreferenced rows

@@ -44,6 +44,8 @@ class Table:
     """The table calls this with every alert that it stops storing."""
     on_shortened: Callable[[StoredAlert], None] | None
     """The table calls this with every stored alert whose end has moved back."""
+    on_heard: Callable[[StoredAlert], None] | None
+    """The table calls this once with an alert that is posted and no copy. See :meth:`StoredAlert.hear_again`."""
     watcher: Watcher
     """It has to be set before the first alert is stored."""
     keeps_posted: bool
@@ -168,6 +170,9 @@ class StoredAlert:
 
     def forget(self) -> None:
         """Remove the alert from the store. Groups may still hold it."""
+
+    def hear_again(self) -> None:
+        """Have :attr:`Table.on_heard` called again when the alert is next posted."""
 
     def report_again(self) -> None:
         """Report the alert to inhibition again when it is next posted as firing, as the rules have forgotten it."""

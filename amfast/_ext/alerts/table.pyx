@@ -335,6 +335,9 @@ cdef class Table:
             self._set_known(id, not has_ended(row, now))
             if self.all_are_sources or self.marks_of(id) & POOL_SOURCE_ANCHOR:
                 self.news.append(self.look_at(id))
+        if self.on_heard is not None and not self.states[id] & HEARD and not self.watcher.is_copying:
+            self.states[id] |= HEARD
+            self.on_heard(self.look_at(id))
         if self.keeps_posted:
             self.posted.append((not is_stored, self.fields(id)))
         if len(self.recent) < self.recent_max and not self.watcher.is_copying and is_unrepeated_news(
@@ -547,6 +550,7 @@ cdef class Table:
         if self.rows[id].incident.began_us and len(self.set_aside) < SET_ASIDE_MAX:
             self.set_aside[self.rows[id].fingerprint] = self.incident_of(id)
         self.watcher.forgotten(id)
+        self.states[id] &= ~<int>HEARD
         if self.on_forgotten is not None:
             self.on_forgotten(self.look_at(id))
         return 0
@@ -780,6 +784,9 @@ cdef class StoredAlert:
     def forget(self):
         if self.table.states[self.row] & STORED:
             self.table._forget(self.row)
+
+    def hear_again(self):
+        self.table.states[self.row] &= ~<int>HEARD
 
     def report_again(self):
         self.table._set_known(self.row, False)

@@ -25,7 +25,7 @@ WATCHDOG = {"alertname": "Watchdog", "cluster": "prod"}
 
 
 def beat(nodes: Nodes, until_s: float, only: int | None = None) -> None:
-    """Send the heartbeat each minute, as Prometheus does. The last one ends at ``until_s`` plus three minutes."""
+    """Send the heartbeat each minute, as Prometheus does. The last report is a minute before ``until_s``."""
     while nodes.now_s < until_s - 1:
         nodes.post(WATCHDOG, ends_in_s=240, only=only)
         nodes.pass_s(59.999)
@@ -67,7 +67,7 @@ def test_a_missing_heartbeat_is_notified_once_and_resolved_when_it_is_back(count
         assert alert["labels"] == {"alertname": "HeartbeatMissing", "expect": "prod", "severity": "page"}
         assert '{alertname="Watchdog",cluster="prod"} has fired for 5m' in alert["annotations"]["description"]
         beat(nodes, 1300)
-        assert got(nodes) == [("firing", 150 + 180 + 300 + 10), ("resolved", 1120)]
+        assert got(nodes) == [("firing", 150 - 60 + 300 + 10), ("resolved", 1120)]
 
 
 @pytest.mark.parametrize(("within", "first_s"), [("5m", 312), ("10s", 130)])
@@ -86,7 +86,7 @@ def test_deaf_nodes_raise_nothing_while_another_has_the_heartbeat():
         assert [missing(nodes, node) for node in range(3)] == [[], [], []]
         nodes.until(1320)
         beat(nodes, 1440, only=2)
-        assert got(nodes) == [("firing", 750 + 180 + 300 + 10), ("resolved", 1360)]
+        assert got(nodes) == [("firing", 750 - 60 + 300 + 10), ("resolved", 1360)]
 
 
 def test_a_member_that_cannot_be_asked_is_named_and_prevents_nothing():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 
 import pytest
@@ -15,11 +16,12 @@ WATCHDOG = {"alertname": "Watchdog", "cluster": "prod"}
 
 @pytest.fixture
 def nodes() -> Iterator[Nodes]:
-    """A node with the recipe's files. It has the heartbeat until second 3000."""
+    """A node with the recipe's files. The heartbeat is reported every two minutes, for the last time at 3000 s."""
     files = {block.file_name: block.text for block in reversed(blocks(ROOT / "docs" / "on-call.md"))}
     hosts = " ".join(f"{name}.example.org" for name in ("chat", "pager", "lead", "sms"))
     with Nodes(files["alertmanager.yml"], 1, hosts, files["amfast.yml"]) as found:
-        found.post(WATCHDOG, ends_in_s=2970)
+        for time_s in range(120, 3001, 120):
+            found.loop.at(time_s * 10**6, found.nodes[0].post, json.dumps([{"labels": WATCHDOG}]).encode())
         found.until(60)
         yield found
 
