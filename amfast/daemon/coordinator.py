@@ -16,6 +16,7 @@ from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
 from amfast.daemon.alert_queries import AlertQueries
+from amfast.daemon.config_warnings import SafetyNets
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
@@ -119,6 +120,10 @@ class Coordinator:
         """Halted dispatchers whose groups the present one has not taken over yet, the latest last."""
         self._succeeded = False
         self._succeeded_at_s = 0.0
+        self.warnings: Sequence[str] = ()
+        """What ``check-config`` would warn of in the configuration in force."""
+        self.holes: Sequence[str] = ()
+        """See :meth:`amfast.daemon.config_warnings.SafetyNets.holes`."""
 
     @property
     def config(self) -> Config:
@@ -227,7 +232,7 @@ class Coordinator:
                 await self._parts.trace(old.config.tracing)
                 await self._put_in_force(old)
             raise
-        self._warn(new.root)
+        self._warn(new)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
 
@@ -360,10 +365,6 @@ class Coordinator:
                     integrations, known[receiver.name], strict=True
                 )
             ]
-        for typo in typos(config, templates):
-            self._parts.log.warning(
-                "A text of a receiver can never be rendered", extra={"attrs": {"err": typo}}
-            )
         if without := used - targets.keys():
             raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(without))}")
         pipelines = {
@@ -379,15 +380,23 @@ class Coordinator:
         }
         return pipelines, sum(map(len, targets.values()))
 
-    def _warn(self, root: Route) -> None:
-        for route in root.walk():
+    def _warn(self, new: Prepared) -> None:
+        """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""
+        log, nets = self._parts.log, SafetyNets(new.config, new.root)
+        broken_texts, useless_nets = list(typos(new.config, new.templates)), nets.warnings()
+        self.warnings, self.holes = (*new.config.warnings, *broken_texts, *useless_nets), nets.holes()
+        for typo in broken_texts:
+            log.warning("A text of a receiver can never be rendered", extra={"attrs": {"err": typo}})
+        for warning in useless_nets:
+            log.warning(warning)
+        for route in new.root.walk():
             options = route.options
-            attrs = {"route": route.key}
-            if options.repeat_interval_ns < options.group_interval_ns:
+            # For a heartbeat, this is the way to have it repeated at every flush.
+            if options.repeat_interval_ns < options.group_interval_ns and route not in nets.heartbeat_routes:
                 text = (
                     "repeat_interval is below group_interval, which then decides when a notification repeats"
                 )
-                self._parts.log.warning(text, extra={"attrs": attrs})
+                log.warning(text, extra={"attrs": {"route": route.key}})
 
     def metrics(self) -> Iterator[Family]:
         yield single(

@@ -28,9 +28,12 @@ TIMEOUT_S: Final = 3.0
 ASKED_MAX: Final = 64
 """At most this many members are asked at a time."""
 LISTED_MAX: Final = 50
-"""A report lists at most this many failing integrations, and as many absent peers."""
+"""A report lists at most this many failing integrations, and as many absent peers and warnings."""
 _ERROR_CHARS_MAX: Final = 300
+_WARNING_CHARS_MAX: Final = 400
 _REPORT_BYTES_MAX: Final = 512 << 10
+_FIRST_FIELDS: Final = 10
+"""The report of every version has this many fields."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
     "amfast_nflog_disk_failing": "nflog",
@@ -130,6 +133,8 @@ class Health:
                 if family.name in _FILES and any(value for _, value in family.samples)
             ),
             not_sharing_with=tuple(self._not_sharing_with()),
+            holes=_shortened(self._coordinator.holes),
+            warnings=_shortened(self._coordinator.warnings),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -149,6 +154,11 @@ class Health:
                     called = f"{config.kind}[{counts[config.kind]}]"
                     yield FailingIntegration(receiver.name, called, failed.error[:_ERROR_CHARS_MAX])
                 counts[config.kind] += 1
+
+
+def _shortened(lines: Sequence[str]) -> tuple[str, ...]:
+    """Keep a report small, and replace what is no UTF-8, such as the bytes of a file's name."""
+    return tuple(line[:_WARNING_CHARS_MAX].encode(errors="replace").decode() for line in lines[:LISTED_MAX])
 
 
 def decode_report(data: bytes) -> Report:
@@ -173,9 +183,19 @@ def decode_report(data: bytes) -> Report:
             tuple(FailingIntegration(*_row(one, str, str, str)) for one in integrations[:LISTED_MAX]),
             tuple(_row(files, *[str] * len(files))),
             tuple((name, why) for name, why in (_row(one, str, str) for one in unshared)),
+            *_appended_texts(values[_FIRST_FIELDS:]),
         )
     except (ValueError, RecursionError):
         raise ValueError("its report cannot be read") from None
+
+
+def _appended_texts(values: list[object]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Read the holes and the warnings. The report of an older version has neither."""
+    try:
+        holes, warnings = (_shortened(_row(texts, *[str] * len(texts))) for texts in _row(values, list, list))
+    except ValueError:
+        return (), ()
+    return holes, warnings
 
 
 def _row(values: object, *kinds: type) -> list[Any]:

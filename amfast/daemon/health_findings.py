@@ -22,6 +22,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_differing("configuration", {one: f"{report.config_hash}" for one, report in reports.items()}),
         *_differing("version", {one: report.version for one, report in reports.items()}),
         *(finding for one, report in reports.items() for finding in _failures(one, report)),
+        *_shared("safetyNet", {member: report.holes for member, report in reports.items()}),
     ]
     unknown = [
         *(
@@ -35,7 +36,17 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
             if not report.is_settled
         ),
     ]
-    return ClusterHealth(name, now_ns, tuple(members), tuple(absent), tuple(problems), tuple(unknown))
+    said = {problem.text for problem in problems}
+    warnings = _shared("setting", {member: report.warnings for member, report in reports.items()})
+    return ClusterHealth(
+        name,
+        now_ns,
+        tuple(members),
+        tuple(absent),
+        tuple(problems),
+        tuple(unknown),
+        tuple(warning for warning in warnings if warning.text not in said),
+    )
 
 
 def _absent(members: Sequence[MemberHealth], reports: Mapping[str, Report]) -> list[AbsentPeer]:
@@ -74,6 +85,16 @@ def _differing(kind: str, values: Mapping[str, str]) -> Iterator[Finding]:
     if len(by_value) > 1:
         listed = "; ".join(f"{value} at {', '.join(names)}" for value, names in by_value.items())
         yield Finding(kind, tuple(values), f"the {kind}s differ: {listed}")
+
+
+def _shared(kind: str, texts_by_member: Mapping[str, Sequence[str]]) -> Iterator[Finding]:
+    """Yield one finding for each text, however many members report it."""
+    members_by_text: dict[str, dict[str, None]] = {}
+    for member, texts in texts_by_member.items():
+        for text in texts:
+            members_by_text.setdefault(text, {})[member] = None
+    for text, members in members_by_text.items():
+        yield Finding(kind, tuple(members), text)
 
 
 def _failures(name: str, report: Report) -> Iterator[Finding]:

@@ -48,6 +48,9 @@ class Report:
     failing_files: tuple[str, ...]
     not_sharing_with: tuple[tuple[str, str], ...]
     """These are the members from which the node gets no alerts, each with the reason."""
+    holes: tuple[str, ...] = ()
+    """These are the safety nets of its configuration that are certain to catch nothing."""
+    warnings: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,6 +83,8 @@ class ClusterHealth:
     absent: tuple[AbsentPeer, ...]
     problems: tuple[Finding, ...]
     unknown: tuple[Finding, ...]
+    warnings: tuple[Finding, ...] = ()
+    """The warnings about the configuration do not change the verdict."""
 
     @property
     def verdict(self) -> Literal["ok", "unknown", "failing"]:

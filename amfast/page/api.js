@@ -425,6 +425,7 @@ export function status() {
  * @property {{ name: string, address: string, state: string, since: string, missing: boolean }[]} absent
  * @property {Finding[]} problems
  * @property {Finding[]} unknown
+ * @property {Finding[]} [warnings]
  */
 
 /** @returns {Promise<Health>} */

@@ -22,7 +22,7 @@ const ABSENT = /** @type {Record<string, string>} */ ({
 
 /** @param {Health} health */
 export function findingsOf(health) {
-  const { problems, unknown } = health;
+  const { problems, unknown, warnings = [] } = health;
   const nodes = [...health.members, ...health.absent].filter(({ name }) => name);
   const lines = (/** @type {import("./api.js").Finding[]} */ all, /** @type {string} */ kind) =>
     all.map(({ text }) => {
@@ -37,6 +37,7 @@ export function findingsOf(health) {
     { class: "findings" },
     lines(problems, "wrong"),
     lines(unknown, "unknown"),
+    lines(warnings, "warned"),
     isWell && h("li", { class: "well" }, "No node reports a problem."),
   );
 }

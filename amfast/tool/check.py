@@ -22,13 +22,16 @@ class CheckOptions:
         "The amfast.yml to check with each of them. Lists what Alertmanager would not do.",
     )
     config_expand_env: bool = flag("config.expand-env", "switch", None, EXPAND_ENV)
+    strict: bool = flag("strict", "switch", None, "Fail on warnings too.")
 
 
 def run(options: CheckOptions, call: Call) -> None:
     """Check configuration files. Raises AmfastError."""
     from amfast.tool import config_check  # noqa: PLC0415 - slow to load
 
-    config_check.run(options.paths, options.config_extra, call, expand_env=options.config_expand_env)
+    config_check.run(
+        options.paths, options.config_extra, call, expand_env=options.config_expand_env, strict=options.strict
+    )
 
 
 COMMAND: Final = command("check-config", "Say whether a node takes a configuration file.", CheckOptions, run)

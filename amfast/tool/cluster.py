@@ -77,8 +77,10 @@ def _health_text(cluster: Any, health: Any, *, is_extended: bool) -> str:  # noq
         ["Health:", _VERDICTS[health["health"]]],
     ]
     text = _table(rows)
-    if findings := [*health["problems"], *health["unknown"]]:
-        text += "\n" + "".join(f"- {formats.printable(finding['text'])}\n" for finding in findings)
+    findings = [finding["text"] for finding in (*health["problems"], *health["unknown"])]
+    findings += (f"Warning: {finding['text']}" for finding in health.get("warnings", ()))
+    if findings:
+        text += "\n" + "".join(f"- {formats.printable(finding)}\n" for finding in findings)
     if is_extended and cluster["status"] != "disabled":
         rows = [["Address", "Name", "Position", "Peer Wait", "Version", "Configuration"]]
         rows += map(_member_row, health["members"])

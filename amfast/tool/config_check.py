@@ -13,6 +13,8 @@ from amfast.config.load import loads, read_extra_bytes
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.types import Config
+from amfast.daemon.config_warnings import SafetyNets
+from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.receivers.template_warnings import typos
@@ -21,23 +23,28 @@ from amfast.template import gotime
 from amfast.template.loading import load_templates
 from amfast.template.rendering import problem
 from amfast.tool.call import Call
+from amfast.tool.formats import printable
 
 _STDIN: Final = "/dev/stdin"
 
 
-def run(paths: Sequence[str], extra: str, call: Call, *, expand_env: bool = False) -> None:
+def run(
+    paths: Sequence[str], extra: str, call: Call, *, expand_env: bool = False, strict: bool = False
+) -> None:
     """Check each file, or standard input, with the file ``extra`` if one is named, and print its summary or its errors.
 
-    Raises AmfastError if one is invalid.
+    Raises AmfastError if one is invalid, or if ``strict`` is set and one has a warning.
     """
     if not paths and sys.stdin.isatty():
         raise AmfastError("no files to check: name them, or send a configuration to this command")
-    failed = sum(not _passes(path, extra, call, expand_env=expand_env) for path in paths or [_STDIN])
+    failed = sum(
+        not _passes(path, extra, call, expand_env=expand_env, strict=strict) for path in paths or [_STDIN]
+    )
     if failed:
         raise AmfastError(f"failed to validate {failed} file(s)")
 
 
-def _passes(path: str, extra: str, call: Call, *, expand_env: bool) -> bool:
+def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool) -> bool:
     call.write(f"Checking '{path}'" + (f" and '{extra}'" if extra else ""))
     try:
         config = _read(path, extra, call.words.mode, expand_env=expand_env)
@@ -57,8 +64,12 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool) -> bool:
     warnings = [*config.warnings, *_missing_packages(config)]
     if templates is not None:
         warnings += typos(config, templates)
+    warnings += SafetyNets(config, build_routes(config.route)).warnings()
     for warning in warnings:
         call.warning(warning)
+    if strict and warnings:
+        call.warn(f"With --strict, '{printable(path)}' fails because of its warnings.\n")
+        return False
     return not fault
 
 

@@ -53,6 +53,7 @@ class ClusterApi:
             "time": format_ms(Time(found.now_ns)),
             "title": self._title,
             "unknown": [_finding(finding) for finding in found.unknown],
+            "warnings": [_finding(finding) for finding in found.warnings],
         }
         self._latest = self._clock.monotonic_us(), json_response(200, shown).body
         return self._latest[1]

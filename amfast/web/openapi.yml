@@ -1000,6 +1000,7 @@ components:
               missing: {type: boolean, description: It is false if the absence is no problem.}
         problems: &findings {type: array, items: {$ref: '#/components/schemas/Finding'}}
         unknown: *findings
+        warnings: *findings
     Finding:
       type: object
       required: [kind, members, text]

@@ -1,0 +1,120 @@
+"""Finds what is valid in a configuration and yet cannot do its job, for ``check-config``, the log and the health."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from amfast.config.types import Config
+from amfast.dispatch.route import Route
+from amfast.matching.matcher import Matcher
+from amfast.matching.matcher_index import needs_of
+from amfast.model.duration import format_duration
+from amfast.model.labels import Labels, format_labels
+from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
+from amfast.oncall.heartbeats import missing_labels
+
+_USUAL_HEARTBEATS: Final = ("Watchdog", "DeadMansSwitch")
+"""kube-prometheus and its predecessor give these names to the alert that always fires."""
+_WATCHDOG: Final = {"alertname": "Watchdog", "severity": "none"}
+_VARYING_IN_REMINDERS: Final = (SILENCE_LABEL, "created_by")
+
+
+class SafetyNets:
+    """Checks that heartbeats, reminders, escalations and fallbacks reach somebody."""
+
+    def __init__(self, config: Config, root: Route) -> None:
+        self._config = config
+        self._root = root
+        self._notifying = {receiver.name for receiver in config.receivers if receiver.integrations}
+        self.heartbeat_routes = dict.fromkeys(self._find_heartbeat_routes())
+        """The routes that take a heartbeat, as far as the configuration shows its labels."""
+
+    def warnings(self) -> list[str]:
+        """Return a line for each finding, except those that reading the files has given with their place."""
+        return [
+            *self._unheard_heartbeats(),
+            *self._unheard_reminders(),
+            *self._idle_receivers(),
+            *self._halved_repeats(),
+        ]
+
+    def holes(self) -> list[str]:
+        """Return a line for each finding by which a page is certain to be lost."""
+        return [
+            *self._unheard_heartbeats(),
+            *(
+                f"amfast.yml names the receiver {name!r}, which does not exist"
+                for name in sorted(self._config.unknown_receivers)
+            ),
+            *(
+                f"the fallback {receiver.extra.fallback!r} of {receiver.name!r} has no integrations"
+                for receiver in self._config.receivers
+                if receiver.extra.fallback and receiver.extra.fallback not in self._notifying
+            ),
+        ]
+
+    def _unheard_heartbeats(self) -> Iterator[str]:
+        for expectation in self._config.extra.expect:
+            if reason := self._why_unheard(missing_labels(expectation)):
+                yield f"{reason}. Add a route for it, or labels to its entry under expect"
+
+    def _unheard_reminders(self) -> Iterator[str]:
+        if not self._config.extra.silences.remind_before:
+            return
+        routed_by = {matcher.name for route in self._root.walk() for matcher in route.matchers}
+        is_predictable = routed_by.isdisjoint(_VARYING_IN_REMINDERS)
+        if is_predictable and (reason := self._why_unheard({"alertname": SILENCE_ENDS_SOON})):
+            yield f"{reason}. Add a route for it"
+
+    def _why_unheard(self, labels: Labels) -> str:
+        """Say why an alert notifies nobody; empty if it notifies somebody."""
+        receivers = sorted({route.options.receiver for route in self._root.match(labels)})
+        if not self._notifying.isdisjoint(receivers):
+            return ""
+        names = ", ".join(map(repr, receivers))
+        return f"the alert {format_labels(labels)} notifies nobody: it goes only to {names}, without integrations"
+
+    def _idle_receivers(self) -> Iterator[str]:
+        routed = {route.options.receiver for route in self._root.walk()}
+        for receiver in self._config.receivers:
+            for key, value in (("min_age", receiver.extra.min_age_ns), ("fallback", receiver.extra.fallback)):
+                if value and receiver.name not in routed:
+                    yield f"{key} of the receiver {receiver.name!r} has no effect, as no route names that receiver"
+                elif value and not receiver.integrations:
+                    yield f"{key} of the receiver {receiver.name!r} has no effect, as that receiver has no integrations"
+
+    def _halved_repeats(self) -> Iterator[str]:
+        """A repeat is due a moment after the next flush, so it has to wait for the one after that."""
+        # If the configuration speaks of no heartbeat, Prometheus may send the usual one all the same.
+        for route in self.heartbeat_routes or self._root.match(_WATCHDOG):
+            options = route.options
+            if (
+                options.repeat_interval_ns == options.group_interval_ns
+                and options.receiver in self._notifying
+            ):
+                yield (
+                    f"the route {route.name} repeats a heartbeat to {options.receiver!r} only every "
+                    f"{format_duration(2 * options.group_interval_ns)}, as its repeat_interval equals its "
+                    "group_interval: make repeat_interval shorter"
+                )
+
+    def _find_heartbeat_routes(self) -> list[Route]:
+        """Take the routes that ask for a heartbeat's name, and those that its likely labels lead to."""
+        samples = [_likely_labels(expectation.matchers) for expectation in self._config.extra.expect]
+        names = {*_USUAL_HEARTBEATS, *(labels["alertname"] for labels in samples if "alertname" in labels)}
+        named = [route for route in self._root.walk() if _asks_for(route.matchers, names)]
+        return [*named, *(route for labels in samples for route in self._root.match(labels))]
+
+
+def _likely_labels(matchers: Sequence[Matcher]) -> dict[str, str]:
+    """Return the labels whose values the matchers spell out. Of several alternatives, the first is taken."""
+    first_keys = (keys[0] for keys in needs_of(matchers))
+    return {name: value for name, value in first_keys if isinstance(value, str)}
+
+
+def _asks_for(matchers: Sequence[Matcher], alertnames: set[str]) -> bool:
+    return any(
+        matcher.name == "alertname" and not matcher.matches("") and any(map(matcher.matches, alertnames))
+        for matcher in matchers
+    )

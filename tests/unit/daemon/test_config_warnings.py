@@ -1,0 +1,107 @@
+"""``check-config``, the log and the cluster's health warn of a safety net that catches nothing."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from amfast.daemon.health import decode_report
+from amfast.tool.__main__ import main
+from tests.support.nodes import Nodes
+
+RECEIVERS = "receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 'http://page/'}]}]"
+EXPECT = "expect: [{name: prod, matchers: [job=pulse], within: 5m, labels: {severity: page}}]"
+EQUAL = "group_interval: 1m, repeat_interval: 1m"
+TO_PAGE = "receiver: page"
+
+# Each case has the root route, amfast.yml, a part of the warning, and whether the cluster's health fails.
+FAULTY = [
+    ("receiver: nobody", EXPECT, 'expect="prod", severity="page"} notifies nobody', True),
+    (TO_PAGE, "receivers: {pgae: {min_age: 5m}}", "no receiver named 'pgae'", True),
+    (TO_PAGE, "receivers: {page: {fallback: smss}}", "no receiver named 'smss'", True),
+    (TO_PAGE, "receivers: {page: {fallback: nobody}}", "'nobody' has no integrations", True),
+    ("receiver: nobody", "receivers: {page: {min_age: 5m}}", "no route names that receiver", False),
+    ("receiver: nobody", "receivers: {nobody: {min_age: 5m}}", "that receiver has no integrations", False),
+    ("receiver: nobody", "silences: {remind_before: 1h}", 'SilenceEndsSoon"} notifies nobody', False),
+    (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
+    (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
+    (
+        f"{TO_PAGE}, routes: [{{matchers: ['alertname=~\"Watch.*\"', a=b], {EQUAL}}}]",
+        "",
+        "only every 2m",
+        False,
+    ),
+]
+SOUND = [
+    ("receiver: nobody, routes: [{matchers: [severity=page], receiver: page}]", EXPECT),
+    ("receiver: nobody, routes: [{continue: true}, {receiver: page}]", EXPECT),
+    (
+        "receiver: nobody, routes: [{matchers: [created_by=ada], receiver: page}]",
+        "silences: {remind_before: 1h}",
+    ),
+    (f"{TO_PAGE}, routes: [{{matchers: [team=db], {EQUAL}}}]", EXPECT),
+    (f"{TO_PAGE}, {EQUAL}, routes: [{{matchers: [alertname=Watchdog], receiver: nobody}}]", ""),
+    (
+        f"{TO_PAGE}, routes: [{{matchers: [alertname=Watchdog], group_interval: 1m, repeat_interval: 50s}}]",
+        "",
+    ),
+]
+
+
+def config_with(route: str) -> str:
+    return f"route: {{{route}}}\n{RECEIVERS}\n"
+
+
+@pytest.fixture
+def check_config(tmp_path, capsysbinary):
+    def run(route: str, extra: str, *flags: str) -> tuple[int, str]:
+        (tmp_path / "alertmanager.yml").write_text(config_with(route))
+        (tmp_path / "amfast.yml").write_text(extra)
+        files = str(tmp_path / "alertmanager.yml"), f"--config.extra={tmp_path}/amfast.yml"
+        return main(["check-config", *files, *flags]), capsysbinary.readouterr().err.decode()
+
+    return run
+
+
+@pytest.mark.parametrize(("route", "extra", "warning", "is_hole"), FAULTY, ids=range(len(FAULTY)))
+def test_the_check_the_log_and_the_health_all_warn(check_config, caplog, route, extra, warning, is_hole):
+    status, errors = check_config(route, extra)
+    assert status == 0
+    assert errors.count(warning) == 1
+    assert check_config(route, extra, "--strict")[0] == 1
+    with Nodes(config_with(route), extra=extra) as nodes:
+        health = nodes.get("cluster")
+    assert caplog.text.count(warning) == 1
+    assert warning in "".join(finding["text"] for finding in health["problems"] + health["warnings"])
+    assert health["health"] == ("failing" if is_hole else "ok")
+
+
+@pytest.mark.parametrize(("route", "extra"), SOUND, ids=range(len(SOUND)))
+def test_a_sound_configuration_passes_the_strict_check_and_starts_quietly(check_config, caplog, route, extra):
+    assert check_config(route, extra, "--strict") == (0, "")
+    with Nodes(config_with(route), extra=extra) as nodes:
+        assert nodes.get("cluster")["warnings"] == []
+    assert [record.message for record in caplog.records if record.levelname == "WARNING"] == []
+
+
+def test_members_with_the_same_warning_share_one_finding_which_a_reload_ends():
+    with Nodes(
+        config_with(f"receiver: nobody, routes: [{{matchers: [job=pulse], {TO_PAGE}, {EQUAL}}}]"),
+        2,
+        extra=EXPECT,
+    ) as nodes:
+        health = nodes.get("cluster")
+        findings = [
+            (finding["kind"], finding["members"]) for finding in health["problems"] + health["warnings"]
+        ]
+        assert findings == [("safetyNet", ["node0", "node1"]), ("setting", ["node0", "node1"])]
+        nodes.config = config_with(TO_PAGE)
+        nodes.reload()
+        health = nodes.get("cluster")
+        assert (health["health"], health["warnings"]) == ("ok", [])
+
+
+def test_the_report_of_an_older_version_has_no_warnings():
+    report = decode_report(json.dumps(["1", 0, False, True, 0, [], [], [], [], []]).encode())
+    assert (report.holes, report.warnings) == ((), ())
