@@ -181,7 +181,7 @@ class Heartbeats:
 
     def _alert(self, expectation: Expectation, unasked: Sequence[str]) -> OwnAlert:
         description = (
-            f"No alert that matches {format_matchers(expectation.matchers)} has fired for "
+            f"No alert that matches {format_matchers(expectation.matchers)} has been reported for "
             f"{format_duration(expectation.within_ns)}. Its sender may be down, and other alerts may be missing too."
         )
         if unasked:

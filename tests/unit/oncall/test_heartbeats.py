@@ -65,7 +65,10 @@ def test_a_missing_heartbeat_is_notified_once_and_resolved_when_it_is_back(count
         nodes.until(1100)
         (alert,) = missing(nodes, count - 1)
         assert alert["labels"] == {"alertname": "HeartbeatMissing", "expect": "prod", "severity": "page"}
-        assert '{alertname="Watchdog",cluster="prod"} has fired for 5m' in alert["annotations"]["description"]
+        assert (
+            '{alertname="Watchdog",cluster="prod"} has been reported for 5m'
+            in alert["annotations"]["description"]
+        )
         beat(nodes, 1300)
         assert got(nodes) == [("firing", 150 - 60 + 300 + 10), ("resolved", 1120)]
 
