@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from amfast.explain import explanation as ex
 from amfast.notify.attempts import Attempt
-from amfast.notify.failure_log import failing_since_ns
+from amfast.notify.failure_log import clock_since_ns, failing_since_ns
 from amfast.notify.nflog import LogKey
 from amfast.notify.pipeline import Pipeline
 
@@ -26,7 +26,12 @@ def fallback_of(
         LogKey(group, settings.owner, one.integration.kind, one.integration.index)
         for one in pipeline.deliveries
     ]
-    since_ns = min(filter(None, (failing_since_ns(nflog, key) for key in keys)), default=None)
+    clocks_ns = [
+        (failing_ns, clock_since_ns(nflog, key, failing_ns))
+        for key in keys
+        if (failing_ns := failing_since_ns(nflog, key))
+    ]
+    since_ns = min((clock_ns for _, clock_ns in clocks_ns), default=None)
     integrations = tuple(
         ex.Integration(
             kind=(its := one.integration).kind,
@@ -39,5 +44,5 @@ def fallback_of(
         )
         for one in fallback.deliveries
     )
-    due_ns = None if since_ns is None else fallback.due_ns(since_ns)
+    due_ns = min((fallback.due_ns(*times_ns) for times_ns in clocks_ns), default=None)
     return ex.Fallback(settings.receiver, settings.after_ns, since_ns, due_ns, integrations)

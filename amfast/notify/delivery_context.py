@@ -6,9 +6,11 @@ import logging
 import random
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from functools import partial
 
 from amfast.events import Recording
 from amfast.notify.cold_start import ColdStart
+from amfast.notify.failure_log import end_outage_by_entry
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.outbox import Outbox
@@ -43,3 +45,4 @@ class DeliveryContext:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "outbox", Outbox(self.clock, self.nflog, self.random, self.cluster_wait_s))
+        self.nflog.peer_watchers.append(partial(end_outage_by_entry, self.nflog))

@@ -1,11 +1,16 @@
-"""Remembers since when a notification has failed, so that restarts and peers go on counting from there.
+"""Remembers since when notifications have failed, so that restarts and peers go on counting from there.
 
-A failure is an entry of the notification log, under a receiver name that no integration uses. So it is on disk and
-gossiped like any other, and Alertmanager carries it along without looking at it.
+There are two clocks. An *outage* belongs to an integration. It begins with a failed attempt for any group, and only a
+success ends it, so alerts that come and go add up. A *failure* belongs to the notification of one group. It runs on
+while other groups succeed, as a service may choke on one message and take all others.
+
+Both are entries of the notification log, under receiver names that no integration uses. So they are on disk and
+gossiped like any other, and Alertmanager carries them along without looking at them.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
@@ -14,7 +19,59 @@ from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
 
 _KEPT_NS: Final = 86_400 * 10**9
+_OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
+_ALL_GROUPS: Final = b"(all groups)"
 _DIGITS_MAX: Final = 20
+
+
+# The outage of an integration. It is named by the key of any of its groups.
+
+
+def outage_since_ns(nflog: NotificationLog, key: Key) -> int | None:
+    """The wall time since which an integration has failed without a success for any group; None if it has not."""
+    outage = nflog.peek(_outage_key(key))
+    return None if outage is None else _since_ns(texts_in(outage.receiver_data))
+
+
+def clock_since_ns(nflog: NotificationLog, key: Key, failing_ns: int) -> int:
+    """The time from which ``fallback_after`` counts for a notification that has failed from ``failing_ns`` on."""
+    return min(failing_ns, outage_since_ns(nflog, key) or failing_ns)
+
+
+def record_outage(
+    nflog: NotificationLog, key: Key, began_ns: int, now_ns: int, *, send_resolved: bool
+) -> None:
+    """Note that an attempt has failed, unless the outage is known or a success has followed the attempt's begin."""
+    outage = nflog.peek(_outage_key(key))
+    if outage is not None:
+        # A time in the future comes from a wrong clock, and must not put off the fallback.
+        since_ns = _since_ns(texts_in(outage.receiver_data))
+        is_outdated = since_ns is None and began_ns < outage.timestamp_ns <= now_ns
+        if is_outdated or (since_ns is not None and since_ns <= now_ns):
+            return
+    texts = {"since": str(began_ns), "send_resolved": "true" if send_resolved else "false"}
+    nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+
+
+def end_outage(nflog: NotificationLog, key: Key) -> None:
+    """Note that an integration has taken a message."""
+    if outage_since_ns(nflog, key) is not None:
+        nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS)
+
+
+def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
+    """End an outage if a peer's entry shows a later success. Alertmanager and older versions do not end it."""
+    outage = nflog.peek(_outage_key(entry[:4]))
+    if outage is None or not outage.receiver_data:
+        return
+    texts = texts_in(outage.receiver_data)
+    # Without send_resolved, the end of a group is logged although nothing is sent.
+    was_sent = entry.firing or texts.get("send_resolved") == "true"
+    if was_sent and entry.timestamp_ns > (_since_ns(texts) or 0):
+        end_outage(nflog, entry[:4])
+
+
+# The failure of one group's notification
 
 
 def failing_since_ns(nflog: NotificationLog, key: Key) -> int | None:
@@ -23,9 +80,7 @@ def failing_since_ns(nflog: NotificationLog, key: Key) -> int | None:
     if failure is None or not failure.firing:
         return None
     texts = texts_in(failure.receiver_data)
-    since = texts.get("since", "")
-    is_current = texts.get("after") == _stamp(nflog.peek(key))
-    return int(since) if is_current and since.isdecimal() and len(since) <= _DIGITS_MAX else None
+    return _since_ns(texts) if texts.get("after") == _stamp(nflog.peek(key)) else None
 
 
 def record_failure(nflog: NotificationLog, key: Key, since_ns: int, new: tuple[int, ...]) -> None:
@@ -46,6 +101,15 @@ def forget_failure(nflog: NotificationLog, key: Key, over: tuple[int, ...]) -> N
 
 def _key_of(key: Key) -> Key:
     return key[0], f"{key[1]} (failing)", key[2], key[3]
+
+
+def _outage_key(key: Key) -> Key:
+    return _ALL_GROUPS, f"{key[1]} (outage)", key[2], key[3]
+
+
+def _since_ns(texts: Mapping[str, str]) -> int | None:
+    since = texts.get("since", "")
+    return int(since) if since.isdecimal() and len(since) <= _DIGITS_MAX else None
 
 
 def _stamp(entry: EntryFields | None) -> str:

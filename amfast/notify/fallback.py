@@ -1,4 +1,13 @@
-"""Notifies another receiver when a notification does not arrive (docs/guarantees.md, Fallback)."""
+"""Notifies another receiver when a notification does not arrive (docs/guarantees.md, Fallback).
+
+A group goes to the fallback when its own notification is failing, and either that failure or the outage of the
+integration has lasted for ``fallback_after`` (``failure_log.py``). An outage alone sends nothing, because the service
+may have recovered while there was nothing to send.
+
+An example with ``fallback_after: 2m``. The pager is down, and an alert fires for 100 s of every 200 s. Its first
+attempt begins the outage. At 100 s it ends without having arrived, so at 120 s the fallback gets it as resolved. At
+200 s it fires again, the pager is tried and fails, and the fallback gets it at once.
+"""
 
 from __future__ import annotations
 
@@ -15,11 +24,18 @@ from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
 from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, Renew, Target
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.failure_log import failing_since_ns, forget_failure, record_failure
-from amfast.notify.missed import Missed
+from amfast.notify.failure_log import (
+    clock_since_ns,
+    end_outage,
+    failing_since_ns,
+    forget_failure,
+    record_failure,
+    record_outage,
+)
+from amfast.notify.missed import Missed, still_waiting
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outbox import DeferredError, Waiting
-from amfast.notify.outgoing import Failure, Outgoing
+from amfast.notify.outgoing import ANSWER_MIN_S, Failure, Outgoing
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""
@@ -122,12 +138,28 @@ class Fallback:
         self, watched: _Watched, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float
     ) -> frozenset[int]:
         await self._context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
-        pending = await watched.delivery.deliver(flush, alerts, renew, stagger_s, watched.watch)
+        try:
+            pending = await watched.delivery.deliver(flush, alerts, renew, stagger_s, watched.watch)
+        finally:
+            self._keep_outage(watched)
         watched.outgoing = None
         self.forget(watched.delivery, flush, alerts)
         return pending
 
     # When the fallback is due
+
+    def _keep_outage(self, watched: _Watched) -> None:
+        """Begin or end the outage of a first integration by what the attempts of a notification have shown."""
+        outgoing, nflog, clock = watched.outgoing, self._context.nflog, self._context.clock
+        if outgoing is None:
+            return
+        key = outgoing.due.key
+        if outgoing.is_delivered:
+            end_outage(nflog, key)
+        elif (began_us := outgoing.failed_attempt_us) and nflog.peek(key) is outgoing.due.entry:
+            now_ns, send_resolved = clock.now_ns(), watched.delivery.integration.send_resolved
+            began_ns = now_ns - (clock.monotonic_us() - began_us) * 1000
+            record_outage(nflog, key, began_ns, now_ns, send_resolved=send_resolved)
 
     async def _reason(self, flush: Flush, watched: dict[asyncio.Task[frozenset[int]], _Watched]) -> str:
         """Wait until the fallback is due, and say why. The answer is empty if that is not so within this flush."""
@@ -135,6 +167,9 @@ class Fallback:
         left_s = (flush.deadline_us - clock.monotonic_us()) / 1e6
         unanswered_us = int(min(UNANSWERED_S, left_s / 2, self.settings.after_ns / NS) * 1e6)
         while not any(task.done() and _is_deferred(task) for task in watched):
+            for task, each in watched.items():
+                if not task.done():
+                    self._keep_outage(each)
             failing = [
                 failure for each in watched.values() if (failure := self._failing(each, unanswered_us))
             ]
@@ -157,7 +192,7 @@ class Fallback:
         outgoing = watched.outgoing
         if (
             outgoing is None
-            or not outgoing.due.firing
+            or not (outgoing.due.firing or outgoing.due.missed)
             or (failure := outgoing.failure(unanswered_us)) is None
         ):
             return None
@@ -166,13 +201,27 @@ class Fallback:
         since_ns = failing_since_ns(context.nflog, due.key)
         if since_ns is None or since_ns > now_ns:
             since_ns = now_ns - (context.clock.monotonic_us() - failure.since_us) * 1000
-            record_failure(context.nflog, due.key, since_ns, tuple(due.newly_firing()) or due.firing)
-        due_in_s = (self.due_ns(since_ns, is_final=failure.is_final) - now_ns) / NS
-        return round(due_in_s, 3), self._text(watched.delivery, failure, now_ns - since_ns)
+            record_failure(
+                context.nflog, due.key, since_ns, tuple(due.newly_firing() | due.missed) or due.firing
+            )
+        # A notification that only waits for its turn does not show that an outage goes on.
+        clock_ns = since_ns if failure.sign == "pace" else clock_since_ns(context.nflog, due.key, since_ns)
+        due_in_s = (self.due_ns(since_ns, clock_ns, failure) - now_ns) / NS
+        return round(due_in_s, 3), self._text(watched.delivery, failure, now_ns - clock_ns)
 
-    def due_ns(self, since_ns: int, *, is_final: bool = False) -> int:
-        """When this node notifies the fallback of a failure that began at a time."""
-        return _due_ns(self._context, since_ns, 0 if is_final else self.settings.after_ns)
+    def due_ns(self, since_ns: int, clock_ns: int, failure: Failure | None = None) -> int:
+        """When this node notifies the fallback of a notification that has failed from ``since_ns`` on.
+
+        ``fallback_after`` counts from ``clock_ns``.
+        """
+        after_ns = self.settings.after_ns
+        left_ns = clock_ns + after_ns - since_ns
+        if failure is not None and failure.is_final:
+            left_ns = 0
+        elif failure is not None and failure.sign == "no answer":
+            # However old the outage is, a service that is well again gets its time to answer.
+            left_ns = max(left_ns, min(after_ns, int(ANSWER_MIN_S * NS)))
+        return _due_ns(self._context, since_ns, left_ns)
 
     def _text(self, delivery: Delivery, failure: Failure, lasted_ns: int) -> str:
         name = f"{self.settings.owner}/{delivery.integration.kind}[{delivery.integration.index}]"
@@ -199,11 +248,12 @@ class Fallback:
             if unannounced.of(key) <= owed_before:
                 return frozenset()
             return await self._resolve(delivery, *await renew(flush, alerts), renew, stagger_s)
-        renew_all = partial(self._renew_all, renew, reason)
+        renew_all = partial(self._renew_all, delivery, renew, reason)
         watched = _Watched(delivery)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
         pending = await delivery.deliver(*await renew_all(flush, alerts), renew_all, stagger_s, watched.watch)
         if watched.outgoing is not None and watched.outgoing.is_delivered:
+            end_outage(self._context.nflog, (key[0], self.settings.receiver, key[2], key[3]))
             attrs = {"receiver": self.settings.owner, "fallback": self.settings.receiver, "err": reason}
             attrs["aggrGroup"] = flush.group_key
             self._context.log.warning("Notified the fallback", extra={"attrs": attrs})
@@ -235,9 +285,12 @@ class Fallback:
         return self._only_notified(delivery, *await renew(flush, alerts))
 
     async def _renew_all(
-        self, renew: Renew, reason: str, flush: Flush, alerts: Alerts
+        self, delivery: Delivery, renew: Renew, reason: str, flush: Flush, alerts: Alerts
     ) -> tuple[Flush, Alerts]:
+        """The whole group as it is now. The alerts that have ended before they arrived are owed to the fallback."""
         flush, alerts = await renew(flush, alerts)
+        for first in self._first_deliveries:
+            _owe(self._context, delivery, flush, still_waiting(self._context, first.key(flush), alerts))
         return self._redirected(flush, reason), alerts
 
     def _redirected(self, flush: Flush, reason: str) -> Flush:
@@ -269,13 +322,21 @@ def _owe_lost(
     context: DeliveryContext, deliveries: Sequence[Delivery], after_ns: int, flush: Flush, missed: Missed
 ) -> None:
     """Have the fallback get the alerts that never arrived, as resolved and at its usual time."""
-    nflog, now_us = context.nflog, context.clock.monotonic_us()
-    due_us = now_us + (_due_ns(context, missed.since_ns, after_ns) - context.clock.now_ns()) // 1000
+    now_us, since_ns = context.clock.monotonic_us(), missed.since_ns
+    left_ns = clock_since_ns(context.nflog, missed.key, since_ns) + after_ns - since_ns
+    due_us = now_us + (_due_ns(context, since_ns, left_ns) - context.clock.now_ns()) // 1000
     for delivery in deliveries:
-        key = delivery.key(flush)
-        owed, entry = missed.lost - delivery.notified(flush), nflog.peek(key)
-        if entry is not None and entry.timestamp_ns >= min(missed.since_ns, missed.ended_ns):
-            owed = owed.difference(entry.resolved)
-        if owed:
-            nflog.unannounced.keep(key, nflog.unannounced.of(key) | owed, flush.next_us)
-            context.outbox.waiting.setdefault(key, Waiting(entry, now_us, due_us))
+        if _owe(context, delivery, flush, missed):
+            owed_key = delivery.key(flush)
+            context.outbox.waiting.setdefault(owed_key, Waiting(context.nflog.peek(owed_key), now_us, due_us))
+
+
+def _owe(context: DeliveryContext, delivery: Delivery, flush: Flush, missed: Missed) -> bool:
+    """Make lost alerts due for an integration of the fallback. False if it has heard of them all."""
+    nflog, key = context.nflog, delivery.key(flush)
+    owed, entry = missed.lost - delivery.notified(flush), nflog.peek(key)
+    if entry is not None and entry.timestamp_ns >= min(missed.since_ns, missed.ended_ns):
+        owed = owed.difference(entry.resolved)
+    if owed:
+        nflog.unannounced.keep(key, nflog.unannounced.of(key) | owed, flush.next_us)
+    return bool(owed)

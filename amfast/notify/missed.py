@@ -2,7 +2,8 @@
 
 Such an alert is never announced as firing. If it was only waiting for its turn, the receiver gets it as resolved, also
 without ``send_resolved``. If the service was down all the while, nobody wants a backlog of old alerts when it is back.
-The alert is then *lost*: the log and the history say that it never arrived, and the fallback gets it.
+The alert is then *lost*: the log and the history say that it never arrived, and the fallback gets it. The fallback also
+gets one that is still on its way when ``fallback_after`` is over.
 """
 
 from __future__ import annotations
@@ -28,6 +29,7 @@ _KEPT_NS: Final = 3600 * 10**9
 class Missed(NamedTuple):
     """The hashes of the alerts that have ended unannounced."""
 
+    key: Key
     to_send: frozenset[int]
     lost: frozenset[int]
     since_ns: int
@@ -43,7 +45,7 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
     unannounced = nflog.unannounced.of(key).difference(flush.muted)
     ended, lost, since_ns = unannounced.intersection(alerts.resolved), _NOTHING, 0
     if ended:
-        waited_us = 0 if waiting is None else context.clock.monotonic_us() - waiting.since_us
+        waited_us = _waited_us(context, key)
         since_ns = context.clock.now_ns() - waited_us * 1000
         # A node that was still in its peer wait cannot know that the service was down, so it is told.
         told_key = key[0], f"{key[1]} (never arrived)", key[2], key[3]
@@ -57,8 +59,23 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
             nflog.record(told_key, (), ended, _KEPT_NS)
             lost = ended
     nflog.unannounced.keep(key, unannounced - lost, flush.next_us)
-    ends_ns = (alert.ends_at_ns for alert in only(alerts, lost)) if lost else ()
-    return Missed(ended - lost, lost, since_ns, max(ends_ns, default=0))
+    return Missed(key, ended - lost, lost, since_ns, _last_end_ns(alerts, lost))
+
+
+def still_waiting(context: DeliveryContext, key: Key, alerts: Alerts) -> Missed:
+    """The missed alerts that an integration has yet to get. Once the fallback is due, they count as lost for it."""
+    ended = context.nflog.unannounced.of(key).intersection(alerts.resolved)
+    since_ns = context.clock.now_ns() - _waited_us(context, key) * 1000
+    return Missed(key, _NOTHING, ended, since_ns, _last_end_ns(alerts, ended))
+
+
+def _waited_us(context: DeliveryContext, key: Key) -> int:
+    waiting = context.outbox.waiting.get(key)
+    return 0 if waiting is None else context.clock.monotonic_us() - waiting.since_us
+
+
+def _last_end_ns(alerts: Alerts, hashes: frozenset[int]) -> int:
+    return max((alert.ends_at_ns for alert in only(alerts, hashes)), default=0) if hashes else 0
 
 
 def _report(

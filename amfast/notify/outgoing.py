@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Final, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
 from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
@@ -46,6 +46,8 @@ class Failure(NamedTuple):
 
     since_us: int
     error: str
+    sign: Literal["error", "no answer", "pace"]
+    """What the node has seen. Behind a destination that fails for other notifications, that is "no answer" too."""
     is_final: bool = False
     """Whether a retry cannot help."""
 
@@ -71,7 +73,7 @@ class Outgoing:
         """The error of the last attempt that has ended."""
         self._ticket = Ticket(self._destination.pace)
         self._began_us = self._looked_us = context.clock.monotonic_us()
-        self._not_before_us = 0
+        self._not_before_us = self._failed_us = 0
         self._limit: asyncio.Timeout | None = None
         self._ended: asyncio.Event | None = None
         """This is made when a later flush waits to take over."""
@@ -91,6 +93,16 @@ class Outgoing:
         """When the latest attempt began; 0 if the last wait has ended without one."""
         return self._ticket.began_us
 
+    @property
+    def failed_attempt_us(self) -> int:
+        """When the latest attempt began that has hung or failed, other than by a refusal for good; 0 if none has."""
+        began_us = self._report.attempt.began_us or 0
+        waited_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US - began_us
+        if self._report.is_unanswered and waited_us >= ANSWER_MIN_S * 1e6:
+            return began_us
+        is_retried = self._error is not None and self._report.is_failing and not self._is_final(self._error)
+        return self._failed_us if is_retried else 0
+
     def failure(self, patience_us: int) -> Failure | None:
         """Why the notification is not delivered; None if a peer has delivered it, or it is too early to say.
 
@@ -100,20 +112,22 @@ class Outgoing:
         if self.is_delivered or context.nflog.peek(self.due.key) is not self.due.entry:
             return None
         is_only_late = not self.queue.failures and not self._report.is_unanswered
-        if is_only_late and (error is None or error.is_too_many) and not self.due.newly_firing():
-            return None  # The service works, and has got all alerts that fire.
+        has_news = self.due.missed or self.due.newly_firing()
+        if is_only_late and (error is None or error.is_too_many) and not has_news:
+            return None  # The service works, and has heard of all alerts.
         waiting = context.outbox.waiting.get(self.due.key)
         since_us = self._began_us if waiting is None else waiting.since_us
         if error is not None and self._report.is_failing:
-            return Failure(since_us, str(error), self._is_final(error))
+            return Failure(since_us, str(error), "error", self._is_final(error))
         # After a reload or a restart it first gets a chance of its own, unless it has to stand in line again.
         now_us = context.clock.monotonic_us()
         is_held = self.is_in_line and now_us - self._began_us > _LINED_UP_US
         if now_us - (since_us if is_held else self._began_us) < patience_us:
             return None
         if self._report.is_unanswered:
-            return Failure(since_us, "no answer")
-        return Failure(since_us, self.queue.error or "it waits for the rate limit of the service")
+            return Failure(since_us, "no answer", "no answer")
+        why = self.queue.error or "it waits for the rate limit of the service"
+        return Failure(since_us, why, "no answer" if self.queue.error else "pace")
 
     def _is_final(self, error: NotifyError) -> bool:
         """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""
@@ -178,6 +192,7 @@ class Outgoing:
                 self.is_delivered = True
                 self._report.delivered(self.notification)
                 return True
+            self._failed_us = self._ticket.began_us
             if not error.retry:
                 self._context.outbox.note(self.flush, self.due).outage = error
                 self._keep_partial()

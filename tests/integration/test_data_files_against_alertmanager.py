@@ -169,4 +169,4 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(tmp_path: P
     ReferenceAlertmanager(tmp_path, CONFIG).close()
     assert (tmp_path / "data" / "nflog").stat().st_ino != inode, "it has written the file anew"
     assert entries() == before
-    assert before.keys() == {"pager (failing)", "sms (fallback of pager)"}
+    assert before.keys() == {"pager (failing)", "pager (outage)", "sms (fallback of pager)"}

@@ -33,6 +33,18 @@ def test_a_fallback_is_announced_and_then_reported_by_every_node():
         assert alert["groups"][0]["fallback"]["failingSince"].startswith("2027-01-15T08:01:00")
 
 
+def test_the_fallback_is_announced_for_the_time_that_the_integration_has_failed_for_other_groups():
+    with Nodes(CONFIG, 1, "page log", "receivers: {pager: {fallback: sms, fallback_after: 5m}}") as nodes:
+        nodes.receivers["page"].mode = "fails"
+        nodes.post({**HOST_A, "instance": "earlier"})
+        nodes.pass_s(60)
+        nodes.post(HOST_A)
+        nodes.pass_s(60)
+        assert "If pager keeps failing, the fallback sms/webhook[0] is notified by 08:06:00Z." in explained(
+            nodes
+        )
+
+
 def test_a_notification_that_waits_for_the_rate_of_its_destination_is_explained():
     with Nodes(CONFIG, 1, "page log", "receivers: {pager: {pace: 1/1m}}") as nodes:
         nodes.post(*[{**HOST_A, "instance": str(number), "severity": "critical"} for number in range(5)])

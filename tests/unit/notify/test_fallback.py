@@ -272,8 +272,8 @@ def test_while_the_first_fails_the_fallback_gets_new_alerts_at_once_and_repeats(
     run_virtual(main)
 
 
-@pytest.mark.parametrize("ends_by", ["success", "resolution"])
-def test_a_later_failure_is_counted_from_its_own_start(ends_by: str) -> None:
+@pytest.mark.parametrize(("ends_by", "at_s"), [("success", 715), ("resolution", 595)])
+def test_a_later_failure_is_counted_from_its_own_start_only_after_a_success(ends_by: str, at_s: int) -> None:
     async def main(clock: VirtualClock) -> None:
         async with Site(clock, interval="30s") as site:
             site.post(A)
@@ -287,7 +287,7 @@ def test_a_later_failure_is_counted_from_its_own_start(ends_by: str) -> None:
             site.post(B)
             await clock.sleep(200)
             (arrival,) = (arrival for arrival in site.sms.arrived if arrival.text.startswith("firing"))
-            assert 715 <= arrival.at_s < 721
+            assert at_s <= arrival.at_s < at_s + 6
 
     run_virtual(main)
 

@@ -1,0 +1,235 @@
+"""The time until the fallback belongs to the integration, and what never arrived goes there even if it has ended."""
+
+from __future__ import annotations
+
+import pytest
+
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.receiver_data import with_texts
+from tests.support.recording_server import Reply
+from tests.support.services.base import Call, as_text
+from tests.support.small_cluster import Hook
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.test_fallback import CONFIG, DOWN, REFUSED, A, Site
+
+OTHER = {"i": "b", "g": "other"}
+PAUSE = as_text(429, "", {"Retry-After": "86400"})
+DAY_S = 86_400
+
+
+class Choosy(Hook):
+    """Takes every message but those about the alert ``a``."""
+
+    refusal = as_text(500, "cannot store this")
+
+    def answer(self, call: Call) -> Reply:
+        is_about_a = any(alert["labels"]["i"] == "a" for alert in call.json()["alerts"])
+        return self.refusal if is_about_a else super().answer(call)
+
+
+def choosy_pager(site: Site) -> Choosy:
+    pager = Choosy(lambda: site.clock.elapsed_s)
+    for node in site.nodes:
+        node.services["pager"] = pager
+    return pager
+
+
+def firing_s(hook: Hook, name: str) -> list[int]:
+    """When a service was told that an alert fires."""
+    return [round(arrival.at_s) for arrival in hook.arrived if arrival.text == f"firing {name}"]
+
+
+async def fail_once(site: Site, then_s: float) -> None:
+    """Have an alert fire for 20 s while the pager is down, and wait until a time."""
+    site.post(A)
+    await site.clock.sleep(20)
+    site.post(A, is_resolved=True)
+    await site.clock.sleep(then_s - 20)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("interval", ["10s", "5m"])
+@pytest.mark.parametrize("trouble", ["fails", "hangs", "asks for a pause"])
+def test_an_alert_that_never_fires_as_long_as_fallback_after_reaches_the_fallback_as_firing(
+    trouble: str, interval: str, nodes: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes, interval) as site:
+            if trouble == "hangs":
+                site.latency_s[site.pager] = 10**6
+            elif trouble == "asks for a pause":
+                site.pager.outage = PAUSE
+            for _ in range(6):
+                site.post(A)
+                await clock.sleep(100)
+                site.post(A, is_resolved=True)
+                await clock.sleep(100)
+            assert 120 <= firing_s(site.sms, "a")[0] < 700
+            await clock.sleep(700)
+            assert site.sms.texts[-1] == "resolved a"
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("nodes", "at_s"), [(1, 120), (3, 135)])
+def test_the_failure_of_one_group_counts_for_the_next(nodes: int, at_s: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes) as site:
+            await fail_once(site, 100)
+            site.post(OTHER)
+            await clock.sleep(200)
+            assert firing_s(site.sms, "b") == [at_s]
+
+    run_virtual(main)
+
+
+def test_a_restart_does_not_stop_the_clock_and_the_reason_names_its_whole_time() -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock) as site:
+            await fail_once(site, 600)
+            await site.restart(0)
+            site.post(OTHER)
+            await clock.sleep(2)
+            assert site.sms.texts == ["resolved a", "firing b"]
+            assert (
+                "has failed for 10m" in site.sms.arrived[1].message["routeLabels"]["amfast_fallback_reason"]
+            )
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("answer_s", [0.1, 9])
+def test_a_service_that_has_recovered_unnoticed_gets_new_alerts_and_the_fallback_does_not(
+    answer_s: float, nodes: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes) as site:
+            await fail_once(site, 3 * DAY_S)
+            site.pager.outage, site.latency_s[site.pager] = None, answer_s
+            site.post(*[{"i": "b", "g": str(number)} for number in range(20)])
+            await clock.sleep(200)
+            assert (site.pager.texts, site.sms.texts) == (["firing b"] * 20, ["resolved a"])
+
+    run_virtual(main)
+
+
+def test_under_an_old_clock_every_node_still_has_its_attempt() -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, 3) as site:
+            await fail_once(site, DAY_S)
+            reached = site.nodes[2].services["pager"] = Hook()
+            site.post(OTHER)
+            await clock.sleep(200)
+            assert (reached.texts, site.sms.texts) == (["firing b"], ["resolved a"])
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("whose", ["its own", "another node's"])
+def test_a_success_for_any_group_stops_the_clock(whose: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, 2) as site:
+            await fail_once(site, 400)
+            node = site.nodes[whose != "its own"]
+            node.services["pager"] = Hook()
+            node.post({"i": "c", "g": "third"})
+            await clock.sleep(200)
+            node.services["pager"] = site.pager
+            await site.restart(0)
+            site.post(OTHER)
+            await clock.sleep(200)
+            assert firing_s(site.sms, "b") == [720]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("send_resolved", "firing", "written_s", "at_s"),
+    [
+        pytest.param("true", (1,), 400, 720, id="a notification"),
+        pytest.param("true", (), 400, 720, id="a resolution"),
+        pytest.param("false", (), 400, 600, id="a resolution that was only logged"),
+        pytest.param("true", (1,), -60, 600, id="a notification from before the failure"),
+    ],
+)
+def test_the_entry_of_a_member_that_knows_no_such_clock_stops_it_if_it_shows_a_later_success(
+    send_resolved: str, firing: tuple[int, ...], written_s: int, at_s: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        config = CONFIG.replace("'http://pager/'", f"'http://pager/', send_resolved: {send_resolved}")
+        async with Site(clock, config=config) as site:
+            await fail_once(site, 400)
+            member = NotificationLog(clock=clock, retention_ns=DAY_S * 10**9)
+            clock.skew_ns += (written_s - 400) * 10**9
+            member.record((b'{}:{g="third"}', "pager", "webhook", 0), firing, (2,), DAY_S * 10**9)
+            clock.skew_ns -= (written_s - 400) * 10**9
+            site.gossip(member.marshal())
+            await clock.sleep(200)
+            site.post(OTHER)
+            await clock.sleep(200)
+            assert firing_s(site.sms, "b") == [pytest.approx(at_s, abs=1)]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("interval", ["10s", "5m"])
+@pytest.mark.parametrize("state", ["firing", "resolved"])
+def test_a_message_that_fails_while_others_arrive_reaches_the_fallback_alone(
+    state: str, interval: str, nodes: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes, interval) as site:
+            pager = choosy_pager(site)
+            site.post(A)
+            for number in range(8):
+                site.post({"i": "b", "g": str(number)})
+                await clock.sleep(45)
+                if number == 0 and state == "resolved":
+                    site.post(A, is_resolved=True)
+            assert pager.texts == ["firing b"] * 8
+            assert [(arrival.text, round(arrival.at_s)) for arrival in site.sms.arrived] == [
+                (f"{state} a", 120)
+            ]
+
+    run_virtual(main)
+
+
+def test_the_refusal_of_one_message_does_not_shorten_the_time_of_another() -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock) as site:
+            site.pager.outage = REFUSED
+            await fail_once(site, 600)
+            site.pager.outage = DOWN
+            site.post(OTHER)
+            await clock.sleep(200)
+            assert firing_s(site.sms, "b") == [720]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("interval", ["10s", "5m"])
+def test_an_alert_that_ends_behind_a_long_pause_reaches_the_fallback_once(interval: str, nodes: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes, interval) as site:
+            site.pager.outage = PAUSE
+            site.post(OTHER)
+            await clock.sleep(1)
+            await fail_once(site, 1500)
+            assert site.sms.texts == ["firing b", "resolved a"]
+
+    run_virtual(main)
+
+
+def test_a_failure_that_an_earlier_version_has_logged_for_a_group_goes_on_counting() -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock) as site:
+            texts = with_texts(b"", {"since": str(clock.now_ns() - 100 * 10**9), "after": ""})
+            site.nodes[0].nflog.record((b"{}:{}", "pager (failing)", "webhook", 0), (1,), (), 10**14, texts)
+            site.post(A)
+            await clock.sleep(200)
+            assert firing_s(site.sms, "a") == [20]
+
+    run_virtual(main)
