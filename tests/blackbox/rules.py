@@ -300,6 +300,9 @@ def spared(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
         for message in (messages[0] for messages in destination.by_group.values() if messages):
             known_s = message.at_s - PATIENCE_S
             is_early = message.at_s < facts.posts[message.group][0].at_s + receiver.fallback_after_s
+            is_early &= not any(
+                _has_failed_since(primary, message, receiver.fallback_after_s) for primary in primaries
+            )
             is_known = not message.resolved and not any(
                 _is_new(primary, alert, known_s) for primary in primaries for alert in message.firing
             )
@@ -313,6 +316,19 @@ def spared(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
                 yield Complaint(
                     message.at_s, message.firing[0], f"{message.group} went to the fallback {why}"
                 )
+
+
+def _has_failed_since(destination: Destination, message: Request, before_s: float) -> bool:
+    """Return whether a service has failed, for any group, from so long before a message on without a success."""
+    # A node may not know yet of the success of a peer.
+    successes_s = [taken.ended_s for taken in destination.messages if taken.ended_s < message.at_s - NEWS_S]
+    worked_s = max(successes_s, default=0.0)
+    return any(
+        request.outcome != "accepted"
+        and request.ended_s >= worked_s
+        and request.at_s <= message.at_s - before_s
+        for request in destination.requests
+    )
 
 
 def _was_abandoned(destination: Destination, message: Request) -> bool:

@@ -193,6 +193,19 @@ def test_the_fallback_is_told_of_what_waits_for_its_turn(at_s: float, rules: set
     assert story.broken() == rules
 
 
+@pytest.mark.parametrize(("outcome", "is_spared"), [("down", False), ("accepted", True)])
+def test_the_time_of_the_fallback_counts_across_groups_until_a_success(
+    outcome: Outcome, is_spared: bool
+) -> None:
+    story = Story(fallback=SPARE)
+    earlier, later = story.fires(), story.fires(begin_s=300)
+    story.gets(FLUSH_S, earlier, outcome="down")
+    story.gets(200, earlier, outcome=outcome)
+    story.gets(310, later, outcome="down")
+    story.gets(311, later, spare=True)
+    assert ("spared" in story.broken()) == is_spared
+
+
 def test_the_fallback_is_not_told_of_what_has_arrived() -> None:
     story = Story(fallback=SPARE)
     alert = story.fires()
