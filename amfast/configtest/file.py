@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import posixpath
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final, Self
 
@@ -127,15 +128,35 @@ class _Span(_Placed):
 
 @dataclass(frozen=True, slots=True)
 class Alert(_Span):
-    """An alert that fires for some time."""
+    """An alert that fires for some time. With `fires` and `every` it flaps for that time."""
 
     labels: Pairs = key(TEXT_MAP, (), "Its labels.", required=True)
     annotations: Pairs = key(TEXT_MAP, (), "Its annotations, for messages.")
+    fires_ns: int | None = key(
+        DURATION_OR_UNSET, None, "How long it fires each time, if it flaps.", name="fires"
+    )
+    every_ns: int | None = key(
+        DURATION_OR_UNSET, None, "How often it begins to fire, if it flaps.", name="every"
+    )
+
+    def spans_ns(self, end_ns: int) -> Iterator[tuple[int, int | None]]:
+        """When it begins to fire and when that ends, each time up to the end of the test."""
+        if self.fires_ns is None or self.every_ns is None:
+            yield self.from_ns, self.to_ns
+            return
+        for begin_ns in range(self.from_ns, self.to_ns or end_ns, self.every_ns):
+            yield begin_ns, min(begin_ns + self.fires_ns, self.to_ns or end_ns + self.fires_ns)
 
     def checked(self, place: Place) -> Alert:
         labels = tuple(sorted(pair for pair in self.labels if pair[1]))
         if not labels:
             place.refuse("needs a label with a value", "labels")
+        if (self.fires_ns is None) != (self.every_ns is None):
+            place.refuse("an alert that flaps needs both fires and every, such as fires: 9m, every: 10m")
+        elif self.fires_ns is not None and not 0 < self.fires_ns < (self.every_ns or 0):
+            place.refuse("must be more than 0s, and less than every", "fires")
+        elif (self.every_ns or 0) > DURATION_MAX_NS:
+            place.refuse(f"a test lasts at most {format_duration(DURATION_MAX_NS)}", "every")
         return _Span.checked(replace(self, labels=labels), place)
 
 
@@ -164,13 +185,18 @@ class Acknowledgement(_Placed):
     at_ns: int = key(DURATION, 0, "When, after the start of the test.", name="at")
     matchers: tuple[Matcher, ...] = key(MATCHERS, (), "Which alerts; all that fire by default.")
     at_most_ns: int = key(DURATION, 4 * 3600 * NS, "After this time the alerts page again.", name="at_most")
+    undone_at_ns: int | None = key(
+        DURATION_OR_UNSET, None, "When it is taken back, as by `unack`.", name="undone_at"
+    )
 
     def times_ns(self) -> tuple[int | None, ...]:
-        return (self.at_ns,)
+        return self.at_ns, self.undone_at_ns
 
     def checked(self, place: Place) -> Acknowledgement:
         if not 0 < self.at_most_ns <= DURATION_MAX_NS:
             place.refuse(f"must be more than 0s, and at most {format_duration(DURATION_MAX_NS)}", "at_most")
+        if self.undone_at_ns is not None and self.undone_at_ns <= self.at_ns:
+            place.refuse("must be later than at, as both count from the start of the test", "undone_at")
         return _Placed.checked(self, place)
 
 
@@ -236,6 +262,7 @@ class Test(_Placed):
         ListOf(BlockOf(lambda: Acknowledgement)), (), "What is acknowledged."
     )
     failing: tuple[Failure, ...] = key(ListOf(BlockOf(lambda: Failure)), (), "Which receivers fail.")
+    restarts_ns: tuple[int, ...] = key(ListOf(DURATION), (), "When the node is restarted.", name="restarts")
     notified: list[Expectation] | None = key(
         _Expectations(None), None, "Who is notified, and nobody else; `[]` for nobody.", required=True
     )
@@ -248,10 +275,11 @@ class Test(_Placed):
     def last_ns(self) -> int:
         """The last time that a part of the test names."""
         parts = (*self.alerts, *self.silences, *self.acknowledgements, *self.failing, *(self.notified or ()))
-        return max((at_ns or 0 for one in parts for at_ns in one.times_ns()), default=0)
+        named_ns = [at_ns or 0 for part in parts for at_ns in part.times_ns()]
+        return max((*named_ns, *self.restarts_ns), default=0)
 
     def times_ns(self) -> tuple[int | None, ...]:
-        return (self.duration_ns,)
+        return self.duration_ns, *self.restarts_ns
 
     def checked(self, place: Place) -> Test:
         if self.duration_ns is not None and self.duration_ns < max(self.last_ns, 1):

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from operator import attrgetter
+from functools import partial
+from itertools import islice
+from operator import attrgetter, itemgetter
 from typing import Any, Final, cast
 
 from amfast.config.types import Config, IntegrationConfig, Route
@@ -27,6 +29,7 @@ from amfast.web.ports import AlertFilter
 EXPLAINED_MAX: Final = 10
 """A failure explains at most this many alerts."""
 NOTIFICATIONS_MAX: Final = 10_000
+FLAPS_MAX: Final = 10_000
 _AUTHOR: Final = "the test"
 
 
@@ -99,6 +102,10 @@ class _Play:
         self._begin_ns = test.begin.ns
         self._end_ns = end_ns
         self._remind_before_ns = config.extra.silences.remind_before
+        alerts = sorted(test.alerts, key=attrgetter("from_ns"))
+        self._changes = sorted(
+            (change for alert in alerts for change in self._changes_of(alert)), key=attrgetter("at_ns")
+        )
         self.node = Node(
             config,
             self._begin_ns,
@@ -107,6 +114,7 @@ class _Play:
             skips=skips,
             records_listed=True,
             watch_interval_s=WATCH_INTERVAL_S,
+            has_disk=bool(test.restarts_ns),
         )
 
     def until(self, end_ns: int) -> None:
@@ -114,20 +122,57 @@ class _Play:
         test, node, begin_ns = self._test, self.node, self._begin_ns
         for silence in test.silences:
             self._refusing(silence, 0, self._silence(silence))
-        node.play(Past(begin_ns, begin_ns + end_ns, sorted(self._changes(), key=attrgetter("at_ns"))))
-        for one in sorted(test.acknowledgements, key=attrgetter("at_ns")):
-            if one.at_ns <= end_ns:
-                node.run_until(begin_ns + one.at_ns)
-                self._refusing(one, one.at_ns, self._acknowledge(one))
+        self._play_alerts(0, end_ns)
+        for at_ns, step in sorted(self._steps(end_ns), key=itemgetter(0)):
+            if at_ns <= end_ns:
+                node.run_until(begin_ns + at_ns)
+                step()
         node.run_until(begin_ns + end_ns)
 
-    def _changes(self) -> Iterator[Change]:
-        for one in sorted(self._test.alerts, key=attrgetter("from_ns")):
-            starts_ns = self._begin_ns + one.from_ns
-            fires = Change(starts_ns, dict(one.labels), starts_ns, None, dict(one.annotations))
+    def _steps(self, end_ns: int) -> Iterator[tuple[int, Callable[[], None]]]:
+        """What people do, each with its time."""
+        for at_ns in dict.fromkeys(self._test.restarts_ns):
+            yield at_ns, partial(self._restart, at_ns, end_ns)
+        for wish in self._test.acknowledgements:
+            yield wish.at_ns, partial(self._acknowledge, wish)
+            if wish.undone_at_ns is not None:
+                yield wish.undone_at_ns, partial(self._undo, wish, wish.undone_at_ns)
+
+    def _restart(self, at_ns: int, end_ns: int) -> None:
+        self.node.restart()
+        # The new process doubts the alerts from its disk until their sender repeats them.
+        latest = {
+            tuple(change.labels.items()): change
+            for change in self._changes
+            if change.at_ns <= self._begin_ns + at_ns
+        }
+        repeats = [
+            replace(change, at_ns=self._begin_ns + at_ns)
+            for change in latest.values()
+            if change.ends_ns is None
+        ]
+        self._play_alerts(at_ns + 1, end_ns, repeats)
+        self.node.run_until(self._begin_ns + at_ns)
+
+    def _play_alerts(self, from_ns: int, end_ns: int, repeats: Sequence[Change] = ()) -> None:
+        """Have the changes of alerts arrive at their times, from a time until the next restart."""
+        begin_ns = self._begin_ns
+        until_ns = min((at_ns for at_ns in self._test.restarts_ns if at_ns >= from_ns), default=end_ns)
+        changes = [change for change in self._changes if from_ns <= change.at_ns - begin_ns <= until_ns]
+        self.node.play(Past(begin_ns, begin_ns + end_ns, [*repeats, *changes]))
+
+    def _changes_of(self, alert: file.Alert) -> Iterator[Change]:
+        spans_ns = list(islice(alert.spans_ns(self._end_ns), FLAPS_MAX + 1))
+        if len(spans_ns) > FLAPS_MAX:
+            text = f"the alert fires more than {FLAPS_MAX} times: make the test shorter, or every longer"
+            self.result.problems.append(Problem(alert.line, text, 0))
+            return
+        for from_ns, to_ns in spans_ns:
+            starts_ns = self._begin_ns + from_ns
+            fires = Change(starts_ns, dict(alert.labels), starts_ns, None, dict(alert.annotations))
             yield fires
-            if one.to_ns is not None:
-                yield replace(fires, at_ns=self._begin_ns + one.to_ns, ends_ns=self._begin_ns + one.to_ns)
+            if to_ns is not None:
+                yield replace(fires, at_ns=self._begin_ns + to_ns, ends_ns=self._begin_ns + to_ns)
 
     def _refusing(self, step: file.Silence | file.Acknowledgement, at_ns: int, work: Any) -> None:  # noqa: ANN401
         """Do what a person does. The test fails if the node refuses it."""
@@ -150,10 +195,20 @@ class _Play:
             Silence("", (specs,), starts_ns, ends_ns, 0, _AUTHOR, comment, annotations)
         )
 
-    async def _acknowledge(self, wish: file.Acknowledgement) -> None:
-        on_call, comment = self.node.app.on_call, f"line {wish.line}"
-        if not await on_call.acknowledge(AlertFilter(wish.matchers), _AUTHOR, comment, wish.at_most_ns):
-            raise SilenceRefused("no such alert fires at that time")
+    def _acknowledge(self, wish: file.Acknowledgement) -> None:
+        async def acknowledge() -> None:
+            on_call, comment = self.node.app.on_call, f"line {wish.line}"
+            if not await on_call.acknowledge(AlertFilter(wish.matchers), _AUTHOR, comment, wish.at_most_ns):
+                raise SilenceRefused("no such alert fires at that time")
+
+        self._refusing(wish, wish.at_ns, acknowledge())
+
+    def _undo(self, wish: file.Acknowledgement, at_ns: int) -> None:
+        async def undo() -> None:
+            if not await self.node.app.on_call.unacknowledge(AlertFilter(wish.matchers)):
+                raise SilenceRefused("no such alert is acknowledged at undone_at")
+
+        self._refusing(wish, at_ns, undo())
 
     def _deliver(self, whom: str, config: IntegrationConfig, notification: Notification) -> str:
         """See :data:`amfast.replay.node.Deliver`."""

@@ -254,12 +254,21 @@ class App:
         return restored
 
     async def start_dry(
-        self, config: Config, adapt: Callable[[Parts], Parts]
+        self, config: Config, adapt: Callable[[Parts], Parts], *, has_files: bool = False
     ) -> tuple[Coordinator, Watchers]:
-        """Start only what decides on notifications, for a replay: no files, peers, server or periodic work."""
+        """Start only what decides on notifications, for a replay: no peers, server or periodic work.
+
+        With ``has_files`` it reads and writes the data folder, so that another process can go on after :meth:`stop`.
+        """
         url, warm = self._options.web_external_url, Restored(saved_at_ns=self._clock.now_ns())
+        if has_files:
+            self._folder.open()
+            self._missed.begin()
+            restored = await self._restore_alerts(config)
+            warm, self._is_up = restored if restored.saved_at_ns else warm, True
+            self._folder.begin(self._tasks, self._options.data_maintenance_interval_s)
         self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, warm)))
-        await coordinator.apply(config)
+        await coordinator.apply(config, warm.timers)
         return coordinator, Watchers(
             coordinator, self._store, self._queries, None, self._clock, url, is_replay=True
         )

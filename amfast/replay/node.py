@@ -34,6 +34,7 @@ from amfast.replay.past import Change, Past
 from amfast.replay.skipping import FAR_NS, Skipping
 from amfast.runtime.tasks import Tasks
 from amfast.sim.contract.defects import listening
+from amfast.sim.contract.disk import Disk, Machine
 from amfast.sim.contract.loop import START_NS, Process, ProcessClock, VirtualLoop, WallClock
 from amfast.template import gotime, zones
 from amfast.template.rendering import Renderer
@@ -129,7 +130,7 @@ class Node:
     ``templates`` render the labels of routes. Without ``skips``, idle flushes are made too, as explain needs them.
     Heartbeats and reminders are checked every ``watch_interval_s``, by default more seldom than in the daemon.
     With ``records_listed``, a receiver with ``only_changes`` records what its messages list. Otherwise it records the
-    whole group, as the history does.
+    whole group, as the history does. With ``has_disk`` it keeps its files in memory, and can be restarted.
     """
 
     def __init__(
@@ -142,6 +143,7 @@ class Node:
         skips: bool = True,
         records_listed: bool = False,
         watch_interval_s: float = CHECK_INTERVAL_S,
+        has_disk: bool = False,
     ) -> None:
         self.record = Record()
         self.deliver = deliver
@@ -149,20 +151,27 @@ class Node:
         self._config = config
         self._begin_ns = begin_ns
         self._loop = loop = VirtualLoop()
-        self._process = Process(loop)
-        wall = WallClock()
+        self._wall = wall = WallClock()
         wall.wrong_ns = begin_ns - START_NS
-        self._clock = clock = ProcessClock(loop, self._process, wall)
-        self._templates = templates or Renderer((), lambda: gotime.Time(clock.now_ns(), zones.LOCAL))
-        self._skipping = Skipping(clock, self._loop_us) if skips else None
+        self._templates = templates or Renderer((), lambda: gotime.Time(wall.now_ns(loop), zones.LOCAL))
+        self._skips = skips
         self._watch_interval_s = watch_interval_s
         self._firing: set[int] = set()
         self._stack = ExitStack()
-        rng = random.Random(0)  # noqa: S311 - a replay is repeatable
-        self.app = App(_OPTIONS, clock, rng, Environment(run=_at_once, may_block=True))
-        self._checks = Checks(clock, self.app.silences)
+        self._random = random.Random(0)  # noqa: S311 - a replay is repeatable
+        self._machine = Machine(self._random) if has_disk else None
+        self._build_process()
         self._coordinator: Coordinator
         self._watchers: Watchers
+
+    def _build_process(self) -> None:
+        self._process = Process(self._loop)
+        self._clock = clock = ProcessClock(self._loop, self._process, self._wall)
+        self._skipping = Skipping(clock, self._loop_us) if self._skips else None
+        disk = None if self._machine is None else Disk(self._machine, self._process, self._random)
+        environment = Environment(take_folder=lambda _folder: -1, disk=disk, run=_at_once, may_block=True)
+        self.app = App(_OPTIONS, clock, self._random, environment)
+        self._checks = Checks(clock, self.app.silences)
 
     @property
     def now_ns(self) -> int:
@@ -184,15 +193,20 @@ class Node:
             raise AmfastError(f"the result is unknown because of a defect of amfast: {defects[0]}")
 
     def _close(self) -> None:
+        self._end_process()
+        self._loop.close()
+
+    def _end_process(self) -> None:
         self._process.kill()
         if left := asyncio.all_tasks(self._loop):
             self._loop.run_until_complete(asyncio.wait(left))
-        self._loop.close()
         self.app.store.close()
 
     async def _start(self) -> None:
         config = _sending_nothing(self._config)
-        self._coordinator, self._watchers = await self.app.start_dry(config, self._adapted)
+        self._coordinator, self._watchers = await self.app.start_dry(
+            config, self._adapted, has_files=self._machine is not None
+        )
         self._watch()
         self._collecting = Tasks(self._clock).every(_OPTIONS.alerts_gc_interval_s, self._collect)
 
@@ -291,6 +305,19 @@ class Node:
         self._config = config
         await self._coordinator.apply(_sending_nothing(config))
         self._watch()
+
+    def restart(self) -> None:
+        """Stop in order, and start a new process on the files. All changes given to :meth:`play` must be over."""
+        self.call(self._stop())
+        self._end_process()
+        self._build_process()
+        self.call(self._start())
+
+    async def _stop(self) -> None:
+        if self._skipping is not None:
+            self._skipping.is_reloading = True
+            self._skipping.wake_all()  # The file of alerts has to get the regular times of the groups.
+        await self.app.stop()
 
     def leave_out_repeats(self) -> None:
         """From now on, flush only for alerts that were not notified yet. Days then cost next to nothing."""

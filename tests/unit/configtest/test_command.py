@@ -287,3 +287,82 @@ def test_a_receiver_with_only_changes_is_seen_to_get_what_its_messages_list(run:
         extra="receivers: {chat: {only_changes: true}}",
     )
     assert status == 0, out
+
+
+EACH_MINUTE = CONFIG.replace("group_interval: 5m", "group_interval: 1m")
+FLAPPING = "labels: {alertname: Disk}, fires: 4m, every: 10m"
+
+
+@pytest.mark.parametrize(
+    ("span", "firing", "resolved"),
+    [("from: 0m", 6, 6), ("from: 20m", 4, 4), ("to: 32m", 4, 4), ("to: 30m", 3, 3)],
+)
+def test_an_alert_flaps_between_from_and_to(run: Run, span: str, firing: int, resolved: int) -> None:
+    assert run(
+        f"alerts: [{{{FLAPPING}, {span}}}]",
+        "duration: 1h",
+        "notified:",
+        f"- {{receiver: chat, count: {firing}}}",
+        f"- {{receiver: chat, status: resolved, count: {resolved}}}",
+        config=EACH_MINUTE,
+    ) == (0, "t.yml: 1 passed, 0 failed\n")
+
+
+@pytest.mark.parametrize(
+    ("line", "said"),
+    [
+        ("alerts: [{labels: {a: b}, fires: 1m}]", "needs both fires and every"),
+        ("alerts: [{labels: {a: b}, every: 1m}]", "needs both fires and every"),
+        ("alerts: [{labels: {a: b}, fires: 1m, every: 1m}]", "must be more than 0s, and less than every"),
+        ("alerts: [{labels: {a: b}, fires: 0s, every: 1m}]", "must be more than 0s, and less than every"),
+        ("alerts: [{labels: {a: b}, fires: 1ms, every: 2ms}]", "fires more than 10000 times"),
+        (f"{WARNING}\n  restarts: [36d]", "a test lasts at most 5w"),
+        (f"{WARNING}\n  restarts: [2h]\n  duration: 1h", "not end before 2h"),
+        (f"{WARNING}\n  acknowledgements: [{{at: 2m, undone_at: 1m}}]", "must be later than at"),
+    ],
+)
+def test_flapping_restarts_and_undoing_that_make_no_sense_fail(run: Run, line: str, said: str) -> None:
+    status, out = run(line, "notified: []")
+    assert status == 1
+    assert said in out
+
+
+def test_a_restart_keeps_alerts_silences_and_what_was_notified(run: Run) -> None:
+    assert run(
+        "alerts:",
+        "- {labels: {alertname: Early}, to: 90m}",
+        "- {labels: {alertname: Silenced}}",
+        "- {labels: {alertname: Late}, from: 1h}",
+        "silences: [{matchers: [alertname=Silenced], to: 2h}]",
+        "restarts: [10s, 1h, 20m]",
+        "notified:",
+        "- {receiver: chat, matchers: [alertname=Early], by: 1m}",
+        "- {receiver: chat, matchers: [alertname=Early], count: 1}",
+        "- {receiver: chat, matchers: [alertname=Early], status: resolved, after: 90m, by: 95m}",
+        "- {receiver: chat, matchers: [alertname=Late], after: 1h, by: 61m, count: 1}",
+        "- {receiver: chat, matchers: [alertname=Silenced], after: 2h, by: 125m}",
+    ) == (0, "t.yml: 1 passed, 0 failed\n")
+
+
+def test_a_restart_makes_a_new_process_which_tries_a_refused_notification_again(run: Run) -> None:
+    lines = (
+        WARNING,
+        "failing: [{receiver: chat, refuses: true, to: 1m}]",
+        "notified: [{receiver: chat, by: 4m}]",
+    )
+    assert run(*lines)[0] == 1
+    assert run(*lines, "restarts: [2m]") == (0, "t.yml: 1 passed, 0 failed\n")
+
+
+def test_a_failure_after_a_restart_is_explained(run: Run) -> None:
+    status, out = run(WARNING, "restarts: [2m]", "notified: [{receiver: chat, count: 2}]")
+    assert status == 1
+    assert "chat/slack[0] was notified at 12:00:30 (30s)" in out
+
+
+def test_an_acknowledgement_that_is_undone_lets_the_alert_escalate(run: Run) -> None:
+    assert run(
+        PAGE,
+        "acknowledgements: [{at: 5m, undone_at: 30m}]",
+        "notified: [{receiver: pager}, {receiver: lead, after: 30m}]",
+    ) == (0, "t.yml: 1 passed, 0 failed\n")
