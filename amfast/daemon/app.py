@@ -258,7 +258,7 @@ class App:
     ) -> tuple[Coordinator, Watchers]:
         """Start only what decides on notifications, for a replay: no peers, server or periodic work.
 
-        With ``has_files`` it reads and writes the data folder, so that another process can go on after :meth:`stop`.
+        With ``has_files`` it reads the data folder, and :meth:`stop` writes it for the next process.
         """
         url, warm = self._options.web_external_url, Restored(saved_at_ns=self._clock.now_ns())
         if has_files:
@@ -266,7 +266,6 @@ class App:
             self._missed.begin()
             restored = await self._restore_alerts(config)
             warm, self._is_up = restored if restored.saved_at_ns else warm, True
-            self._folder.begin(self._tasks, self._options.data_maintenance_interval_s)
         self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, warm)))
         await coordinator.apply(config, warm.timers)
         return coordinator, Watchers(

@@ -323,11 +323,15 @@ def _has_failed_since(destination: Destination, message: Request, before_s: floa
     # A node may not know yet of the success of a peer.
     successes_s = [taken.ended_s for taken in destination.messages if taken.ended_s < message.at_s - NEWS_S]
     worked_s = max(successes_s, default=0.0)
-    return any(
-        request.outcome != "accepted"
-        and request.ended_s >= worked_s
-        and request.at_s <= message.at_s - before_s
+    failed = [
+        Span(request.at_s, request.ended_s)
         for request in destination.requests
+        if request.outcome != "accepted"
+    ]
+    # An attempt that hangs while it asks for a token is not among the requests.
+    return any(
+        span.end_s >= worked_s and max(span.begin_s, worked_s) <= message.at_s - before_s
+        for span in (*failed, *destination.down)
     )
 
 
