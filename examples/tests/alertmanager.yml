@@ -6,7 +6,7 @@ route:
   group_interval: 5m
   repeat_interval: 4h
   routes:
-  - matchers: [alertname=Watchdog]
+  - matchers: ['alertname=~"Watchdog|BackupDone"']
     receiver: nobody
   - matchers: [severity=page]
     receiver: pager

@@ -3,4 +3,5 @@ receivers:
   lead: {min_age: 15m}
 expect:
 - {name: prod, matchers: [alertname=Watchdog], within: 5m, labels: {severity: page}}
+- {name: backup, matchers: [alertname=BackupDone], within: 26h}
 silences: {remind_before: 1h}

@@ -54,7 +54,7 @@ def test_the_examples_pass_and_fit_the_schema(capsysbinary: pytest.CaptureFixtur
     paths = sorted(EXAMPLES.glob("*.test.yml"))
     assert main(["test", *map(str, paths)]) == 0
     out, error = capsysbinary.readouterr()
-    assert (out.count(b" passed, 0 failed\n"), error) == (2, b"")
+    assert (out.count(b" passed, 0 failed\n"), error) == (3, b"")
     assert main(["test", "--schema"]) == 0
     schema = json.loads(capsysbinary.readouterr().out)
     jsonschema.Draft202012Validator.check_schema(schema)
