@@ -26,6 +26,7 @@ from amfast.oncall.acknowledgements import (
 )
 from amfast.oncall.incident_ends import IncidentEnds, no_peers
 from amfast.oncall.series import Planned, Series
+from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps, portions
 from amfast.runtime.tasks import Tasks
@@ -56,6 +57,7 @@ class OnCall:
         self._acknowledgements = Acknowledgements(silences, self._matching, clock)
         self._incident_ends = IncidentEnds(silences, incidents.of, self._matching, ask_peers, clock)
         self._series = Series(silences, clock, logger("silences"))
+        self.series_edits = SeriesEdits(silences, self._series, clock)
 
     async def begin(self, tasks: Tasks, settled: Callable[[], Callable[[], Awaitable[None]] | None]) -> None:
         """Begin the periodic work, after the saved alerts are read and before others are taken."""

@@ -12,19 +12,27 @@ from amfast.dispatch.route import Route
 from amfast.explain.intervals import muting_intervals
 from amfast.model.schedule import ScheduleError, schedule_of
 from amfast.model.silence import REPEAT, Silence
+from amfast.model.timestamp import NS
 from amfast.mute.intervals import NamedIntervals
 from amfast.runtime.clock import Clock
 
+_SUCCESSOR_DUE_NS: Final = 16 * NS
+"""So long after a window has begun, the node may not have made the next one yet."""
 _MUTES_MAX: Final = 50
 """After so many mutes in a row the search is given up."""
 
 
 def as_of(silences: Sequence[Silence], at_ns: int, now_ns: int) -> Iterator[Silence]:
     """The silences that have not ended at a later time. A series has the window that runs or is next by then."""
+    continued = {window.origin for window in silences if window.starts_at_ns > now_ns}
     for silence in silences:
+        has_just_begun = (
+            silence.state(now_ns) == "active" and now_ns - silence.starts_at_ns < _SUCCESSOR_DUE_NS
+        )
+        is_latest = silence.state(now_ns) == "pending" or (has_just_begun and silence.origin not in continued)
         if silence.ends_at_ns > at_ns:
             yield silence
-        elif REPEAT in silence.annotations and silence.state(now_ns) == "pending":
+        elif REPEAT in silence.annotations and is_latest:
             with suppress(ScheduleError):
                 for _, starts_ns, ends_ns in islice(schedule_of(silence.annotations).windows(at_ns), 1):
                     yield replace(silence, starts_at_ns=starts_ns, ends_at_ns=ends_ns)

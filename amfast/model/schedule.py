@@ -20,8 +20,24 @@ _COMMON_DAYS: Final = 28
 _DAY: Final = dt.timedelta(days=1)
 _NAMES: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 _WORDS: Final = {"daily": "mon-sun", "every day": "mon-sun", "weekdays": "mon-fri", "weekends": "sat-sun"}
-_FORM: Final = re.compile(r"(.+?) (\d\d?):(\d\d) ?- ?(\d\d?):(\d\d)(?: (\S+))?", re.ASCII)
+_FORM: Final = re.compile(r"(.+?) (\d\d?):(\d\d) ?- ?(?:([a-zA-Z]+) )?(\d\d?):(\d\d)(?: (\S+))?", re.ASCII)
 _MONTH_DAY: Final = re.compile(r"(?:day )?(\d\d?)(?:\.|st|nd|rd|th)?", re.ASCII)
+_ORDINALS: Final = {
+    "1st": 1,
+    "2nd": 2,
+    "3rd": 3,
+    "4th": 4,
+    "last": LAST_DAY,
+    "first": 1,
+    "second": 2,
+    "third": 3,
+    "fourth": 4,
+}
+_ORDINAL: Final = r"(?:\d+(?:st|nd|rd|th)|first|second|third|fourth|fifth|last)"
+_NTH_WEEKDAYS: Final = re.compile(
+    rf"(?<![^, ])({_ORDINAL}(?: ?, ?{_ORDINAL})*) (?!day)([a-z]+)(?= ?,|$)", re.ASCII
+)
+_WEEK: Final = 7 * _DAY
 _TEXT_MAX: Final = 200
 _EXAMPLE: Final = "write it like 'tue 02:00-04:00 Europe/Berlin'"
 
@@ -44,9 +60,11 @@ class Schedule:
 
     weekdays: frozenset[int]
     month_days: frozenset[int]
+    nth_weekdays: frozenset[tuple[int, int]]
+    """The second Tuesday of each month is ``(2, 1)``, and the last Friday is ``(LAST_DAY, 4)``."""
     start: dt.timedelta
     end: dt.timedelta
-    """This counts from the same midnight as ``start``, so it may lie in the next day."""
+    """This counts from the same midnight as ``start``, so it may lie in a later day."""
     zone: dt.tzinfo
     until: dt.date
     """The last day on which a window begins."""
@@ -55,7 +73,7 @@ class Schedule:
         """Yield the windows that end after a time, in order."""
         if after_ns >= self._moment_ns(self.until, self.end + _DAY):
             return
-        day = dt.datetime.fromtimestamp(max(after_ns, 0) // NS, self.zone).date() - _DAY
+        day = dt.datetime.fromtimestamp(max(after_ns, 0) // NS, self.zone).date() - (self.end.days + 1) * _DAY
         while day <= self.until:
             if self._has(day) and (window := self._window(day)).ends_at_ns > after_ns:
                 yield window
@@ -66,6 +84,8 @@ class Schedule:
             day.weekday() in self.weekdays
             or day.day in self.month_days
             or (LAST_DAY in self.month_days and (day + _DAY).day == 1)
+            or ((day.day - 1) // _WEEK.days + 1, day.weekday()) in self.nth_weekdays
+            or ((LAST_DAY, day.weekday()) in self.nth_weekdays and (day + _WEEK).month != day.month)
         )
 
     def _window(self, day: dt.date) -> Window:
@@ -89,18 +109,30 @@ def schedule_of(annotations: Labels) -> Schedule:
 @lru_cache(256)
 def parse_schedule(repeat: str, until: str) -> Schedule:
     """Read a repetition and its last day. Raises ScheduleError."""
-    found = _FORM.fullmatch(" ".join(repeat.replace("\N{EN DASH}", "-").split()))
-    if found is None:
+    form = _FORM.fullmatch(" ".join(repeat.replace("\N{EN DASH}", "-").split()))
+    if form is None:
         raise ScheduleError(f"{repeat!r} is no repetition: {_EXAMPLE}")
-    if found[6] is None:
+    days, start_hour, start_minute, end_day, end_hour, end_minute, zone = form.groups()
+    if zone is None:
         raise ScheduleError(f"{repeat!r} has no time zone, and nodes may stand in different ones: {_EXAMPLE}")
-    start, end = _time(found[2], found[3]), _time(found[4], found[5])
+    start, end = _time(start_hour, start_minute), _time(end_hour, end_minute)
     if start == _DAY:
         raise ScheduleError("a window cannot begin at 24:00: write 00:00 and the next day")
-    weekdays, month_days = _days(found[1].lower())
-    return Schedule(
-        weekdays, month_days, start, end if end > start else end + _DAY, _zone(found[6]), _last_day(until)
-    )
+    days = days.lower()
+    if days.startswith("every ") and _NTH_WEEKDAYS.search(days):
+        raise ScheduleError(f"{days!r} can be read in two ways: for days of each month, leave out 'every'")
+    nth_weekdays = frozenset(_nth_weekdays(days))
+    weekdays, month_days = _days(_NTH_WEEKDAYS.sub(r"1st \2", days))
+    if end_day is not None:
+        first_days = weekdays | {weekday for _, weekday in nth_weekdays}
+        if month_days or len(first_days) != 1:
+            raise ScheduleError(
+                "a window that ends on a named day begins on one: write 'fri 18:00-mon 06:00'"
+            )
+        end += (_weekday(end_day.lower()) - min(first_days)) % _WEEK.days * _DAY
+    if end <= start:
+        end += _DAY if end_day is None else _WEEK
+    return Schedule(weekdays, month_days, nth_weekdays, start, end, _zone(zone), _last_day(until))
 
 
 def _time(hour: str, minute: str) -> dt.timedelta:
@@ -110,9 +142,23 @@ def _time(hour: str, minute: str) -> dt.timedelta:
     return time
 
 
+def _nth_weekdays(text: str) -> Iterator[tuple[int, int]]:
+    """Read days such as ``2nd tue`` and ``1st,3rd sun``."""
+    for ordinals, name in _NTH_WEEKDAYS.findall(text):
+        for ordinal in re.split(" ?, ?", ordinals):
+            if ordinal not in _ORDINALS:
+                raise ScheduleError(
+                    f"not every month has a {ordinal} {name}: write 1st to 4th, or 'last {name}'"
+                )
+            yield _ORDINALS[ordinal], _weekday(name)
+
+
 def _days(text: str) -> tuple[frozenset[int], frozenset[int]]:
+    """Read the days of the week and of the month, without those of :func:`_nth_weekdays`."""
     weekdays, month_days = set[int](), set[int]()
     for part in re.split(" ?, ?", _WORDS.get(text, text).removeprefix("every ")):
+        if _NTH_WEEKDAYS.fullmatch(part):
+            continue
         if part in ("last", "last day"):
             month_days.add(LAST_DAY)
         elif number := _MONTH_DAY.fullmatch(part):
@@ -131,7 +177,9 @@ def _weekday(text: str) -> int:
     for number, name in enumerate(_NAMES):
         if text.strip() in (name[:2], name[:3], name[:4], name[:5], name, name + "s"):
             return number
-    raise ScheduleError(f"{text!r} is no day: write daily, tue, mon-fri, sat,sun, 'day 15' or last")
+    raise ScheduleError(
+        f"{text!r} is no day: write daily, tue, mon-fri, sat,sun, '2nd tue', 'day 15' or last"
+    )
 
 
 def _zone(name: str) -> dt.tzinfo:

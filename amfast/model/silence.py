@@ -25,6 +25,9 @@ UNTIL: Final = "amfast_until"
 SERIES: Final = "amfast_series"
 WINDOW: Final = "amfast_window"
 """The windows that nodes make have these two annotations: the id of the first window, and their own day."""
+ORIGIN: Final = "amfast_origin"
+"""The id of the series, which stays the same when an edit gives a window a new id."""
+OF_SERIES: Final = (REPEAT, UNTIL, SERIES, WINDOW, ORIGIN)
 KARMA_PREFIX: Final = "ACK!"
 """The comments of karma's and kthxbye's acknowledgements begin with this."""
 UNDO_NS: Final = 30 * 10**9
@@ -104,6 +107,11 @@ class Silence:
 
     def _fingerprints(self, annotation: str) -> frozenset[int]:
         return frozenset(int(text, 16) for text in _FINGERPRINT.findall(self.annotations.get(annotation, "")))
+
+    @property
+    def origin(self) -> str:
+        """The id of the series that a window, or the copy of one, says it belongs to."""
+        return self.annotations.get(ORIGIN) or self.annotations.get(SERIES) or self.id
 
     def state(self, now_ns: int) -> SilenceState:
         """The state of the silence at a time.

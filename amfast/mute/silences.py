@@ -228,7 +228,7 @@ class Silences:
 
     # Changing
 
-    def set(self, silence: Silence, user: str = "", *, is_exempt: bool = False) -> str:
+    def set(self, silence: Silence, user: str = "", *, is_exempt: bool = False, new_id: str = "") -> str:
         """Create or update (docs/alertmanager/api.md, Updating silences); returns the id it now has.
 
         The history names the ``user``. Raises SilenceNotFound for an unknown id, SilenceRefused beyond a limit.
@@ -261,7 +261,7 @@ class Silences:
         if old is not None:
             silence = silence.naming(None)  # Whoever edits the matchers of an acknowledgement means them.
         created = Silence(
-            self._new_id(),
+            new_id or self.new_id(),
             silence.matcher_sets,
             max(silence.starts_at_ns, now_ns),
             silence.ends_at_ns,
@@ -281,6 +281,10 @@ class Silences:
         if self._recording.record is not None:
             self._recording.record(SilenceCreated(created))
         return created.id
+
+    def new_id(self) -> str:
+        """An id for :meth:`set`, for a silence that has to name itself."""
+        return self._new_id()
 
     def add(self, silence: Silence, due_ns: int) -> None:
         """Store a silence as it stands, which every node derives from another at a time. No limit applies."""

@@ -2,28 +2,32 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+from itertools import takewhile
 from typing import Final
 
 from amfast.config.extra import SilenceRules
 from amfast.matching.matcher import MatchType
 from amfast.matching.regex import Pattern
 from amfast.model.duration import format_duration
-from amfast.model.silence import MatcherSpec, Silence, SilenceRefused
-from amfast.model.timestamp import NS
+from amfast.model.schedule import ScheduleError, schedule_of
+from amfast.model.silence import REPEAT, MatcherSpec, Silence, SilenceRefused
+from amfast.model.timestamp import NS, Time, format_ms
+from amfast.oncall.windows import following
 
 _GRACE_NS: Final = 60 * NS
 """A client computes the end by its own clock, which may be a little ahead."""
+_NO_GAP_NS: Final = 60 * NS
+"""People write ``00:00-23:59`` for a whole day."""
+_LOOKED_AHEAD_NS: Final = 2 * 366 * 86_400 * NS
+"""Two years have months of each length and both changes of summer time."""
 _ANY_VALUES: Final = ("", "qzx", "QZX", "Qz9x", "7093")
 """An expression that matches one of these is meant for any value."""
 
 
 def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: int) -> None:
     """Raises SilenceRefused. ``old`` is the silence that is changed in place, which may always be shortened."""
-    if (
-        old is not None
-        and silence.ends_at_ns <= old.ends_at_ns
-        and silence.starts_at_ns >= old.starts_at_ns - NS
-    ):
+    if old is not None and _mutes_no_more(silence, old):
         return
     left_ns = silence.ends_at_ns - max(silence.starts_at_ns, now_ns)
     if rules.max_duration and left_ns > rules.max_duration + _GRACE_NS:
@@ -31,6 +35,8 @@ def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: in
             f"a silence may last at most {format_duration(rules.max_duration)} here, and this one would last "
             f"{format_duration(round(left_ns / _GRACE_NS) * _GRACE_NS)} (silences.max_duration in amfast.yml)"
         )
+    if rules.max_duration and REPEAT in silence.annotations:
+        _check_windows(rules.max_duration, silence, now_ns)
     names = rules.must_name_one_of
     if names and not all(
         any(one.name in names and _names(one) for one in specs) for specs in silence.matcher_sets
@@ -39,6 +45,36 @@ def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: in
             f"a silence must name a value of {' or '.join(names)} here, with = or with an expression that does not "
             "match everything (silences.must_name_one_of in amfast.yml)"
         )
+
+
+def _mutes_no_more(silence: Silence, old: Silence) -> bool:
+    """Whether a change only shortens a silence or its series, or skips a window."""
+    if REPEAT in silence.annotations:
+        if silence.annotations[REPEAT] != old.annotations.get(REPEAT):
+            return False
+        with suppress(ScheduleError):
+            if schedule_of(silence.annotations).until > schedule_of(old.annotations).until:
+                return False
+        later = next(following(old), None)
+        if later is not None and (silence.starts_at_ns, silence.ends_at_ns) == later[1:]:
+            return True
+    return silence.ends_at_ns <= old.ends_at_ns and silence.starts_at_ns >= old.starts_at_ns - NS
+
+
+def _check_windows(max_duration_ns: int, silence: Silence, now_ns: int) -> None:
+    """Count the windows of a series that follow each other without a gap as one silence. Raises SilenceRefused."""
+    starts_ns, ends_ns = max(silence.starts_at_ns, now_ns), silence.ends_at_ns
+    horizon_ns = ends_ns + max_duration_ns + _LOOKED_AHEAD_NS
+    for window in takewhile(lambda window: window.starts_at_ns < horizon_ns, following(silence)):
+        if window.starts_at_ns > ends_ns + _NO_GAP_NS:
+            starts_ns = window.starts_at_ns
+        ends_ns = max(ends_ns, window.ends_at_ns)
+        if ends_ns - starts_ns > max_duration_ns + _GRACE_NS:
+            raise SilenceRefused(
+                f"a silence may last at most {format_duration(max_duration_ns)} here, and this series would mute "
+                f"for longer without a gap, from {format_ms(Time(starts_ns))[:10]} on "
+                "(silences.max_duration in amfast.yml)"
+            )
 
 
 def _names(spec: MatcherSpec) -> bool:

@@ -2,28 +2,37 @@
 
 Only the next window of a series exists, as a pending silence. When it begins, every node makes its successor. All make
 the same bytes, so their copies merge, and with an old time of update, so that any edit by a person wins.
+
+Members that do not guard a series may strip a window of its annotations, or copy it. Both are mended here, in the same
+way on every node. :mod:`amfast.oncall.windows` explains the words.
 """
 
 from __future__ import annotations
 
 import logging
-import uuid
 from collections import defaultdict
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Generator, Sequence
 from dataclasses import replace
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from amfast.model.alert import NEVER_NS
-from amfast.model.labels import make_labels
-from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
-from amfast.model.silence import SERIES, WINDOW, Silence
-from amfast.model.timestamp import NS
+from amfast.model.labels import Labels, make_labels
+from amfast.model.schedule import ScheduleError, schedule_of
+from amfast.model.silence import OF_SERIES, ORIGIN, REPEAT, SERIES, WINDOW, Silence
 from amfast.mute.silences import Silences
+from amfast.oncall.windows import (
+    Chain,
+    StoredSeries,
+    following,
+    is_scheduled,
+    place_of,
+    series_of,
+    was_expired,
+    window_id,
+)
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
-
-_NAMESPACE: Final = uuid.UUID("7d0c5a4e-52b1-4c0e-9d7b-6f0a3c1e8b42")
 
 
 class Planned(NamedTuple):
@@ -33,25 +42,8 @@ class Planned(NamedTuple):
     silence: Silence
     times_ns: Sequence[tuple[int, int]]
     """The start and the end of that window, and of some that follow."""
-
-
-def window_id(series_id: str, day: str) -> str:
-    """The id of the silence for the window that begins on a day."""
-    return str(uuid.uuid5(_NAMESPACE, f"{series_id} {day}"))
-
-
-def place_of(silence: Silence) -> tuple[str, str]:
-    """The series of a window, and its day, which is empty for the first.
-
-    A copy of a window, as a change of its matchers makes, has another id and begins a series of its own.
-    """
-    series_id, day = silence.annotations.get(SERIES, ""), silence.annotations.get(WINDOW, "")
-    return (series_id, day) if series_id and window_id(series_id, day) == silence.id else (silence.id, "")
-
-
-def _was_expired(silence: Silence) -> bool:
-    """Whether somebody has ended the silence. Alertmanager may read its clock twice for that."""
-    return silence.ends_at_ns <= silence.updated_at_ns + NS
+    latest: Silence
+    """The last stored window, whose schedule the later ones follow."""
 
 
 class Series:
@@ -63,8 +55,8 @@ class Series:
         self._log = log
         self._checked_changes = 0
         self._next_start_ns = NEVER_NS
-        self._places: dict[str, tuple[str, str]] = {}
-        """The result of :func:`place_of` by id. Only an edit of the node's own annotations could outdate it."""
+        self._seen: dict[str, Labels] = {}
+        """By id, the annotations that each window had when it was last seen."""
         self._unreadable: set[str] = set()
 
     def check(self) -> Generator[None, None, None]:
@@ -72,85 +64,132 @@ class Series:
         changes, now_ns = self._silences.kinds.window_changes, self._clock.now_ns()
         if changes == self._checked_changes and now_ns < self._next_start_ns:
             return
-        next_start_ns = NEVER_NS
-        for some in batches(list((yield from self._members()).items())):
-            for series_id, members in some:
-                self._continue(series_id, members)
-                if members[-1].starts_at_ns > now_ns:
-                    next_start_ns = min(next_start_ns, members[-1].starts_at_ns)
+        for batch in batches(list(self._seen.items())):
+            for silence_id, last_seen in batch:
+                self._restore_annotations(silence_id, last_seen)
             yield
+        next_start_ns = NEVER_NS
+        for some_series in batches((yield from self.stored())):
+            for series in some_series:
+                self.advance(series)
+                starts = (window.starts_at_ns for window in series.windows() if window.starts_at_ns > now_ns)
+                next_start_ns = min(next_start_ns, min(starts, default=NEVER_NS))
+            yield
+        self._unreadable.intersection_update(self._seen)
         self._checked_changes, self._next_start_ns = changes, next_start_ns
 
     def planned(self, count: int) -> Generator[None, None, list[Planned]]:
         """List each series that goes on, with up to ``count`` of its next times, in steps."""
-        found, now_ns = [], self._clock.now_ns()
-        for some in batches(list((yield from self._members()).items())):
-            for series_id, members in some:
-                coming = [one for one in members if one.state(now_ns) != "expired"]
-                if coming and not any(map(_was_expired, members)):
-                    times = [(one.starts_at_ns, one.ends_at_ns) for one in coming]
-                    times += [one[1:] for one in islice(self._following(coming[-1]), count)]
-                    found.append(Planned(series_id, coming[0], times[:count]))
+        planned, now_ns = [], self._clock.now_ns()
+        for batch in batches((yield from self.stored())):
+            for series in batch:
+                if series.current is not None and (coming := series.coming(now_ns)):
+                    latest = series.current.windows[-1]
+                    times = sorted({(window.starts_at_ns, window.ends_at_ns) for window in coming})
+                    times += [window[1:] for window in islice(following(latest), count)]
+                    planned.append(Planned(series.id, coming[0], times[:count], latest))
             yield
-        return found
+        return planned
 
-    def _members(self) -> Generator[None, None, dict[str, list[Silence]]]:
-        """The stored windows of each series, the earliest first."""
-        by_series: dict[str, list[tuple[str, Silence]]] = defaultdict(list)
-        places = {}
-        for some in batches(list(self._silences.kinds.windows)):
-            for silence in filter(None, map(self._silences.find, some)):
-                series_id, day = places[silence.id] = self._places.get(silence.id) or place_of(silence)
-                by_series[series_id].append((day, silence))
+    def stored(self) -> Generator[None, None, list[StoredSeries]]:
+        """Find all series of which a window is stored, in steps."""
+        by_chain: dict[str, dict[str, Silence]] = defaultdict(dict)
+        for window_ids in batches(list(self._silences.kinds.windows)):
+            for window in filter(None, map(self._silences.find, window_ids)):
+                if REPEAT in window.annotations:
+                    chain_id, day = place_of(window)
+                    by_chain[chain_id][day] = window
+                    self._seen[window.id] = window.annotations
             yield
-        self._places = places
-        self._unreadable.intersection_update(places)
-        return {
-            key: [one for _, one in sorted(found, key=lambda it: it[0])] for key, found in by_series.items()
-        }
+        by_origin: dict[str, list[Chain]] = defaultdict(list)
+        for chain_ids in batches(list(by_chain)):
+            for chain_id in chain_ids:
+                windows = [window for _, window in sorted(by_chain[chain_id].items())]
+                chain = Chain(chain_id, windows, self._has_run_out(windows[-1]))
+                by_origin[chain.origin].append(chain)
+            yield
+        stored = []
+        for origins in batches(list(by_origin)):
+            stored += [series for origin in origins for series in series_of(origin, by_origin[origin])]
+            yield
+        return stored
 
-    def _continue(self, series_id: str, members: Sequence[Silence]) -> None:
+    def _has_run_out(self, latest: Silence) -> bool:
+        if latest.state(self._clock.now_ns()) == "pending":
+            return False
+        # A window that is past its retention may come from an old data folder, while its series was ended long ago.
+        return self._silences.get(latest.id) is None or next(following(latest), None) is None
+
+    def advance(self, series: StoredSeries) -> None:
+        """Bring one series up to date, both in the store and in ``series``."""
+        if any(self._silences.find(window.id) != window for window in series.windows()):
+            return  # It has changed since it was read, so the next check looks at it again.
+        for chain in series.chains:
+            self._continue(chain)
+            latest = chain.windows[-1]
+            if chain is series.current:
+                if {chain.origin, latest.annotations.get(ORIGIN, chain.id)} != {series.id}:
+                    chain.windows[-1] = self._annotate(latest, {ORIGIN: series.id})
+            elif (
+                not chain.is_over and latest.state(self._clock.now_ns()) == "pending" and is_scheduled(latest)
+            ):
+                # A double keeps the times that a person chose. Its expired successor stops it on earlier versions too.
+                self._silences.expire(latest.id, is_automatic=True)
+
+    def _continue(self, chain: Chain) -> None:
         silences, now_ns = self._silences, self._clock.now_ns()
-        for position, member in enumerate(members):
-            if _was_expired(member):
-                for later in members[position + 1 :]:
+        for position, window in enumerate(chain.windows):
+            if was_expired(window):
+                for later in chain.windows[position + 1 :]:
                     silences.expire(later.id, is_automatic=True)
                 return
-        latest = members[-1]
-        # A window that is past its retention may come from an old data folder, while its series was ended long ago.
-        if latest.state(now_ns) == "pending" or silences.get(latest.id) is not latest:
+        latest = chain.windows[-1]
+        if latest.state(now_ns) == "pending":
             return
-        for window in self._following(latest):
-            day = window.day.isoformat()
+        if self._has_run_out(latest):
+            self._warn_if_unreadable(latest)
+            return
+        for day, starts_at_ns, ends_at_ns in following(latest):
             successor = replace(
                 latest,
-                id=window_id(series_id, day),
-                starts_at_ns=window.starts_at_ns,
-                ends_at_ns=window.ends_at_ns,
+                id=window_id(chain.id, day.isoformat()),
+                starts_at_ns=starts_at_ns,
+                ends_at_ns=ends_at_ns,
                 updated_at_ns=latest.updated_at_ns + 1,
-                annotations=make_labels({**latest.annotations, SERIES: series_id, WINDOW: day}),
+                annotations=make_labels({**latest.annotations, SERIES: chain.id, WINDOW: day.isoformat()}),
             )
             if silences.find(successor.id) is not None:
-                return  # Somebody's edit has removed its annotations, which ends the series.
-            if window.ends_at_ns > now_ns:
+                self._restore_annotations(successor.id, successor.annotations)
+                return
+            if ends_at_ns > now_ns:
                 silences.add(successor, max(latest.starts_at_ns, successor.updated_at_ns))
-                if window.starts_at_ns > now_ns:
+                chain.windows.append(successor)
+                self._seen[successor.id] = successor.annotations
+                if starts_at_ns > now_ns:
                     return
 
-    def _following(self, silence: Silence) -> Iterator[Window]:
-        """The windows after that of a silence, even if somebody has moved it."""
-        schedule = self._schedule(silence)
-        day = (self._places.get(silence.id) or place_of(silence))[1]
-        for window in () if schedule is None else schedule.windows(silence.starts_at_ns):
-            if window.starts_at_ns > silence.starts_at_ns and window.day.isoformat() > day:
-                yield window
+    def _restore_annotations(self, silence_id: str, annotations: Labels) -> None:
+        """Give a window back its series if it was edited by a client that knows no annotations."""
+        silence = self._silences.find(silence_id)
+        if silence is None or silence.is_acknowledgement:
+            self._seen.pop(silence_id, None)
+        elif REPEAT not in silence.annotations:
+            self._annotate(silence, {name: annotations[name] for name in OF_SERIES if name in annotations})
 
-    def _schedule(self, silence: Silence) -> Schedule | None:
+    def _annotate(self, window: Silence, annotations: Labels) -> Silence:
+        annotated = replace(
+            window,
+            annotations=make_labels({**window.annotations, **annotations}),
+            updated_at_ns=window.updated_at_ns + 1,
+        )
+        self._silences.add(annotated, annotated.updated_at_ns)
+        return annotated
+
+    def _warn_if_unreadable(self, window: Silence) -> None:
         try:
-            return schedule_of(silence.annotations)
+            schedule_of(window.annotations)
         except ScheduleError as error:
-            if silence.id not in self._unreadable:
-                self._unreadable.add(silence.id)
-                attrs = {"silence_id": silence.id, "err": str(error)}
+            if window.id not in self._unreadable:
+                self._unreadable.add(window.id)
+                attrs = {"silence_id": window.id, "err": str(error)}
                 self._log.warning("A maintenance window does not repeat", extra={"attrs": attrs})
-            return None

@@ -377,6 +377,18 @@ export function series(windows) {
 }
 
 /**
+ * Finish the running window of a series, or skip its next one.
+ *
+ * @param {"finish" | "skip"} action
+ * @param {string} id any of the series
+ * @returns {Promise<{ window: { silenceID: string, startsAt: string, endsAt: string }, next?: { startsAt: string } }>}
+ */
+export function changeWindow(action, id) {
+  const headers = { "Content-Type": "application/json" };
+  return ask(`series/${action}`, { method: "POST", headers, body: JSON.stringify({ id }) });
+}
+
+/**
  * Acknowledge those of the wanted alerts of a group that nothing mutes.
  *
  * @param {string} id

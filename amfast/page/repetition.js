@@ -15,7 +15,7 @@ const WORDS = new Map([
   ["weekdays", "mon-fri"],
   ["weekends", "sat-sun"],
 ]);
-const FORM = /^(.+?) (\d\d?:\d\d) ?[-–] ?(\d\d?:\d\d) (\S+)$/;
+const FORM = /^(.+?) (\d\d?:\d\d) ?[-–] ?(?:([a-z]+) )?(\d\d?:\d\d) (\S+)$/i;
 /** A new series lasts about three months, unless the user says otherwise. */
 const USUAL_MS = 91 * 86_400_000;
 
@@ -29,19 +29,38 @@ export function repeatsOf({ amfast_repeat: repeat, amfast_until: until }) {
 }
 
 /**
+ * The id of the series of a window. Any other silence gives its own.
+ *
+ * @param {import("./api.js").Silence} silence
+ */
+export function seriesId({ id = "", annotations }) {
+  return annotations?.amfast_repeat ? (annotations.amfast_origin ?? annotations.amfast_series ?? id) : id;
+}
+
+/**
  * The fields for days, times, zone and last day. The days are a text, so that all that the node reads can be edited.
  *
  * @param {Texts} annotations of the silence that is changed
  */
 export function repetition({ amfast_repeat: repeat = "", amfast_until: lastDay = "" }) {
   const ownZone = isUtc() ? "UTC" : Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const [, onDays = "", begins = "02:00", ends = "04:00", inZone = ownZone] =
+  const [, onDays = "", begins = "02:00", onLastDay = "", ends = "04:00", inZone = ownZone] =
     FORM.exec(repeat.trim().replace(/\s+/g, " ")) ?? [];
   const text = { type: "text", autocapitalize: "none", autocomplete: "off", spellcheck: "false" };
-  const days = h("input", { ...text, value: onDays, placeholder: "mon-fri, day 15, last" });
+  const days = h("input", { ...text, value: onDays, placeholder: "mon-fri, 2nd tue, day 15" });
   const [from, to] = [begins, ends].map((time) =>
     h("input", { type: "time", value: time.padStart(5, "0").replace("24:00", "00:00") }),
   );
+  const endDay = h(
+    "select",
+    { "aria-label": "Day on which a window ends" },
+    h("option", { value: "" }, "within a day"),
+    DAYS.map((name) => h("option", { value: name.toLowerCase() }, `on ${name}`)),
+  );
+  const knownEndDay = DAYS[[...weekdaysIn(onLastDay)][0]]?.toLowerCase() ?? "";
+  // The field shows 24:00 as 00:00, which lies in the day after.
+  const shownEndDay = knownEndDay && ends === "24:00" ? dayAfter(knownEndDay) : knownEndDay;
+  endDay.value = shownEndDay;
   const zone = h("input", { ...text, value: inZone, list: "zones" });
   const until = h("input", { type: "date", value: lastDay || forInput(new Date(Date.now() + USUAL_MS)).slice(0, 10) });
   const fields = [days, from, to, zone, until];
@@ -54,7 +73,7 @@ export function repetition({ amfast_repeat: repeat = "", amfast_until: lastDay =
     { oninput: follow },
     h("p", { class: "choices days", role: "group", "aria-label": "Days of the week" }, buttons),
     h("p", { class: "end" }, h("label", {}, "Days ", days)),
-    h("p", { class: "end" }, h("label", {}, "From ", from), h("label", {}, "to ", to), overnight),
+    h("p", { class: "end" }, h("label", {}, "From ", from), h("label", {}, "to ", to), endDay, overnight),
     h("p", { class: "end" }, h("label", {}, "Zone ", zone), h("label", {}, "Last day ", until)),
     h("datalist", { id: "zones" }, zones),
     message.element,
@@ -69,8 +88,10 @@ export function repetition({ amfast_repeat: repeat = "", amfast_until: lastDay =
       message.refuse(empty === days ? "Choose the days on which it repeats." : "This field is incomplete.", empty);
       return undefined;
     }
-    const isSame = repeat && fields.every(({ value, defaultValue }) => value === defaultValue);
-    const typed = `${days.value.trim()} ${from.value}-${to.value} ${zone.value.trim()}`;
+    const isUntouched = [days, from, to, zone].every(({ value, defaultValue }) => value === defaultValue);
+    const isSame = repeat && isUntouched && endDay.value === shownEndDay;
+    const end = `${endDay.value} ${to.value}`.trim();
+    const typed = `${days.value.trim()} ${from.value}-${end} ${zone.value.trim()}`;
     return { amfast_repeat: isSame ? repeat : typed, amfast_until: until.value };
   }
 
@@ -94,8 +115,13 @@ export function repetition({ amfast_repeat: repeat = "", amfast_until: lastDay =
     buttons.forEach((button, day) => {
       button.ariaPressed = String(chosen.has(day));
     });
-    overnight.textContent = from.value && to.value && to.value <= from.value ? "on the next day" : "";
+    overnight.textContent = !endDay.value && from.value && to.value && to.value <= from.value ? "on the next day" : "";
   }
+}
+
+/** @param {string} name such as `fri` */
+function dayAfter(name) {
+  return DAYS[(DAYS.findIndex((day) => day.toLowerCase() === name) + 1) % DAYS.length].toLowerCase();
 }
 
 /**

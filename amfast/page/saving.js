@@ -9,7 +9,7 @@ import { formatTime } from "./times.js";
 /** @typedef {import("./api.js").Silence} Silence */
 /** @typedef {import("./api.js").Texts} Texts */
 
-const OF_SERIES = /^amfast_(repeat|until|series|window)$/;
+const OF_SERIES = /^amfast_(repeat|until|series|window|origin)$/;
 
 /**
  * Gives the id of the silence.
@@ -22,14 +22,19 @@ export async function save(fields, { times, repeats }, known) {
   const old = known?.status?.state === "expired" ? undefined : known;
   // A copy must not bring a series back, nor pass for an acknowledgement.
   const annotations = without(known?.annotations, old ? undefined : /^amfast_/);
-  const isOtherSeries =
-    old?.status?.state === "pending" &&
-    (repeats?.amfast_repeat !== annotations.amfast_repeat || repeats?.amfast_until !== annotations.amfast_until);
+  // A single silence becomes a series, or a series a single silence.
+  const isOtherKind = old?.status?.state === "pending" && Boolean(repeats) !== Boolean(annotations.amfast_repeat);
   let id;
-  if (old && !isOtherSeries) {
+  if (old && repeats && !isOtherKind) {
+    // Without times, the node takes the next window of the repetition.
+    const keepsTimes =
+      repeats.amfast_repeat === annotations.amfast_repeat &&
+      (repeats.amfast_until >= annotations.amfast_until || repeats.amfast_until > old.endsAt.slice(0, 10));
+    const kept = keepsTimes ? old : { id: old.id };
+    id = await api.setSilence({ ...kept, ...fields, annotations: { ...annotations, ...repeats } });
+  } else if (old && !isOtherKind) {
     id = await api.setSilence({ ...old, ...fields, ...times });
   } else {
-    // A window that kept its place in the old series would make the new one skip all days before it.
     id = await api.setSilence({ ...fields, ...times, annotations: { ...without(annotations, OF_SERIES), ...repeats } });
     if (old) {
       await api.expire(old.id ?? "").catch((error) => {
@@ -37,7 +42,7 @@ export async function save(fields, { times, repeats }, known) {
       });
     }
   }
-  notice(wordsFor(times), { label: "Undo", act: () => undo(id, old, isOtherSeries) });
+  notice(wordsFor(times), { label: "Undo", act: () => undo(id, old, isOtherKind) });
   return id;
 }
 
@@ -54,11 +59,11 @@ function wordsFor(times) {
 /**
  * @param {string} id that the silence has now: with other matchers or another repetition it became another one
  * @param {Silence | undefined} old
- * @param {boolean} isOtherSeries
+ * @param {boolean} isOtherKind
  */
-async function undo(id, old, isOtherSeries) {
-  const restored = old && (await api.setSilence({ ...old, id: isOtherSeries ? undefined : id }));
-  if (!old || isOtherSeries) {
+async function undo(id, old, isOtherKind) {
+  const restored = old && (await api.setSilence({ ...old, id: isOtherKind ? undefined : id }));
+  if (!old || isOtherKind) {
     await api.expire(id);
   }
   if (restored && location.hash === `#/silences/${id}`) {

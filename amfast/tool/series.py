@@ -4,15 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
+from urllib.parse import quote
 
 from amfast.model.errors import AmfastError
-from amfast.model.silence import REPEAT, SERIES, UNTIL
-from amfast.model.timestamp import Time
+from amfast.model.silence import ORIGIN, REPEAT, SERIES, UNTIL
+from amfast.model.timestamp import NS, Time
 from amfast.tool import formats, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
+from amfast.tool.post_silence import post
 
 _NOT_FOUND: Final = 404
+_ARRIVAL_NS: Final = 2 * NS
+"""A node refuses an end that has passed when the request arrives."""
 
 
 def first_window(repeat: str, until: str) -> tuple[Time, Time, dict[str, str]]:
@@ -32,9 +36,64 @@ def first_window(repeat: str, until: str) -> tuple[Time, Time, dict[str, str]]:
     return Time(window.starts_at_ns), Time(window.ends_at_ns), {REPEAT: repeat, UNTIL: until}
 
 
+def is_window(silence: dict[str, Any]) -> bool:
+    """Whether a silence of the API, or of a file, belongs to a series."""
+    annotations = silence.get("annotations")
+    return isinstance(annotations, dict) and REPEAT in annotations
+
+
+def origin(window: dict[str, Any]) -> str:
+    """The ID of the series of a window."""
+    return str(
+        window["annotations"].get(ORIGIN) or window["annotations"].get(SERIES) or window.get("id") or ""
+    )
+
+
+def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
+    """Post a changed window, and give the silence that the node has made of it. Raises AmfastError."""
+    now_ns = times.now().ns
+    if window["status"]["state"] == "active" and times.order(window["endsAt"]) <= now_ns + _ARRIVAL_NS:
+        window = {**window, "endsAt": times.written(Time(now_ns + _ARRIVAL_NS))}
+    stored = call.api.get(f"/silence/{quote(post(call.api, window), safe='')}")
+    if not is_window(stored):
+        call.warn("That window had ended, so this is a silence of its own. The series is as it was.\n")
+    return stored
+
+
+def finish(any_id: str, call: Call) -> str:
+    """End the running window of a series, and say what became of it. Raises AmfastError."""
+    return _change("finish", "Finished", any_id, call)
+
+
+def skip(any_id: str, call: Call) -> str:
+    """Leave out the next window of a series, and say what became of it. Raises AmfastError."""
+    return _change("skip", "Skipped", any_id, call)
+
+
+def _change(action: str, done: str, any_id: str, call: Call) -> str:
+    try:
+        answer = call.api.post(f"/series/{action}", {"id": any_id})
+    except ApiError as error:
+        if error.status == _NOT_FOUND and "no series" not in str(error):
+            raise AmfastError(
+                f"this node cannot {action} a window: ask an amfast node of this version"
+            ) from None
+        raise AmfastError(f"cannot {action} {any_id}: {error}") from None
+    if call.common.output == "json":
+        return formats.json_line(answer)
+    with formats.expected():
+        rest = f"The next is {_span(answer['next'], call)}." if "next" in answer else "It was the last one."
+        return formats.lines([f"{done} the window {_span(answer['window'], call)}. {rest}"])
+
+
+def _span(window: dict[str, str], call: Call) -> str:
+    layout = call.common.date_format
+    return f"{times.shown(window['startsAt'], layout)} to {times.shown(window['endsAt'], layout)}"
+
+
 def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
     """Leave one window of each series among silences of the API, and describe the series. Raises AmfastError."""
-    if not any(REPEAT in (one.get("annotations") or ()) for one in silences):
+    if not any(map(is_window, silences)):
         return list(silences), ""
     try:
         planned = {one["id"]: one for one in call.api.get("/series")}
@@ -46,7 +105,7 @@ def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
     ids = {one["id"] for one in silences}
 
     def is_later_window(silence: Any) -> bool:  # noqa: ANN401 - JSON
-        series = planned.get((silence.get("annotations") or {}).get(SERIES))
+        series = planned.get(origin(silence)) if is_window(silence) else None
         return series is not None and silence["id"] not in by_window and series["silenceID"] in ids
 
     kept = [one for one in silences if not is_later_window(one)]
@@ -55,8 +114,7 @@ def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
 
 
 def _lines(series: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
-    layout = call.common.date_format
     yield ""
     yield f"{series['silenceID']} repeats {series['repeat']} until {series['until']}:"
     for window in series["windows"]:
-        yield f"  {times.shown(window['startsAt'], layout)} to {times.shown(window['endsAt'], layout)}"
+        yield f"  {_span(window, call)}"

@@ -1,4 +1,4 @@
-"""The command ``silence``: lists, adds, updates, expires and imports silences."""
+"""The command ``silence``: lists, adds, updates, expires and imports silences, and changes single windows."""
 
 from __future__ import annotations
 
@@ -148,7 +148,7 @@ class AddOptions:
         "repeat",
         "string",
         None,
-        "Makes a series of windows: days (daily, mon-fri, 'day 15', last), times and zone.",
+        "Makes a series of windows: days (daily, mon-fri, '2nd tue', 'day 15', last), times and zone.",
     )
     until: str = flag("until", "string", None, "The last day of the series, as 2027-06-30.")
     annotations: tuple[str, ...] = flag(
@@ -223,9 +223,33 @@ class ExpireOptions:
 def expire(options: ExpireOptions, call: Call) -> None:
     """Expire silences, in order. Raises AmfastError."""
     api = call.api
+    ended_series = set()
     for name in _given(options.ids, call):
         with _known(name):
-            api.delete(f"/silence/{quote(name, safe='')}")
+            answer = api.delete(f"/silence/{quote(name, safe='')}")
+        series_id = str(answer.get("seriesID", "")) if isinstance(answer, dict) else ""
+        if series_id and series_id not in ended_series:
+            ended_series.add(series_id)
+            call.warn(formats.lines([f"The series {series_id} has ended, with all its windows."]))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class WindowOptions:
+    """The flags of ``silence finish`` and ``silence skip``."""
+
+    ids: tuple[str, ...] = words("id", "Series, each by any of its IDs or the beginning of one.")
+
+
+def finish(options: WindowOptions, call: Call) -> None:
+    """End the running window of each series. Raises AmfastError."""
+    for name in _given(options.ids, call):
+        call.write(series.finish(name, call))
+
+
+def skip(options: WindowOptions, call: Call) -> None:
+    """Leave out the next window of each series. Raises AmfastError."""
+    for name in _given(options.ids, call):
+        call.write(series.skip(name, call))
 
 
 def _given(ids: Sequence[str], call: Call) -> Sequence[str]:
@@ -289,7 +313,10 @@ def update(options: UpdateOptions, call: Call) -> None:
             silence = api.get(f"/silence/{quote(name, safe='')}")
         with formats.expected():
             silence.update(_changes(silence, options))
-            silence["id"] = post(api, silence)
+            if series.is_window(silence):
+                silence = series.update(silence, call)
+            else:
+                silence["id"] = post(api, silence)
         updated.append(silence)
     _show(updated, call, quiet=options.quiet)
 
@@ -327,9 +354,11 @@ COMMAND: Final = group(
     "silence",
     "Add, change, end or list silences.",
     command("add", _ADD, AddOptions, add),
-    command("expire", "End silences at once.", ExpireOptions, expire),
+    command("expire", "End silences at once. Any ID of a series ends the series.", ExpireOptions, expire),
+    command("finish", "End the running window of a series, which goes on.", WindowOptions, finish),
     command("import", _IMPORT, ImportOptions, add_all),
     command("query", _QUERY, QueryOptions, query),
+    command("skip", "Leave out the next window of a series, which goes on.", WindowOptions, skip),
     command("update", "Change silences, and print what became of them.", UpdateOptions, update),
     default="query",
 )

@@ -4,12 +4,17 @@ from __future__ import annotations
 
 import json
 import sys
+from collections import defaultdict
 from collections.abc import Iterator
+from itertools import chain
 from pathlib import Path
 from threading import Lock, Thread
 from typing import Any, Final
 
 from amfast.model.errors import AmfastError
+from amfast.model.silence import ORIGIN
+from amfast.model.timestamp import parse_rfc3339
+from amfast.tool import series, times
 from amfast.tool.api import Api, ApiError
 from amfast.tool.call import Call
 from amfast.tool.formats import lines
@@ -22,13 +27,13 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
     """Add the silences and print their IDs. ``is_forced`` adds them as new ones. Raises AmfastError."""
     api = call.api
     silences = _read(path)
+    left, lock, failed = iter(_in_turns(silences)), Lock(), list[str]()
     if is_forced:
         for silence in silences:
             silence.pop("id", None)
-    left, lock, failed = iter(silences), Lock(), list[str]()
 
     def work() -> None:
-        for silence in _shared(left, lock):
+        for silence in chain.from_iterable(_shared(left, lock)):
             try:
                 call.write(lines([_add(api, silence)]))
             except AmfastError as error:
@@ -44,14 +49,37 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
         raise AmfastError(f"couldn't import {len(failed)} out of {len(silences)} silences")
 
 
-def _shared(left: Iterator[dict[str, Any]], lock: Lock) -> Iterator[dict[str, Any]]:
-    """The silences that are left. All threads take from here."""
+def _in_turns(silences: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:
+    """What one thread posts in a row: an ordinary silence, or the windows of a series with the earliest first."""
+    turns = [[silence] for silence in silences if not series.is_window(silence)]
+    by_series: dict[str, list[dict[str, Any]]] = defaultdict(list)
+    for window in sorted(filter(series.is_window, silences), key=lambda window: str(window.get("startsAt"))):
+        if origin := series.origin(window):
+            window["annotations"][ORIGIN] = origin
+        by_series[origin].append(window)
+        if _has_passed_since(window):
+            # Without times, the node takes the window that is next by now.
+            window.update(startsAt=None, endsAt=None)
+    return [*turns, *by_series.values()]
+
+
+def _has_passed_since(window: dict[str, Any]) -> bool:
+    """Whether a window was running or pending when it was exported, and has ended since."""
+    try:
+        has_passed = parse_rfc3339(window["endsAt"]).ns <= times.now().ns
+        return has_passed and window["status"]["state"] != "expired"
+    except (KeyError, TypeError, ValueError):
+        return False
+
+
+def _shared(left: Iterator[list[dict[str, Any]]], lock: Lock) -> Iterator[list[dict[str, Any]]]:
+    """The turns that are left. All threads take from here."""
     while True:
         with lock:
-            silence = next(left, None)
-        if silence is None:
+            turn = next(left, None)
+        if turn is None:
             return
-        yield silence
+        yield turn
 
 
 def _add(api: Api, silence: dict[str, Any]) -> str:

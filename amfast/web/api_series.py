@@ -2,30 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from typing import Final
 
 from amfast.model.json_text import encode_for_html
-from amfast.model.silence import REPEAT, UNTIL
+from amfast.model.silence import REPEAT, UNTIL, SilenceNotFound, SilenceRefused
 from amfast.model.timestamp import Time, format_ms
 from amfast.oncall.series import Planned
-from amfast.runtime.slices import batches
+from amfast.oncall.series_edits import WindowChange
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import batches, in_steps
+from amfast.web import json_in
 from amfast.web.api_on_call import brief
+from amfast.web.errors import body_unreadable, required
 from amfast.web.filters import read_limit
-from amfast.web.json_out import json_in_portions
+from amfast.web.json_out import json_in_portions, json_response
 from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Request, Response
 from amfast.web.params import params_of
-from amfast.web.ports import Decisions
+from amfast.web.ports import Decisions, SilenceStore
 
 WINDOWS: Final = 3
 WINDOWS_MAX: Final = 62
 
 
 class SeriesApi:
-    """Lists the series of maintenance windows."""
+    """Lists the series of maintenance windows, and finishes or skips single windows."""
 
-    def __init__(self, decisions: Decisions, large: LargeQueries) -> None:
+    def __init__(self, decisions: Decisions, store: SilenceStore, large: LargeQueries, clock: Clock) -> None:
+        self._store = store
+        self._clock = clock
         self._decisions = decisions
         self._large = large
 
@@ -37,6 +43,47 @@ class SeriesApi:
     async def _series(self, windows: int) -> Response:
         return json_in_portions(_portions(await self._decisions.planned(windows)))
 
+    def finish(self, request: Request) -> Awaitable[Response]:
+        """End the running window of a series. Raises RequestRefused."""
+        return self._change(self._decisions.series_edits.finish, _id_in(request), request.user or "")
+
+    def skip(self, request: Request) -> Awaitable[Response]:
+        """Leave out the next window of a series. Raises RequestRefused."""
+        return self._change(self._decisions.series_edits.skip, _id_in(request), request.user or "")
+
+    async def _change(self, act: Callable[[str, str], WindowChange], any_id: str, user: str) -> Response:
+        series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
+        try:
+            change = act(series_id or any_id, user)
+        except SilenceNotFound:
+            return json_response(404, "no series has this ID")
+        except SilenceRefused as error:
+            return json_response(400, str(error))
+        if (settled := self._store.settled()) is not None:
+            await settled
+        answer: dict[str, object] = {"seriesID": change.series_id}
+        for name, window in ("window", change.window), ("next", change.next_window):
+            if window is not None:
+                answer[name] = {"silenceID": window.id, **_times(window.starts_at_ns, window.ends_at_ns)}
+        return json_response(200, answer)
+
+
+def _id_in(request: Request) -> str:
+    """The ID in the body of a request. Raises RequestRefused."""
+    try:
+        for name, value in json_in.pairs(json_in.first_value(bytes(request.body)), "the body"):
+            if name == "id":
+                return json_in.text(value, "id")
+    except json_in.BodyEmpty:
+        raise required("id") from None
+    except json_in.BodyError as error:
+        raise body_unreadable("series", str(error)) from None
+    raise required("id")
+
+
+def _times(starts_ns: int, ends_ns: int) -> dict[str, str]:
+    return {"startsAt": format_ms(Time(starts_ns)), "endsAt": format_ms(Time(ends_ns))}
+
 
 def _portions(series: Sequence[Planned]) -> Iterator[bytes]:
     yield b"["
@@ -46,15 +93,12 @@ def _portions(series: Sequence[Planned]) -> Iterator[bytes]:
     yield b"]\n"
 
 
-def _planned(one: Planned) -> dict[str, object]:
-    annotations = one.silence.annotations
+def _planned(series: Planned) -> dict[str, object]:
+    annotations = series.latest.annotations
     return {
-        "id": one.id,
-        **brief(one.silence),
+        "id": series.id,
+        **brief(series.silence),
         "repeat": annotations[REPEAT],
         "until": annotations.get(UNTIL, ""),
-        "windows": [
-            {"startsAt": format_ms(Time(starts_ns)), "endsAt": format_ms(Time(ends_ns))}
-            for starts_ns, ends_ns in one.times_ns
-        ],
+        "windows": [_times(*times_ns) for times_ns in series.times_ns],
     }

@@ -16,15 +16,16 @@ from amfast.matching.matcher import MatcherMode, valid_label_name
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.matching.search_thread import SearchThread
 from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
+from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, in_steps
 from amfast.web.errors import wrong_format
 from amfast.web.filters import BadParameter, parse_filter
 from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
 from amfast.web.message import Request, Response
 from amfast.web.params import params_of
 from amfast.web.parse_silence import parse_silence, patterns_in
-from amfast.web.ports import SilenceStore
+from amfast.web.ports import Decisions, SilenceStore
 from amfast.web.uri import is_uuid
 
 _STATES: Final = ("active", "pending", "expired")
@@ -35,8 +36,11 @@ LARGE_BYTES: Final = 16 * 1024
 class SilencesApi:
     """Creates, lists and ends silences."""
 
-    def __init__(self, store: SilenceStore, clock: Clock, mode: MatcherMode) -> None:
+    def __init__(
+        self, store: SilenceStore, clock: Clock, mode: MatcherMode, decisions: Decisions | None = None
+    ) -> None:
         self._store = store
+        self._series = None if decisions is None else decisions.series_edits
         self._clock = clock
         self._mode = mode
         self._thread = SearchThread(clock)
@@ -108,9 +112,8 @@ class SilencesApi:
 
     def _set(self, read: Callable[[], Silence], user: str) -> Response | Awaitable[Response]:
         try:
-            return self._once_kept(
-                Response(200, b'{"silenceID":%b}\n' % json_text(self._store.set(read(), user)), JSON_HEADERS)
-            )
+            silence_id = (self._series or self._store).set(read(), user)
+            return self._once_kept(Response(200, b'{"silenceID":%b}\n' % json_text(silence_id), JSON_HEADERS))
         except SilenceRefused as error:
             return json_response(400, str(error))
         except SilenceNotFound:
@@ -127,10 +130,25 @@ class SilencesApi:
         )
 
     def delete(self, request: Request, silence_id: str) -> Response | Awaitable[Response]:
-        """End one silence. Raises RequestRefused."""
+        """End one silence, or the series that has a window with this id. Raises RequestRefused."""
         _check_id(silence_id)
+        if self._series is not None and self._series.may_name_series(silence_id):
+            return self._end_series(self._series, silence_id, request.user or "")
         is_known = self._store.expire(silence_id, request.user or "")
         return self._once_kept(Response(200)) if is_known else Response(404)
+
+    async def _end_series(self, series: SeriesEdits, any_id: str, user: str) -> Response:
+        series_id = await in_steps(series.search(any_id), self._clock.pause)
+        if series_id is None:
+            return Response(404)
+        try:
+            series.end(series_id, user)
+        except SilenceNotFound:
+            return Response(404)
+        answer = self._once_kept(
+            json_response(200, {"seriesID": series_id, "message": "the series has ended"})
+        )
+        return answer if isinstance(answer, Response) else await answer
 
     def _once_kept(self, response: Response) -> Response | Awaitable[Response]:
         """Return the response once the change is on disk. If the disk fails, the change still holds in memory."""

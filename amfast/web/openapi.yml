@@ -191,10 +191,17 @@ paths:
         <<: *reading
     delete:
       operationId: deleteSilence
-      summary: Expire a silence.
+      summary: Expire a silence. Any ID of a series of maintenance windows ends that series.
       tags: [alertmanager]
       responses:
-        '200': {description: The silence has expired.}
+        '200':
+          description: The silence has expired. Only the answer for a series has a body.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [seriesID, message]
+                properties: {seriesID: {type: string}, message: {type: string}}
         '404': *noSilence
         <<: *writing
 
@@ -254,6 +261,37 @@ paths:
           description: The series.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Series'}}}}
         <<: *reading
+
+  /api/v2/series/finish:
+    post:
+      operationId: finishWindow
+      summary: End the running window of a series within two seconds. The series goes on.
+      tags: [amfast]
+      requestBody: &ofSeries
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [id]
+              properties: {id: {type: string, description: Any ID of the series.}}
+      responses: &windowChanged
+        '200':
+          description: The window as it was, and the next one unless it was the last.
+          content: {application/json: {schema: {$ref: '#/components/schemas/WindowChange'}}}
+        '404':
+          description: No series has this ID.
+          content: {application/json: {schema: {type: string}}}
+        '422': *malformed
+        <<: *writing
+
+  /api/v2/series/skip:
+    post:
+      operationId: skipWindow
+      summary: Leave out the next window of a series that has not begun. The series goes on.
+      tags: [amfast]
+      requestBody: *ofSeries
+      responses: *windowChanged
 
   /api/v2/history:
     get:
@@ -654,7 +692,7 @@ components:
         comment: *string
         annotations:
           <<: *labels
-          description: With `amfast_repeat`, and perhaps `amfast_until`, the silence begins a series.
+          description: With `amfast_repeat` and `amfast_until`, the silence begins a series.
     Silence:
       type: object
       required: [id, status, matchers, startsAt, endsAt, updatedAt, createdBy, comment]
@@ -703,6 +741,16 @@ components:
         windows:
           type: array
           items: {type: object, required: [startsAt, endsAt], properties: {startsAt: *time, endsAt: *time}}
+    WindowChange:
+      type: object
+      required: [seriesID, window]
+      properties:
+        seriesID: *string
+        window: &storedWindow
+          type: object
+          required: [silenceID, startsAt, endsAt]
+          properties: {silenceID: *string, startsAt: *time, endsAt: *time}
+        next: *storedWindow
 
     Unasked:
       type: object

@@ -17,6 +17,7 @@ from amfast.model.silence import Silence
 from amfast.model.timestamp import Time
 from amfast.oncall.acknowledgements import Made
 from amfast.oncall.series import Planned
+from amfast.oncall.series_edits import SeriesEdits
 from amfast.web.message import Part
 
 
@@ -212,6 +213,11 @@ class Decisions(Protocol):
 
     async def unacknowledge(self, wanted: AlertFilter, user: str, /) -> Sequence[Silence]:
         """End the acknowledgements of the wanted alerts, and return them. Raises SilenceRefused."""
+        ...
+
+    @property
+    def series_edits(self) -> SeriesEdits:
+        """This changes the series."""
         ...
 
     async def planned(self, count: int, /) -> Sequence[Planned]:

@@ -88,10 +88,13 @@ class Site:
                 ports.decisions, ports.silences, self._alerts.read_filter, self._large_queries
             )
             more["/api/v2/acknowledgements"] = {"POST": on_call.post, "DELETE": on_call.delete}
-            more["/api/v2/series"] = {"GET": SeriesApi(ports.decisions, self._large_queries).get_series}
+            series = SeriesApi(ports.decisions, ports.silences, self._large_queries, clock)
+            more["/api/v2/series"] = {"GET": series.get_series}
+            more["/api/v2/series/finish"] = {"POST": series.finish}
+            more["/api/v2/series/skip"] = {"POST": series.skip}
         self._v2 = V2(
             self._alerts,
-            SilencesApi(ports.silences, clock, options.mode),
+            SilencesApi(ports.silences, clock, options.mode, ports.decisions),
             StatusApi(ports.status, options.build, options.mode, self._large_queries, ports.members),
             EventsApi(ports.reader, ports.silences, ports.status, clock),
             ExplainApi(ports.explain, ports.members, clock, options.mode),

@@ -6,6 +6,7 @@ import * as api from "../api.js";
 import { midnight, writer } from "../days.js";
 import { draw, h, show } from "../dom.js";
 import { fromSilence, writeMatcher } from "../matchers.js";
+import { seriesId } from "../repetition.js";
 
 /** @typedef {{ id: string, from: number, to: number, comment: string, matchers: string[], repeats: boolean }} Window */
 /** @typedef {{ from: number, to: number, windows: Window[], more: number, now: number }} Day */
@@ -100,7 +101,7 @@ function windowsOf(silences, series) {
   const known = new Set(series.flatMap(({ id, silenceID }) => [id, silenceID]));
   const single = silences
     .filter(({ id = "", status }) => status?.state === "pending" && !known.has(id))
-    .filter(({ annotations }) => !known.has(annotations?.amfast_series ?? ""))
+    .filter((silence) => !known.has(seriesId(silence)))
     .map((one) => ({ ...one, matchers: one.matchers.map(fromSilence).map(writeMatcher), repeats: false }));
   const repeated = series.flatMap((one) =>
     one.windows.map((times) => ({ ...one, ...times, id: one.silenceID, repeats: true })),

@@ -8,7 +8,7 @@ import { h, show, texted } from "../dom.js";
 import { row, rowsOf } from "../group_row.js";
 import { alertCount } from "../labels.js";
 import { fromSilence, writeMatcher } from "../matchers.js";
-import { repeatsOf } from "../repetition.js";
+import { repeatsOf, seriesId } from "../repetition.js";
 import { formatTime, utc, writeDuration } from "../times.js";
 import { actions, leftOf, listedOnce } from "./silences.js";
 
@@ -85,11 +85,12 @@ export async function open(place, address) {
  *
  * @param {import("../api.js").Silence} silence
  */
-async function seriesOf({ id = "", annotations, status }) {
+async function seriesOf(silence) {
+  const { id = "", annotations, status } = silence;
   if (!annotations?.amfast_repeat || status?.state === "expired") {
     return { windows: [] };
   }
   const [all, listed] = await Promise.all([api.series(WINDOWS), status?.state === "active" ? listedOnce() : undefined]);
-  const own = all.find(({ silenceID }) => silenceID === id) ?? all.find((one) => one.id === annotations.amfast_series);
+  const own = all.find(({ silenceID }) => silenceID === id) ?? all.find((one) => one.id === seriesId(silence));
   return { windows: own?.windows ?? [], next: listed?.following.get(id) };
 }

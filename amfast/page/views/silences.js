@@ -8,7 +8,7 @@ import { alertCount } from "../labels.js";
 import { fromSilence, writeMatcher } from "../matchers.js";
 import { recall } from "../memory.js";
 import { notice, noticeFailure } from "../notices.js";
-import { repeatsOf } from "../repetition.js";
+import { repeatsOf, seriesId } from "../repetition.js";
 import { readSearch } from "../search.js";
 import { formatTime, short, writeDuration } from "../times.js";
 
@@ -167,12 +167,11 @@ export async function listedOnce() {
   all.sort((one, other) => Date.parse(one.endsAt) - Date.parse(other.endsAt));
   const current = new Map(series.map(({ id, silenceID }) => [id, silenceID]));
   const listed = new Set(current.values());
-  const seriesOf = (/** @type {Silence} */ one) => one.annotations?.amfast_series ?? one.id ?? "";
-  const latest = new Map(all.map((one) => [seriesOf(one), one]));
+  const latest = new Map(all.map((one) => [seriesId(one), one]));
   /** @type {Map<string, string>} */
   const following = new Map();
   const silences = all.filter((one) => {
-    const shown = current.get(seriesOf(one));
+    const shown = current.get(seriesId(one));
     if (!one.annotations?.amfast_repeat || listed.has(one.id ?? "")) {
       return true;
     }
@@ -180,7 +179,7 @@ export async function listedOnce() {
       following.set(shown, one.id ?? "");
       return false;
     }
-    return one.status?.state !== "expired" || (!shown && latest.get(seriesOf(one)) === one);
+    return one.status?.state !== "expired" || (!shown && latest.get(seriesId(one)) === one);
   });
   return { silences, following };
 }
@@ -245,8 +244,10 @@ export function actions(silence, next) {
     { class: "actions" },
     (isRunning || !isWindow) && h("button", { onclick: () => extend(silence).catch(noticeFailure) }, "+1 h"),
     edit(id, !isWindow ? "Edit" : isRunning ? "Edit window" : "Edit series"),
+    isWindow && isRunning && h("button", { onclick: () => finish(silence).catch(noticeFailure) }, "Finish now"),
     next && edit(next, "Edit series"),
-    h("button", { onclick: () => expire(silence).catch(noticeFailure) }, isWindow ? "End series" : "Expire"),
+    isWindow && (next || !isRunning) && h("button", { onclick: () => skip(next ?? id).catch(noticeFailure) }, "Skip next"),
+    h("button", { onclick: () => expire(silence, next).catch(noticeFailure) }, isWindow ? "End series" : "Expire"),
   );
 }
 
@@ -258,17 +259,60 @@ async function extend(silence) {
   notice(`${how} until ${formatTime(endsAt)}`, { label: "Undo", act: () => api.setSilence(silence) });
 }
 
-/** @param {Silence} silence */
-async function expire(silence) {
+/** Whether this is the second half of a double tap. */
+function isSecondTap() {
   if (Date.now() - expiredMs < SECOND_TAP_MS) {
-    return;
+    return true;
   }
   expiredMs = Date.now();
+  return false;
+}
+
+/** @param {Silence} running */
+async function finish(running) {
+  if (!isSecondTap()) {
+    const { next } = await api.changeWindow("finish", running.id ?? "");
+    notice(`The window is finished. ${wordsForNext(next)}`, { label: "Undo", act: () => api.setSilence(running) });
+  }
+}
+
+/** @param {string} id of the pending window */
+async function skip(id) {
+  if (!isSecondTap()) {
+    const pending = await api.silence(id);
+    const { window, next } = await api.changeWindow("skip", id);
+    notice(`Skipped ${formatTime(new Date(window.startsAt))}. ${wordsForNext(next)}`, {
+      label: "Undo",
+      act: () => api.setSilence(pending),
+    });
+  }
+}
+
+/** @param {{ startsAt: string }} [next] */
+function wordsForNext(next) {
+  return next ? `The next begins ${formatTime(new Date(next.startsAt))}.` : "It was the last one.";
+}
+
+/**
+ * @param {Silence} silence
+ * @param {string} [next] the id of the window that follows it, which may have been edited or skipped
+ */
+async function expire(silence, next) {
+  if (isSecondTap()) {
+    return;
+  }
+  const pending = next ? await api.silence(next) : undefined;
   await api.expire(silence.id ?? "");
   expiredMs = Date.now();
   const again = { ...silence, id: undefined }; // the node moves a start in the past to the present
   notice(silence.annotations?.amfast_repeat ? "The series has ended" : "Expired", {
     label: "Undo",
-    act: () => api.setSilence(again),
+    async act() {
+      const id = await api.setSilence(again);
+      const successor = pending && (await listedOnce()).following.get(id);
+      if (successor) {
+        await api.setSilence({ ...pending, id: successor });
+      }
+    },
   });
 }

@@ -99,10 +99,11 @@ class DecisionChecker:
     def finish(self) -> None:
         """Check that each series has the one next window that its last change calls for, on every node."""
         for plan in self._people.plans:
+            days = 2 if plan.change == "skip the next" else 1
             expected = (
                 []
                 if plan.change.startswith("expire")
-                else [(plan.next_id, plan.first.starts_at_ns + DAY_NS, plan.change == "edit the next")]
+                else [(plan.next_id, plan.first.starts_at_ns + days * DAY_NS, plan.change == "edit the next")]
             )
             for node in self._world.nodes:
                 coming = [

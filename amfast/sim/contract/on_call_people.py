@@ -5,14 +5,14 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from random import Random
-from typing import Final, Literal
+from typing import Final, Literal, get_args
 
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.schedule import parse_schedule
-from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence
+from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import OnlyMuted
-from amfast.oncall.series import window_id
+from amfast.oncall.windows import window_id
 from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.node import Node
@@ -25,8 +25,16 @@ _ACKS_EVERY_S: Final = 150.0
 _TAKEN_BACK: Final = 0.25
 _SERIES: Final = 4
 
-Change = Literal["nothing", "expire the first", "expire the next", "edit the next"]
-_CHANGES: Final[tuple[Change, ...]] = ("nothing", "expire the first", "expire the next", "edit the next")
+Change = Literal[
+    "nothing",
+    "expire the first",
+    "expire the next",
+    "edit the next",
+    "expire the series",
+    "finish",
+    "skip the next",
+]
+_CHANGES: Final[tuple[Change, ...]] = get_args(Change)
 
 
 @dataclass(slots=True)
@@ -106,9 +114,11 @@ class People:
         annotations = {REPEAT: repeat, UNTIL: format_ms(Time(starts_ns + 9 * DAY_NS))[:10]}
         rule = random.choice(world.rules())
         matchers = (MatcherSpec(0, "alertname", rule.labels["alertname"]),)
-        wish = Silence("", (matchers,), starts_ns, ends_ns, 0, "operator", "", annotations)
+        wish = Silence(
+            "", (matchers,), starts_ns, ends_ns, 0, "operator", f"plan {len(self.plans)}", annotations
+        )
         world.note(f"plan {repeat} for {rule.labels['alertname']} at {node.index}")
-        first = node.app.silences.get(node.process.run(node.app.silences.set, wish))
+        first = node.app.silences.get(node.process.run(node.app.on_call.series_edits.set, wish))
         assert first is not None  # noqa: S101 - it was just stored
         day = next(parse_schedule(repeat, annotations[UNTIL]).windows(ends_ns + NS)).day
         plan = Plan(first, window_id(first.id, day.isoformat()), first)
@@ -122,12 +132,21 @@ class People:
         if change == "nothing" or (node := self._node()) is None or node.process is None:
             return
         silences = node.app.silences
-        silence = silences.get(plan.first.id if change == "expire the first" else plan.next_id)
+        silence = silences.get(plan.first.id if change in ("expire the first", "finish") else plan.next_id)
         if silence is None:
             return
         self._world.note(f"{change} of {plan.first.id} at {node.index}")
+        edits = node.app.on_call.series_edits
         if change == "edit the next":
-            node.process.run(silences.set, replace(silence, comment=EDITED))
+            node.process.run(edits.set, replace(silence, comment=EDITED))
+        elif change in ("expire the series", "finish", "skip the next"):
+            act = {"expire the series": edits.end, "finish": edits.finish, "skip the next": edits.skip}[
+                change
+            ]
+            try:
+                node.process.run(act, plan.first.id)
+            except SilenceRefused:
+                return
         else:
             node.process.run(silences.expire, silence.id)
         plan.change, plan.latest = change, silences.get(silence.id) or silence

@@ -150,3 +150,42 @@ def test_a_search_that_fails_does_not_pass_for_one_that_finds_nothing(node: Node
     page = visitor.open(f"{node.api.base_url}/#/silences")
     page.get_by_label("Search silences").fill('a=~"("')
     expect(page.locator("#view")).to_contain_text("The alerts were not searched")
+
+
+def test_a_weekend_is_planned_and_skipped_and_stays_one_series_when_its_end_changes(
+    node: Node, visitor: Visitor
+) -> None:
+    page = visitor.open(f"{node.api.base_url}/#/silences/new?filter=job%3Dweekend")
+    page.get_by_label("Repeating").check()
+    page.get_by_role("button", name=f"{day(2):%a}", exact=True).click()
+    page.get_by_label("Day on which a window ends").select_option(f"on {day(5):%a}")
+    send(page, "The series is planned")
+    (first,) = coming(node)
+    assert times_of(first) == (day(2, 2), day(5, 4))
+    page.get_by_role("button", name="Skip next").click()
+    expect(page.locator("#notices")).to_contain_text("Skipped")
+    assert [times_of(window) for window in coming(node)] == [(day(9, 2), day(12, 4))]
+
+    page.get_by_role("link", name="Edit series").click()
+    expect(page.get_by_label("Day on which a window ends")).to_have_value(f"{day(5):%a}".lower())
+    page.get_by_label("Day on which a window ends").select_option(f"on {day(4):%a}")
+    send(page, "The series is planned")
+    (edited,) = coming(node)
+    assert (times_of(edited), edited["annotations"]["amfast_origin"]) == ((day(2, 2), day(4, 4)), first["id"])
+
+
+def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(node: Node, page: Page) -> None:
+    notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
+    first = node.api.add_silence(silence(matcher("job", "early")) | {"annotations": notes})
+    page.goto(f"{node.api.base_url}/#/silences/{first}")
+    page.get_by_role("button", name="End series").click()
+    expect(page.locator("#notices")).to_contain_text("The series has ended")
+    assert coming(node) == []
+    page.get_by_role("button", name="Undo").click()
+    eventually(lambda: len(coming(node)) == 2, "the series is back")
+    page.goto(f"{node.api.base_url}/#/silences/{coming(node)[0]['id']}")
+    page.reload()
+    page.get_by_role("button", name="Finish now").click()
+    expect(page.locator("#notices")).to_contain_text("The window is finished. The next begins")
+    eventually(lambda: len(coming(node)) == 1, "only the next window is left")
+    assert coming(node)[0]["annotations"]["amfast_origin"] == first

@@ -41,6 +41,14 @@ def windows(repeat: str, after: str, count: int = 3, until: str = "2030-01-01") 
         ("every day 09:00-09:30 America/New_York", "2027-01-15T08:00", ["01-15T14:00 30", "01-16T14:00 30"]),
         ("day 15 06:00-07:00 UTC", "2027-01-15T08:00", ["02-15T06:00 60", "03-15T06:00 60"]),
         ("1st,last 06:00-07:00 UTC", "2028-02-02T08:00", ["02-29T06:00 60", "03-01T06:00 60"]),
+        ("2nd tue 02:00-04:00 UTC", "2027-01-15T08:00", ["02-09T02:00 120", "03-09T02:00 120"]),
+        ("1st, third Sunday 02:00-04:00 UTC", "2027-01-15T08:00", ["01-17T02:00 120", "02-07T02:00 120"]),
+        ("last fri,day 2 02:00-04:00 UTC", "2027-01-15T08:00", ["01-29T02:00 120", "02-02T02:00 120"]),
+        ("2nd,tue,last day 02:00-04:00 UTC", "2027-02-24T08:00", ["02-28T02:00 120", "03-02T02:00 120"]),
+        ("fri 18:00-mon 06:00 UTC", "2027-01-18T05:00", ["01-15T18:00 3600", "01-22T18:00 3600"]),
+        ("fri 18:00 - Friday 06:00 UTC", "2027-01-15T05:00", ["01-08T18:00 9360", "01-15T18:00 9360"]),
+        ("2nd sat 20:00-sun 24:00 UTC", "2027-01-15T08:00", ["02-13T20:00 1680"]),
+        ("fri 18:00-mon 06:00 Europe/Berlin", "2027-03-25T08:00", ["03-26T17:00 3540"]),
         # Summer time begins: the hour from 02:00 does not exist, and the window is not lost.
         ("sun 02:00-04:00 Europe/Berlin", "2027-03-27T00:00", ["03-28T01:00 60", "04-04T00:00 120"]),
         ("sun 02:30-03:00 Europe/Berlin", "2027-03-27T00:00", ["03-28T01:30 30"]),
@@ -66,6 +74,11 @@ def test_the_last_window_begins_on_the_last_day() -> None:
         ("tue 02:00-04:00 ../../etc/passwd", "2027-06-30", "unknown time zone"),
         ("dienstag 02:00-04:00 UTC", "2027-06-30", "is no day"),
         ("day 31 02:00-04:00 UTC", "2027-06-30", "or 'last'"),
+        ("5th tue 02:00-04:00 UTC", "2027-06-30", "or 'last tue'"),
+        ("every 2nd tue 02:00-04:00 UTC", "2027-06-30", "can be read in two ways"),
+        ("thu,fri 18:00-mon 06:00 UTC", "2027-06-30", "begins on one"),
+        ("day 15 18:00-mon 06:00 UTC", "2027-06-30", "begins on one"),
+        ("fri 18:00-montag 06:00 UTC", "2027-06-30", "is no day"),
         ("tue 02:60-04:00 UTC", "2027-06-30", "no time of day"),
         ("tue 24:00-04:00 UTC", "2027-06-30", "cannot begin at 24:00"),
         ("tue 02:00-04:00 UTC", "", "needs a last day"),
@@ -184,13 +197,12 @@ def test_other_matchers_for_the_next_window_go_on_as_one_series() -> None:
     run_virtual(main)
 
 
-@pytest.mark.parametrize("annotations", [{}, {REPEAT: "whenever"}])
-def test_an_edit_that_strips_or_spoils_the_annotations_ends_the_series(annotations: dict[str, str]) -> None:
+def test_an_edit_at_another_member_that_spoils_the_schedule_ends_the_series() -> None:
     async def main(clock: VirtualClock) -> None:
         one = Member(clock)
         one.plan()
         await run_apart(clock, 3, one)
-        one.silences.set(replace(one.having("pending")[0], annotations=annotations))
+        one.silences.set(replace(one.having("pending")[0], annotations={REPEAT: "whenever"}))
         await run_apart(clock, 200, one)
         assert len(one.silences.kinds.windows) <= 2
         assert one.having("pending") == one.having("active") == []

@@ -36,7 +36,7 @@ BROKEN = {
     "has not ended": (8, incident_ends, "LINGER_S", 3000),
     "was ended while": (1, incident_ends.IncidentEnds, "_is_quiet", lambda *_: True),
     "has not made the successor": (1, series.Series, "_continue", lambda *_: None),
-    "has the windows": (1, series, "_was_expired", lambda _silence: False),
+    "has the windows": (1, series, "was_expired", lambda _silence: False),
 }
 """By the violation that is expected: a seed, and what is replaced."""
 

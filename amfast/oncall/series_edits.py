@@ -1,0 +1,250 @@
+"""Does what people ask of a series of maintenance windows, and keeps it one series whatever client they use.
+
+Every change is written in a form that Alertmanager and earlier versions understand: a finished window has an earlier
+end, a skipped one has the times of the window after it, and an ended series has only expired windows.
+"""
+
+from __future__ import annotations
+
+import datetime as dt
+import re
+from collections.abc import Generator
+from contextlib import suppress
+from dataclasses import replace
+from typing import Final, NamedTuple
+
+from amfast.model.labels import Labels, make_labels
+from amfast.model.silence import (
+    OF_SERIES,
+    ORIGIN,
+    REPEAT,
+    SERIES,
+    UNTIL,
+    WINDOW,
+    Silence,
+    SilenceNotFound,
+    SilenceRefused,
+)
+from amfast.model.timestamp import NS
+from amfast.mute.silences import Silences
+from amfast.oncall.series import Series
+from amfast.oncall.windows import StoredSeries, following, is_scheduled, mute_alike, place_of, window_id
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import completed
+
+_SOONEST_END_NS: Final = 2 * NS
+"""A window that ends within a second of its last change counts as expired, which would end its series."""
+_DAYS_SEARCHED: Final = 400
+"""The id of a window that is no longer stored names its series for so many days."""
+_UUID: Final = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+_DERIVED_UUID: Final = re.compile(r".{14}5.{21}")
+
+
+class WindowChange(NamedTuple):
+    """What became of a series when one of its windows was finished or skipped."""
+
+    series_id: str
+    window: Silence
+    """The window as it was before."""
+    next_window: Silence | None
+
+
+class SeriesEdits:
+    """Stands between the API and the store for every silence that is a window."""
+
+    def __init__(self, silences: Silences, series: Series, clock: Clock) -> None:
+        self._silences = silences
+        self._series = series
+        self._clock = clock
+
+    def may_name_series(self, silence_id: str) -> bool:
+        """Whether the id is anything but that of a stored ordinary silence."""
+        return silence_id in self._silences.kinds.windows or self._silences.find(silence_id) is None
+
+    def search(self, any_id: str) -> Generator[None, None, str | None]:
+        """Find, in steps, the id of the series that has or had a window with this id."""
+        stored = yield from self._series.stored()
+        for series in stored:
+            if _has_id(series, any_id):
+                return series.id
+        if _DERIVED_UUID.fullmatch(any_id):
+            today = dt.datetime.fromtimestamp(self._clock.now_ns() // NS, dt.UTC).date()
+            days = [(today - dt.timedelta(days=back)).isoformat() for back in range(_DAYS_SEARCHED)]
+            for series in stored:
+                for chain_id in {series.id, *(chain.id for chain in series.chains)}:
+                    if any(window_id(chain_id, day) == any_id for day in days):
+                        return series.id
+                    yield
+        return None
+
+    def end(self, series_id: str, user: str = "") -> None:
+        """Expire the running and the pending windows of a series. Raises SilenceNotFound."""
+        for window in self._advanced(series_id).windows():
+            self._silences.expire(window.id, user)
+
+    def finish(self, series_id: str, user: str = "") -> WindowChange:
+        """End the running window and keep the series. Raises SilenceNotFound, SilenceRefused."""
+        running = self._having(series_id, "active")
+        if not running:
+            raise SilenceRefused("no window of this series is running")
+        ends_at_ns = self._clock.now_ns() + _SOONEST_END_NS
+        for window in running:
+            if window.ends_at_ns > ends_at_ns:
+                self._silences.set(replace(window, ends_at_ns=ends_at_ns), user)
+        return WindowChange(series_id, running[0], next(iter(self._having(series_id, "pending")), None))
+
+    def skip(self, series_id: str, user: str = "") -> WindowChange:
+        """Leave out the next window that has not begun. Raises SilenceNotFound, SilenceRefused."""
+        pending = self._having(series_id, "pending")
+        if not pending:
+            raise SilenceRefused("this series has no window left to skip")
+        # After a partition, two silences may stand for one window.
+        for window in (window for window in pending if window.starts_at_ns == pending[0].starts_at_ns):
+            if (later := next(following(window), None)) is None:
+                self._silences.expire(window.id, user)
+            else:
+                moved = replace(window, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
+                self._silences.set(moved, user)
+        return WindowChange(series_id, pending[0], next(iter(self._having(series_id, "pending")), None))
+
+    def set(self, posted: Silence, user: str = "") -> str:
+        """Do as :meth:`Silences.set` does, for any silence. Raises SilenceNotFound, SilenceRefused."""
+        old = self._silences.get(posted.id)
+        is_window = old is not None and old.id in self._silences.kinds.windows
+        if not is_window and (REPEAT not in posted.annotations or posted.is_acknowledgement):
+            return self._silences.set(posted, user)
+        if old is None or (is_window and old.state(self._clock.now_ns()) == "expired"):
+            silence_id = self._bring(posted, user)
+        elif is_window:
+            silence_id = self._edit(self._advanced(old.id), old, posted, user)
+        else:
+            silence_id = self._silences.set(_placed(posted, {ORIGIN: old.id}), user)
+        if silence_id in self._silences.kinds.windows:
+            self._advanced(silence_id)
+        return silence_id
+
+    def _edit(self, series: StoredSeries, old: Silence, posted: Silence, user: str) -> str:
+        """Change a window that has not ended. It stays in its series, whatever annotations were posted."""
+        now_ns = self._clock.now_ns()
+        place = {name: old.annotations[name] for name in (SERIES, WINDOW) if name in old.annotations}
+        schedule = {name: old.annotations[name] for name in (REPEAT, UNTIL) if name in old.annotations}
+        edited = replace(
+            posted,
+            id=old.id,
+            ends_at_ns=max(posted.ends_at_ns, now_ns + _SOONEST_END_NS),
+            annotations={**schedule, **posted.annotations},
+        )
+        if old.state(now_ns) == "pending" and edited.annotations[REPEAT] != old.annotations[REPEAT]:
+            # In its old chain the window would keep its day, and the new schedule would lose all days before that.
+            silence_id = self._silences.set(_placed(replace(edited, id=""), {ORIGIN: series.id}), user)
+            self._silences.expire(old.id, user)
+            return silence_id
+        pending = [window for window in series.coming(now_ns) if window.state(now_ns) == "pending"]
+        silence_id = self._silences.set(_placed(edited, {**place, ORIGIN: series.id}), user)
+        if silence_id != old.id and old.state(now_ns) == "active" and pending:
+            self._replace_successor(silence_id, pending[0], user)
+        return silence_id
+
+    def _replace_successor(self, first_id: str, former: Silence, user: str) -> None:
+        """Keep what people had done to the next window when the running one began a new chain."""
+        self._silences.expire(former.id, is_automatic=True)
+        for successor in self._having(first_id, "pending"):
+            if successor.id != first_id:
+                with suppress(SilenceRefused):
+                    kept = replace(former, matcher_sets=successor.matcher_sets)
+                    self._edit(self._advanced(first_id), successor, kept, user)
+
+    def _bring(self, posted: Silence, user: str) -> str:
+        """Store a silence that is new, imported, or the copy of a window that has ended."""
+        now_ns, known = self._clock.now_ns(), self._silences.find(posted.id)
+        if known is None and posted.id and not _UUID.fullmatch(posted.id):
+            raise SilenceNotFound(posted.id)
+        if known is not None and not is_scheduled(posted):
+            return self._set_single(posted, user)
+        stored = completed(self._series.stored())
+        origin = (known or posted).origin
+        going_on = [series for series in stored if series.coming(now_ns)]
+        series = next((series for series in going_on if _is_of(series, posted, origin, now_ns)), None)
+        # An imported window keeps its id, and so its place in its chain, unless that chain has ended here.
+        chain_id = place_of(posted)[0]
+        has_ended = any(chain.id == chain_id and chain.is_over for other in stored for chain in other.chains)
+        keeps_id = bool(posted.id) and known is None and not has_ended
+        if series is not None:
+            has_chain = any(chain.id == chain_id for chain in series.chains)
+            return self._join(series, posted, user, keeps_id=keeps_id and has_chain)
+        if keeps_id:
+            return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
+        new_id = self._silences.new_id()
+        if not _UUID.fullmatch(origin) or any(other.id == origin for other in going_on):
+            origin = new_id
+        return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: origin}), user, new_id=new_id)
+
+    def _join(self, series: StoredSeries, posted: Silence, user: str, *, keeps_id: bool) -> str:
+        """Take a window for a series that is here already."""
+        now_ns = self._clock.now_ns()
+        coming = series.coming(now_ns)
+        for window in coming:
+            if window.ends_at_ns == posted.ends_at_ns:
+                return self._edit(series, window, replace(posted, starts_at_ns=window.starts_at_ns), user)
+        if posted.starts_at_ns > now_ns and is_scheduled(posted):
+            return coming[-1].id  # The series makes this window at its time, unless somebody has skipped it.
+        if keeps_id:
+            return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
+        next_window = coming[0]
+        is_alike = (
+            mute_alike(next_window, posted)
+            and next_window.annotations.get(UNTIL) == posted.annotations[UNTIL]
+        )
+        if is_alike and is_scheduled(posted) and next_window.starts_at_ns >= posted.ends_at_ns:
+            # The running window comes after its successor, and nothing can be put in front of a chain.
+            first_id = self._silences.set(_placed(replace(posted, id=""), {ORIGIN: series.id}), user)
+            self._replace_successor(first_id, next_window, user)
+            return first_id
+        return self._set_single(posted, user)
+
+    def _set_single(self, posted: Silence, user: str) -> str:
+        """Store the times of a window as an ordinary silence, which does not repeat."""
+        annotations = {name: text for name, text in posted.annotations.items() if name not in OF_SERIES}
+        return self._silences.set(replace(posted, id="", annotations=make_labels(annotations)), user)
+
+    def _advanced(self, any_id: str) -> StoredSeries:
+        """The series with this id or this stored window, brought up to date. Raises SilenceNotFound."""
+        for series in completed(self._series.stored()):
+            if _has_id(series, any_id):
+                self._series.advance(series)
+                return series
+        raise SilenceNotFound(any_id)
+
+    def _having(self, any_id: str, state: str) -> list[Silence]:
+        now_ns = self._clock.now_ns()
+        windows = [window for window in self._advanced(any_id).windows() if window.state(now_ns) == state]
+        still_so = [window for window in windows if self._silences.get(window.id) == window]
+        return sorted(still_so, key=lambda window: window.starts_at_ns)
+
+
+def _has_id(series: StoredSeries, any_id: str) -> bool:
+    return (
+        any_id == series.id
+        or any(chain.id == any_id for chain in series.chains)
+        or any(window.id == any_id for window in series.windows())
+    )
+
+
+def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> bool:
+    """Whether a posted window belongs to a series. Without an id it may be a copy that serves as a pattern."""
+    if posted.id:
+        return _has_id(series, origin)
+    return any(
+        mute_alike(window, posted) and (series.id == origin or _described(window) == _described(posted))
+        for window in series.coming(now_ns)
+    )
+
+
+def _described(window: Silence) -> tuple[str, str, str | None]:
+    return window.created_by, window.comment, window.annotations.get(UNTIL)
+
+
+def _placed(posted: Silence, place: Labels) -> Silence:
+    """The silence with the node's own annotations instead of those that the client has sent."""
+    annotations = {name: text for name, text in posted.annotations.items() if name not in (SERIES, WINDOW)}
+    return replace(posted, annotations=make_labels({**annotations, **place}))

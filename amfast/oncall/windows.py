@@ -1,0 +1,142 @@
+"""Sorts the stored maintenance windows into their series (docs/maintenance.md).
+
+A *window* is a silence with a schedule in its annotations. A *chain* is a first window and the successors that nodes
+have made of it, whose ids are derived from its id and their day. A chain is over once one of its windows was expired.
+Nodes of earlier versions know only chains, so nothing about them may change.
+
+A *series* is what people plan, and it may outlive a chain. Alertmanager cannot give a silence other matchers: it
+expires the silence and stores a copy with a new id, which begins a new chain. The annotation ``amfast_origin``, which
+copies and successors inherit, says that both chains are one series.
+
+For example, A is planned for Tuesdays and has the successor B. Somebody gives B other matchers, which expires B and
+makes C. A week later C has the successor D. The chains are A, B and C, D. The series is A, and each of the four ids
+names it.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
+from functools import lru_cache
+from typing import Final
+
+from amfast.model.schedule import ScheduleError, Window, schedule_of
+from amfast.model.silence import ORIGIN, REPEAT, SERIES, WINDOW, Silence
+from amfast.model.timestamp import NS
+
+_NAMESPACE: Final = uuid.UUID("7d0c5a4e-52b1-4c0e-9d7b-6f0a3c1e8b42")
+
+
+def window_id(chain_id: str, day: str) -> str:
+    """The id of the silence for the window that begins on a day."""
+    return str(uuid.uuid5(_NAMESPACE, f"{chain_id} {day}"))
+
+
+_cached_window_id: Final = lru_cache(16_384)(window_id)
+
+
+def place_of(silence: Silence) -> tuple[str, str]:
+    """The chain of a window, and its day, which is empty for the first. A copy begins a chain of its own."""
+    chain_id, day = silence.annotations.get(SERIES, ""), silence.annotations.get(WINDOW, "")
+    could_be_ours = 0 < len(chain_id) <= len(silence.id) and len(day) <= len(silence.id)
+    if could_be_ours and _cached_window_id(chain_id, day) == silence.id:
+        return chain_id, day
+    return silence.id, ""
+
+
+def was_expired(silence: Silence) -> bool:
+    """Whether somebody has ended the silence. Alertmanager may read its clock twice for that."""
+    return silence.ends_at_ns <= silence.updated_at_ns + NS
+
+
+def mute_alike(window: Silence, other: Silence) -> bool:
+    """Whether two windows have the same matchers and the same repetition."""
+    same_times = window.annotations.get(REPEAT) == other.annotations.get(REPEAT)
+    return same_times and set(map(frozenset, window.matcher_sets)) == set(map(frozenset, other.matcher_sets))
+
+
+def is_scheduled(silence: Silence) -> bool:
+    """Whether the silence ends when a window of its schedule does, so that nobody has chosen its end."""
+    try:
+        window = next(schedule_of(silence.annotations).windows(silence.ends_at_ns - 1), None)
+    except ScheduleError:
+        return False
+    return window is not None and window.ends_at_ns == silence.ends_at_ns
+
+
+def following(silence: Silence) -> Iterator[Window]:
+    """The windows after that of a silence, even if somebody has moved it. An unreadable schedule has none."""
+    try:
+        schedule = schedule_of(silence.annotations)
+    except ScheduleError:
+        return
+    day = place_of(silence)[1]
+    for window in schedule.windows(silence.starts_at_ns):
+        if window.starts_at_ns > silence.starts_at_ns and window.day.isoformat() > day:
+            yield window
+
+
+@dataclass(slots=True)
+class Chain:
+    """The stored windows that descend from one first window, the earliest first."""
+
+    id: str
+    windows: list[Silence]
+    has_run_out: bool
+    """Whether it has neither a pending window nor one that could still be made."""
+
+    @property
+    def is_over(self) -> bool:
+        return any(map(was_expired, self.windows))
+
+    @property
+    def origin(self) -> str:
+        """The id of the series that the chain says it belongs to."""
+        stamps = (window.annotations.get(ORIGIN) for window in reversed(self.windows))
+        return next(filter(None, stamps), self.windows[0].origin)
+
+
+@dataclass(slots=True)
+class StoredSeries:
+    """All stored chains of a series."""
+
+    id: str
+    chains: list[Chain] = field(default_factory=list)
+    current: Chain | None = None
+    """The chain that goes on. Any other that is not over is a double, which the node ends."""
+
+    def windows(self) -> Iterator[Silence]:
+        for chain in self.chains:
+            yield from chain.windows
+
+    def coming(self, now_ns: int) -> list[Silence]:
+        """The running and the pending windows, the earliest first. A series that has ended has none."""
+        if self.current is None:
+            return []
+        others = (window for chain in self.chains if chain is not self.current for window in chain.windows)
+        windows = [window for window in self.current.windows if window.state(now_ns) != "expired"]
+        windows += [window for window in others if window.state(now_ns) == "active"]
+        return sorted(windows, key=lambda window: window.starts_at_ns)
+
+
+def series_of(origin: str, chains: Iterable[Chain]) -> list[StoredSeries]:
+    """Make series of the chains that have one origin, in the same way on every node.
+
+    The oldest chain that is not over goes on. A later one that mutes something else was copied as a pattern while
+    its original went on, so it is a series of its own.
+    """
+
+    def rank(chain: Chain) -> tuple[bool, bool, int, str]:
+        return chain.has_run_out, chain.id != origin, chain.windows[0].starts_at_ns, chain.id
+
+    series, copies = StoredSeries(origin), []
+    for chain in sorted(chains, key=rank):
+        if not chain.is_over:
+            series.current = series.current or chain
+            is_alike = any(mute_alike(chain.windows[-1], window) for window in series.current.windows)
+            if not (is_alike or chain.has_run_out):
+                copies.append(StoredSeries(chain.id, [chain], chain))
+                continue
+        series.chains.append(chain)
+    return [series, *copies]

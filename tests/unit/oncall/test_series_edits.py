@@ -1,0 +1,293 @@
+"""What people do to a series. Virtual time begins on Friday, 2027-01-15, at 08:00 UTC."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from amfast.explain.other_time import as_of
+from amfast.model.silence import ORIGIN, REPEAT, UNTIL, MatcherSpec, Silence
+from amfast.model.timestamp import NS, Time, format_ms
+from amfast.oncall.series_edits import SeriesEdits
+from amfast.runtime.slices import completed
+from tests.support.nodes import Nodes
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.oncall.test_series import DAY_S, Member, meet, run_apart
+
+CONFIG = "{route: {receiver: page}, receivers: [{name: page}]}"
+RUNS_NOW = "daily 07:00-08:01 UTC"
+RESTORE = [{"name": "job", "value": "restore", "isRegex": False}]
+Json = dict[str, Any]
+
+
+@pytest.fixture
+def nodes() -> Iterator[Nodes]:
+    with Nodes(CONFIG) as nodes:
+        yield nodes
+
+
+def wish(repeat: str = RUNS_NOW, until: str = "2027-06-30") -> Json:
+    matchers = [{"name": "job", "value": "backup", "isRegex": False}]
+    annotations = {REPEAT: repeat, UNTIL: until}
+    return {"matchers": matchers, "createdBy": "ada", "comment": "", "annotations": annotations}
+
+
+def post(nodes: Nodes, silence: Json) -> str:
+    status, answer = nodes.request("POST", "/silences", silence)
+    assert status == 200, answer
+    return answer["silenceID"]
+
+
+def coming(nodes: Nodes) -> list[Json]:
+    silences = nodes.request("GET", "/silences")[1]
+    return [silence for silence in silences if silence["status"]["state"] != "expired"]
+
+
+def listed(nodes: Nodes) -> list[tuple[str, list[str]]]:
+    """The ID of each series, and the days of January on which its next windows begin."""
+    all_series = nodes.request("GET", "/series")[1]
+    return [
+        (series["id"], [window["startsAt"][8:10] for window in series["windows"]]) for series in all_series
+    ]
+
+
+@pytest.mark.parametrize("after_s", [0, 100])
+@pytest.mark.parametrize("position", [0, 1])
+def test_any_id_ends_the_whole_series_and_the_answer_says_so(
+    nodes: Nodes, position: int, after_s: int
+) -> None:
+    series_id = post(nodes, wish())
+    any_id = coming(nodes)[position]["id"]
+    nodes.pass_s(after_s)
+    answer = nodes.request("DELETE", f"/silence/{any_id}")
+    assert answer == (200, {"seriesID": series_id, "message": "the series has ended"})
+    assert coming(nodes) == []
+    nodes.pass_s(20)
+    assert coming(nodes) == listed(nodes) == []
+
+
+def test_the_ids_of_windows_that_are_no_longer_stored_name_their_series() -> None:
+    async def main(clock: VirtualClock) -> None:
+        member = Member(clock)
+        member.plan()
+        await run_apart(clock, 2, member)
+        first, second = (silence.id for silence in member.silences.list())
+        for _ in range(9):
+            await run_apart(clock, 24, member)
+            member.silences.collect_garbage()
+        assert member.silences.find(first) is member.silences.find(second) is None
+        edits = SeriesEdits(member.silences, member.series, clock)
+        assert completed(edits.search(first)) == completed(edits.search(second)) == first
+        assert completed(edits.search(second[:-4] + "0000")) is None
+
+    run_virtual(main)
+
+
+EDITS: dict[str, Callable[[Json], Json]] = {
+    "no annotations": lambda window: window | {"annotations": {}},
+    "forged annotations": lambda window: window | {"annotations": {ORIGIN: "x", "amfast_series": "y"}},
+    "other matchers": lambda window: window | {"matchers": RESTORE},
+    "other matchers without annotations": lambda window: window | {"matchers": RESTORE, "annotations": {}},
+    "an earlier start": lambda window: window | {"startsAt": "2027-01-15T06:00:00Z"},
+    "another schedule": lambda window: window | wish("sun 07:00-08:01 UTC"),
+    "a copy": lambda window: window | {"id": None},
+}
+
+
+@pytest.mark.parametrize("position", [0, 1])
+@pytest.mark.parametrize("edit", EDITS)
+def test_an_edit_leaves_one_series_with_its_id(nodes: Nodes, edit: str, position: int) -> None:
+    series_id = post(nodes, wish())
+    nodes.pass_s(5)
+    window = coming(nodes)[position]
+    post(nodes, EDITS[edit](window))
+    nodes.pass_s(20)
+    assert [listed_id for listed_id, _ in listed(nodes)] == [series_id]
+    assert [silence["status"]["state"] for silence in coming(nodes)].count("pending") == 1
+    nodes.request("DELETE", f"/silence/{window['id']}")
+    nodes.pass_s(20)
+    assert coming(nodes) == []
+
+
+def test_other_matchers_for_the_running_window_keep_what_was_done_to_the_next(nodes: Nodes) -> None:
+    series_id = post(nodes, wish())
+    post(nodes, coming(nodes)[1] | {"comment": "edited"})
+    nodes.request("POST", "/series/skip", {"id": series_id})
+    post(nodes, coming(nodes)[0] | {"matchers": RESTORE})
+    assert listed(nodes) == [(series_id, ["15", "17", "18"])]
+    assert [(window["matchers"][0]["value"], window["comment"]) for window in coming(nodes)] == [
+        ("restore", ""),
+        ("restore", "edited"),
+    ]
+
+
+def test_extending_a_window_that_has_ended_gives_an_ordinary_silence(nodes: Nodes) -> None:
+    series_id = post(nodes, wish())
+    first = coming(nodes)[0]
+    nodes.pass_s(100)
+    extended_id = post(nodes, first | {"endsAt": "2027-01-15T09:00:00Z"})
+    assert "annotations" not in nodes.request("GET", f"/silence/{extended_id}")[1]
+    assert listed(nodes) == [(series_id, ["16", "17", "18"])]
+
+
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize("dropped", [{}, {"id": None}])
+def test_an_import_restores_one_series_however_often_it_is_run(order: int, dropped: Json) -> None:
+    with Nodes(CONFIG) as source:
+        series_id = post(source, wish())
+        exported = coming(source)
+    with Nodes(CONFIG) as nodes:
+        for window in exported[::order] * 2:
+            post(nodes, window | dropped)
+        nodes.pass_s(20)
+        assert [listed_id for listed_id, _ in listed(nodes)] == [series_id]
+        assert {window["endsAt"] for window in coming(nodes)} == {window["endsAt"] for window in exported}
+        assert len(coming(nodes)) == 2
+
+
+def test_an_import_brings_an_ended_series_back_once(nodes: Nodes) -> None:
+    series_id = post(nodes, wish())
+    exported = coming(nodes)
+    nodes.request("DELETE", f"/silence/{series_id}")
+    for window in exported:
+        post(nodes, window)
+    nodes.pass_s(20)
+    assert listed(nodes) == [(series_id, ["15", "16", "17"])]
+
+
+def test_a_series_that_has_run_out_can_be_planned_again_with_a_later_last_day(nodes: Nodes) -> None:
+    series_id = post(nodes, wish(until="2027-01-15"))
+    nodes.pass_s(100)
+    post(nodes, wish() | {"id": series_id})
+    nodes.pass_s(20)
+    assert listed(nodes) == [(series_id, ["16", "17", "18"])]
+
+
+def test_a_copy_with_other_matchers_is_a_series_of_its_own(nodes: Nodes) -> None:
+    series_id = post(nodes, wish())
+    (copy_id, _) = (post(nodes, window | {"id": None, "matchers": RESTORE}) for window in coming(nodes))
+    nodes.request("DELETE", f"/silence/{series_id}")
+    assert listed(nodes) == [(copy_id, ["15", "16", "17"])]
+
+
+def test_a_window_is_finished_or_skipped_and_the_series_goes_on_at_all_nodes() -> None:
+    with Nodes(CONFIG, 2) as nodes:
+        series_id = post(nodes, wish("daily 07:00-09:00 UTC"))
+        nodes.pass_s(5)
+        _, finished = nodes.request("POST", "/series/finish", {"id": series_id}, node=1)
+        _, skipped = nodes.request("POST", "/series/skip", {"id": series_id}, node=1)
+        assert finished["next"] == skipped["window"]
+        assert skipped["next"]["startsAt"] == "2027-01-17T07:00:00.000Z"
+        nodes.pass_s(20)
+        assert listed(nodes) == [(series_id, ["17", "18", "19"])]
+        assert nodes.request("POST", "/series/finish", {"id": series_id})[0] == 400
+
+
+def test_an_end_in_a_moment_keeps_the_series(nodes: Nodes) -> None:
+    series_id = post(nodes, wish())
+    post(nodes, coming(nodes)[0] | {"endsAt": format_ms(Time(nodes.nodes[0].now_ns() + NS // 2))})
+    nodes.pass_s(20)
+    assert listed(nodes) == [(series_id, ["16", "17", "18"])]
+
+
+def test_skipping_the_last_window_leaves_the_running_one(nodes: Nodes) -> None:
+    series_id = post(nodes, wish(until="2027-01-16"))
+    assert "next" not in nodes.request("POST", "/series/skip", {"id": series_id})[1]
+    nodes.pass_s(20)
+    assert [window["id"] for window in coming(nodes)] == [series_id]
+    assert nodes.request("POST", "/series/skip", {"id": series_id})[0] == 400
+
+
+@pytest.mark.parametrize(("body", "status"), [({"id": "x"}, 404), ({}, 422), ({"id": 1}, 400), ([], 400)])
+def test_a_request_that_names_no_series_is_refused(nodes: Nodes, body: object, status: int) -> None:
+    assert nodes.request("POST", "/series/skip", body)[0] == status
+
+
+def _strip(member: Member) -> None:
+    member.silences.set(replace(member.having("pending")[0], annotations={}))
+
+
+def _change_matchers(member: Member) -> None:
+    member.silences.set(replace(member.having("pending")[0], matcher_sets=((MatcherSpec(0, "a", "b"),),)))
+
+
+def _extend_ended(member: Member) -> None:
+    member.silences.set(replace(member.having("expired")[-1], ends_at_ns=member.clock.now_ns() + 600 * NS))
+
+
+@pytest.mark.parametrize("edit", [_strip, _change_matchers, _extend_ended])
+def test_an_edit_at_a_member_that_guards_nothing_leaves_one_series(edit: Callable[[Member], None]) -> None:
+    async def main(clock: VirtualClock) -> None:
+        node, peer, unguarded = Member(clock), Member(clock), Member(clock)
+        node.plan()
+        series_id = node.having("pending")[0].id
+        await run_apart(clock, 27, node)
+        meet(node, peer)
+        unguarded.silences.merge(node.silences.marshal())
+        edit(unguarded)
+        for member in node, peer:
+            member.silences.merge(unguarded.silences.marshal())
+        await run_apart(clock, 24 * 8, node, peer)
+        assert [series.id for series in completed(node.series.planned(1))] == [series_id]
+        assert len(node.having("pending")) == 1
+        assert node.having("pending") == peer.having("pending")
+
+    run_virtual(main)
+
+
+def test_a_pattern_that_is_copied_at_such_a_member_does_not_end_with_its_original() -> None:
+    async def main(clock: VirtualClock) -> None:
+        member = Member(clock)
+        member.plan()
+        await run_apart(clock, 3, member)
+        original = member.having("pending")[0]
+        copy_id = member.silences.set(replace(original, id="", matcher_sets=((MatcherSpec(0, "a", "b"),),)))
+        await run_apart(clock, 1, member)
+        for _ in range(2):
+            SeriesEdits(member.silences, member.series, clock).end(original.origin)
+        assert [series.id for series in completed(member.series.planned(1))] == [copy_id]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("repeat", "until", "status"),
+    [
+        ("daily 00:00-24:00 UTC", "2099-12-31", 400),
+        ("daily 00:00-23:59 UTC", "2099-12-31", 400),
+        ("mon-wed 12:00-12:00 UTC", "2099-12-31", 400),
+        ("1,2,last 00:00-24:00 UTC", "2099-12-31", 400),
+        ("sat,sun,day 15 00:00-24:00 UTC", "2099-12-31", 400),
+        ("fri 18:00-mon 06:00 UTC", "2099-12-31", 400),
+        ("daily 00:00-24:00 UTC", "2027-01-16", 200),
+        ("daily 00:00-23:00 UTC", "2199-12-31", 200),
+        ("sat,sun 00:00-24:00 UTC", "2099-12-31", 200),
+    ],
+)
+def test_windows_without_a_gap_count_as_one_silence(repeat: str, until: str, status: int) -> None:
+    with Nodes(CONFIG, extra="silences: {max_duration: 2d}") as nodes:
+        answer = nodes.request("POST", "/silences", wish(repeat, until))
+        assert (answer[0], "max_duration" in answer[1]) == (status, status == 400)
+
+
+def test_a_series_that_breaks_a_new_rule_may_be_shortened_and_skipped_but_not_prolonged(nodes: Nodes) -> None:
+    series_id = post(nodes, wish("daily 00:00-24:00 UTC"))
+    nodes.extra = "silences: {max_duration: 2d}"
+    nodes.reload()
+    for until, status in ("2027-07-30", 400), ("2027-05-30", 200):
+        assert (
+            nodes.request("POST", "/silences", coming(nodes)[1] | {"annotations": {UNTIL: until}})[0]
+            == status
+        )
+    for action in "skip", "finish":
+        assert nodes.request("POST", f"/series/{action}", {"id": series_id})[0] == 200
+
+
+def test_a_forecast_knows_the_later_windows_before_the_successor_is_made() -> None:
+    now_ns = 1_800_000_000 * NS
+    running = Silence("a", (), now_ns - NS, now_ns + 60 * NS, 0, "", "", wish()["annotations"])
+    (window,) = as_of([running], now_ns + 3 * DAY_S * NS, now_ns)
+    assert window.ends_at_ns == running.ends_at_ns + 3 * DAY_S * NS
