@@ -13,13 +13,14 @@ import logging
 from collections import defaultdict
 from collections.abc import Generator, Sequence
 from dataclasses import replace
+from datetime import timedelta
 from itertools import islice
 from typing import NamedTuple
 
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels, make_labels
 from amfast.model.schedule import ScheduleError, schedule_of
-from amfast.model.silence import OF_SERIES, ORIGIN, REPEAT, SERIES, WINDOW, Silence
+from amfast.model.silence import OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
 from amfast.mute.silences import Silences
 from amfast.oncall.windows import (
     Chain,
@@ -135,6 +136,14 @@ class Series:
             ):
                 # A double keeps the times that a person chose. Its expired successor stops it on earlier versions too.
                 self._silences.expire(latest.id, is_automatic=True)
+        if series.current is None:
+            self._close(series)
+
+    def _close(self, series: StoredSeries) -> None:
+        """Make a window that outlives its series the last one, or its export would bring the series back."""
+        for window in filter(None, (self._silences.get(window.id) for window in series.windows())):
+            if window.state(self._clock.now_ns()) == "active" and (later := next(following(window), None)):
+                self._annotate(window, {UNTIL: (later.day - timedelta(days=1)).isoformat()})
 
     def _continue(self, chain: Chain) -> None:
         silences, now_ns = self._silences, self._clock.now_ns()

@@ -187,6 +187,8 @@ class SeriesEdits:
             if window.ends_at_ns == posted.ends_at_ns:
                 return self._edit(series, window, replace(posted, starts_at_ns=window.starts_at_ns), user)
         if posted.starts_at_ns > now_ns and is_scheduled(posted):
+            if series.current is not None and series.current.has_run_out:
+                return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: series.id}), user)
             return coming[-1].id  # The series makes this window at its time, unless somebody has skipped it.
         if keeps_id:
             return self._silences.set(replace(posted, id=""), user, new_id=posted.id)

@@ -6,10 +6,11 @@ import json
 import sys
 from collections import defaultdict
 from collections.abc import Iterator
-from itertools import chain
 from pathlib import Path
 from threading import Lock, Thread
 from typing import Any, Final
+from urllib.parse import quote
+from uuid import uuid4
 
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ORIGIN
@@ -28,17 +29,19 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
     api = call.api
     silences = _read(path)
     left, lock, failed = iter(_in_turns(silences)), Lock(), list[str]()
-    if is_forced:
-        for silence in silences:
-            silence.pop("id", None)
 
     def work() -> None:
-        for silence in chain.from_iterable(_shared(left, lock)):
-            try:
-                call.write(lines([_add(api, silence)]))
-            except AmfastError as error:
-                failed.append(str(error))
-                call.warn(lines([f"Error adding silence id='{silence.get('id', '')}': {error}"]))
+        for turn in _shared(left, lock):
+            added_id = ""
+            for silence in turn:
+                try:
+                    if is_forced:
+                        _make_new(silence, added_id, api)
+                    added_id = _add(api, silence)
+                    call.write(lines([added_id]))
+                except AmfastError as error:
+                    failed.append(str(error))
+                    call.warn(lines([f"Error adding silence id='{silence.get('id', '')}': {error}"]))
 
     threads = [Thread(target=work, daemon=True) for _ in range(max(1, min(workers, len(silences))))]
     for thread in threads:
@@ -49,6 +52,17 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
         raise AmfastError(f"couldn't import {len(failed)} out of {len(silences)} silences")
 
 
+def _make_new(silence: dict[str, Any], earlier_id: str, api: Api) -> None:
+    """Take a silence's ID away. A later window goes to the series that the earlier one has got. Raises AmfastError."""
+    silence.pop("id", None)
+    if earlier_id:
+        earlier = api.get(f"/silence/{quote(earlier_id, safe='')}")
+        if isinstance(earlier, dict) and series.is_window(earlier):
+            # Without any ID, a window with other matchers than the earlier one would begin another series.
+            silence["id"] = str(uuid4())
+            silence["annotations"][ORIGIN] = series.origin(earlier)
+
+
 def _in_turns(silences: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:
     """What one thread posts in a row: an ordinary silence, or the windows of a series with the earliest first."""
     turns = [[silence] for silence in silences if not series.is_window(silence)]
@@ -56,7 +70,9 @@ def _in_turns(silences: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:
     for window in sorted(filter(series.is_window, silences), key=lambda window: str(window.get("startsAt"))):
         if origin := series.origin(window):
             window["annotations"][ORIGIN] = origin
-        by_series[origin].append(window)
+            by_series[origin].append(window)
+        else:
+            turns.append([window])
         if _has_passed_since(window):
             # Without times, the node takes the window that is next by now.
             window.update(startsAt=None, endsAt=None)

@@ -151,6 +151,8 @@ def test_answers_about_alerts_in_every_state_fit_the_document(client: Client) ->
     assert len(client.ask("GET", "status")["cluster"]["peers"]) == 2
     assert client.ask("DELETE", "acknowledgements", query=chosen)
     client.ask("DELETE", "acknowledgements", 404, query=chosen)
+    (series, *_) = client.ask("GET", "series")
+    assert client.ask("POST", "series/skip", body={"id": series["id"]})["next"]
     client.ask("GET", "status", 304, headers={"If-None-Match": "*"})
 
 

@@ -239,6 +239,7 @@ export function actions(silence, next) {
   }
   const isWindow = Boolean(silence.annotations?.amfast_repeat);
   const isRunning = silence.status?.state === "active";
+  const canSkip = isWindow && (next || !isRunning);
   return h(
     "p",
     { class: "actions" },
@@ -246,7 +247,7 @@ export function actions(silence, next) {
     edit(id, !isWindow ? "Edit" : isRunning ? "Edit window" : "Edit series"),
     isWindow && isRunning && h("button", { onclick: () => finish(silence).catch(noticeFailure) }, "Finish now"),
     next && edit(next, "Edit series"),
-    isWindow && (next || !isRunning) && h("button", { onclick: () => skip(next ?? id).catch(noticeFailure) }, "Skip next"),
+    canSkip && h("button", { onclick: () => skip(next ?? id).catch(noticeFailure) }, "Skip next"),
     h("button", { onclick: () => expire(silence, next).catch(noticeFailure) }, isWindow ? "End series" : "Expire"),
   );
 }

@@ -166,6 +166,17 @@ def test_a_series_that_has_run_out_can_be_planned_again_with_a_later_last_day(no
     assert listed(nodes) == [(series_id, ["16", "17", "18"])]
 
 
+def test_a_series_can_be_prolonged_during_its_last_window(nodes: Nodes) -> None:
+    series_id = post(nodes, wish(until="2027-01-15"))
+    times = {"startsAt": "2027-01-16T07:00:00Z", "endsAt": "2027-01-16T08:01:00Z"}
+    post(
+        nodes,
+        coming(nodes)[0] | times | {"id": None, "annotations": wish()["annotations"] | {ORIGIN: series_id}},
+    )
+    nodes.pass_s(20)
+    assert listed(nodes) == [(series_id, ["15", "16", "17"])]
+
+
 def test_a_copy_with_other_matchers_is_a_series_of_its_own(nodes: Nodes) -> None:
     series_id = post(nodes, wish())
     (copy_id, _) = (post(nodes, window | {"id": None, "matchers": RESTORE}) for window in coming(nodes))
@@ -236,6 +247,14 @@ def test_an_edit_at_a_member_that_guards_nothing_leaves_one_series(edit: Callabl
         assert node.having("pending") == peer.having("pending")
 
     run_virtual(main)
+
+
+def test_a_window_that_outlives_its_series_does_not_bring_it_back_by_an_import(nodes: Nodes) -> None:
+    post(nodes, wish("daily 07:00-09:00 UTC"))
+    nodes.expire(coming(nodes)[1]["id"])
+    nodes.pass_s(20)
+    (exported,) = coming(nodes)
+    assert exported["annotations"][UNTIL] == "2027-01-15"
 
 
 def test_a_pattern_that_is_copied_at_such_a_member_does_not_end_with_its_original() -> None:

@@ -1,0 +1,76 @@
+"""The silence commands of amfast-tool against a real node, for a series whose window runs."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from amfast.tool.__main__ import main
+from tests.e2e.node import Node
+from tests.e2e.programs import Programs
+
+Run = Callable[..., str]
+
+
+@pytest.fixture
+def run(tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]) -> Iterator[Run]:
+    programs = Programs(tmp_path)
+    node = Node(programs, "a", "amfast", "{route: {receiver: a}, receivers: [{name: a}]}")
+
+    def run(*words: str) -> str:
+        status = main([f"--alertmanager.url={node.api.base_url}", "--no-version-check", "silence", *words])
+        said = b"".join(capsysbinary.readouterr()).decode()
+        assert status == 0, said
+        return said
+
+    try:
+        node.start([])
+        node.wait_ready(1)
+        yield run
+    finally:
+        programs.stop()
+
+
+def add(run: Run) -> str:
+    now = datetime.now(UTC)
+    repeat = f"daily {now - timedelta(hours=1):%H:%M}-{now + timedelta(hours=1):%H:%M} UTC"
+    return run("add", "job=a", f"--repeat={repeat}", "--until=2199-01-01", "-c", "x").split()[0]
+
+
+def exported(run: Run) -> list[dict[str, Any]]:
+    return json.loads(run("query", "--output=json"))
+
+
+def test_windows_are_skipped_and_finished_and_the_end_of_the_series_is_said_once(run: Run) -> None:
+    series_id = add(run)
+    assert add(run) == series_id
+    assert run("skip", series_id[:8]).startswith("Skipped the window")
+    assert "The next is" in run("finish", series_id)
+    said = run("expire", series_id, exported(run)[-1]["id"])
+    assert said == f"The series {series_id} has ended, with all its windows.\n"
+
+
+def test_an_update_to_end_now_keeps_the_series(run: Run) -> None:
+    series_id = add(run)
+    run("update", series_id, "--end=now")
+    assert " repeats daily" in run("query")
+
+
+def test_a_file_restores_one_series_when_forced_and_when_its_windows_have_passed(
+    run: Run, tmp_path: Path
+) -> None:
+    series_id, file = add(run), tmp_path / "silences.json"
+    running, pending = exported(run)
+    pending["matchers"][0]["value"] = "b"
+    passed = {"startsAt": "2020-01-01T00:00:00Z", "endsAt": "2020-01-01T01:00:00Z"}
+    for flags, times in (["--force"], {}), ([], passed):
+        run("expire", series_id)
+        file.write_text(json.dumps([pending | times, running | times]))
+        run("import", *flags, str(file))
+        assert {window["annotations"]["amfast_origin"] for window in exported(run)} == {series_id}
+        assert run("query").count(" repeats daily") == 1
