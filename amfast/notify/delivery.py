@@ -134,7 +134,7 @@ class Delivery:
             nflog.keep_pending(key, flush.muted, alerts.hashes, flush.next_us)
         return nflog.pending_resolved.of(key)
 
-    def has_resolution(self, flush: Flush) -> bool:
+    def has_muted_news(self, flush: Flush) -> bool:
         """Whether a muted alert has resolved or relapsed, which may matter although none has passed the stages."""
         acknowledged = flush.acknowledged
         if acknowledged is not None and (acknowledged.firing != acknowledged.hashes or self._relapsed(flush)):
@@ -193,7 +193,7 @@ class Delivery:
         nflog, restored = self._context.nflog, self._context.restored
         if flush.muted or nflog.pending_resolved:
             self.keep_pending(flush, alerts)
-        if not alerts and not self.has_resolution(flush):
+        if not alerts and not self.has_muted_news(flush):
             return None
         send_resolved = self.integration.send_resolved
         entry = nflog.query(key)

@@ -264,7 +264,7 @@ class Fallback:
     ) -> frozenset[int]:
         """Notify the resolution of the alerts that the fallback has got or is owed, also if the first is well again."""
         is_resolved = alerts.resolved and not delivery.notified(flush).isdisjoint(alerts.resolved)
-        if not (is_resolved or delivery.has_resolution(flush)):
+        if not (is_resolved or delivery.has_muted_news(flush)):
             return delivery.keep_pending(flush, alerts)
         renew_notified = partial(self._renew_notified, delivery, renew)
         return await delivery.deliver(

@@ -54,7 +54,7 @@ class Pipeline:
             flush, alerts = await flush.group.renew(flush, alerts)
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
         deliveries = self.deliveries
-        if not deliveries or not (alerts or any(one.has_resolution(flush) for one in self._all)):
+        if not deliveries or not (alerts or any(one.has_muted_news(flush) for one in self._all)):
             for delivery in self._all:
                 await delivery.take_over(flush)
             if self.fallback is not None:

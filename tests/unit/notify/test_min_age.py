@@ -329,7 +329,7 @@ def test_only_the_messages_of_the_lead_say_that_they_are_escalations():
 
     async def main(clock):
         async with Cluster(clock, CONFIG, {"pager": pager, "lead": lead}, 1, EXTRA) as cluster:
-            cluster.post(A)
+            cluster.post(A | {"i": "a"})
             await clock.sleep(1000)
 
     run_virtual(main)
