@@ -345,6 +345,7 @@ class AlertStore:
         """Remove all resolved alerts, and return their number."""
         count = await self._remove_resolved(0, only_idle=False)
         await self._free_removed()
+        await self.incidents.forget_ended()
         return count
 
     async def collect_idle(self) -> None:

@@ -33,6 +33,7 @@ _HEAD: Final = struct.Struct("<Iq")
 """An answer begins with the next start, and the wall time of its writer."""
 _NUMBER: Final = struct.Struct("<q")
 _FINGERPRINT: Final = struct.Struct("<Q")
+_TIMES_END_NS: Final = 1 << 62
 _UNKNOWN: Final = -1
 _ASKED_MAX: Final = 10_000
 
@@ -103,6 +104,8 @@ class PeerIncidents:
         while True:
             answer = await self._peer.requests.ask(name, ALL, _START.pack(start), TIMEOUT_S)
             following, written_ns = _HEAD.unpack_from(answer)
+            if not 0 < written_ns < _TIMES_END_NS:
+                raise ValueError("the member's clock is out of range")
             earlier += self._incidents.merge(
                 answer[_HEAD.size :], _skew_ns(self._clock.now_ns() - written_ns)
             )
