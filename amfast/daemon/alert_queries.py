@@ -16,7 +16,7 @@ from amfast._ext.listing.text_search import TextSearch
 from amfast._ext.matching.pair_cache import Condition, UndecidedError
 from amfast.alerts.store import AlertStore
 from amfast.daemon.alert_counts import as_json, count_alerts, count_by_silence, count_labels, label_sets
-from amfast.daemon.group_delivery import delivery_of, failing_count
+from amfast.daemon.group_delivery import GroupDeliveries, failing_count
 from amfast.daemon.group_summary import Sources, summarize
 from amfast.daemon.list_searches import EQUALITIES, ListSearches, condition_of
 from amfast.daemon.mutes import Mutes
@@ -102,6 +102,7 @@ class AlertQueries:
         self._summaries: dict[str, _Summary] = {}
         """The latest answers are kept by query, with the most recently requested one last."""
         self._summing = asyncio.Lock()
+        self._deliveries = GroupDeliveries(mutes, clock)
         self._alert_states = AlertStates(store.places, rank_of)
         """All summaries share these states of the alerts."""
         self._states_of: tuple[Dispatcher | None, object] | None = None
@@ -299,7 +300,7 @@ class AlertQueries:
         listing, dispatcher = self._listing(query), self.dispatcher
         sources = Sources(
             self.mutes.silences,
-            lambda group, starts_ns: delivery_of(dispatcher, group, starts_ns) if dispatcher else {},
+            partial(self._deliveries.of, dispatcher),
             self._unprocessed,
         )
         return (

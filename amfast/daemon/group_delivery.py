@@ -2,38 +2,94 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Final
+from collections.abc import Generator, Iterator
+from typing import Final, NamedTuple
+from weakref import WeakKeyDictionary
 
+from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
+from amfast.explain.forecast import Forecast
+from amfast.explain.oldest_alerts import OldestAlerts
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
+from amfast.notify.ages import key_of_readings
 from amfast.notify.delivery import Delivery
 from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline
+from amfast.runtime.clock import Clock
 
 UNANSWERED_US: Final = 10_000_000
 """An attempt without an answer, or a wait for the destination, is reported once it has taken this long."""
 _ERROR_CHARS_MAX: Final = 300
 
 
-def delivery_of(dispatcher: Dispatcher, group: Group, starts_ns: int | None) -> dict[str, object]:
-    """Return the members of a group's summary that concern its notifications.
+class ActiveAlerts(NamedTuple):
+    """What the summary knows of the active alerts of a group. A change of it calls for a new forecast."""
 
-    ``starts_ns`` is the start of its oldest active alert, if it has one.
+    number: int
+    oldest_starts_ns: int
+
+
+class GroupDeliveries:
+    """Gives the members of a group's summary that concern its notifications.
+
+    The time of an escalation is kept until the group flushes, or its active alerts or any silences change.
     """
-    pipeline = dispatcher.pipeline_of(group.route)
-    if not isinstance(pipeline, Pipeline):
-        return {}
-    found: dict[str, object] = {}
-    if undelivered := list(_undelivered(pipeline, group)):
-        found["undelivered"] = undelivered
-    entries = (pipeline.context.nflog.peek(_key(group, one)) for one in pipeline.deliveries)
-    if pipeline.min_age_ns and pipeline.deliveries and not any(one and one.firing for one in entries):
-        at = None if starts_ns is None else format_ms(Time(starts_ns + pipeline.min_age_ns))
-        found["escalation"] = {"minAge": format_duration(pipeline.min_age_ns), "at": at}
-    return found
+
+    def __init__(self, mutes: Mutes, clock: Clock) -> None:
+        self._mutes = mutes
+        self._clock = clock
+        self._escalations: WeakKeyDictionary[Group, tuple[object, int | None]] = WeakKeyDictionary()
+
+    def of(
+        self, dispatcher: Dispatcher | None, group: Group, active: ActiveAlerts
+    ) -> Generator[object, None, dict[str, object]]:
+        """Find the members in steps. A step that is a function has to be called and awaited."""
+        pipeline = dispatcher and dispatcher.pipeline_of(group.route)
+        if not isinstance(pipeline, Pipeline):
+            return {}
+        members: dict[str, object] = {}
+        if undelivered := list(_undelivered(pipeline, group)):
+            members["undelivered"] = undelivered
+        if _has_yet_to_escalate(pipeline, group):
+            at_ns = (yield from self._escalation_ns(pipeline, group, active)) if active.number else None
+            at = None if at_ns is None else format_ms(Time(at_ns))
+            members["escalation"] = {"minAge": format_duration(pipeline.min_age_ns), "at": at}
+        return members
+
+    def _escalation_ns(
+        self, pipeline: Pipeline, group: Group, active: ActiveAlerts
+    ) -> Generator[object, None, int | None]:
+        state = group.flushed_us, group.due_us, group.is_flushing, active, self._mutes.silences_version
+
+        async def forecast() -> None:
+            oldest = self._oldest_alerts(pipeline, group)
+            coming = Forecast(group, pipeline, self._clock, self._clock.now_ns(), choose=oldest)
+            self._escalations[group] = state, await coming.first_firing_ns()
+
+        if group not in self._escalations or self._escalations[group][0] != state:
+            yield forecast
+        return self._escalations[group][1]
+
+    def _oldest_alerts(self, pipeline: Pipeline, group: Group) -> OldestAlerts:
+        mutes = self._mutes
+        return OldestAlerts(
+            silences=mutes.silences,
+            silence_marks=mutes.silence_marks(),
+            inhibitor=mutes.inhibitor,
+            inhibition_marks=mutes.inhibition_marks(mutes.inhibitor),
+            min_age_ns=pipeline.min_age_ns,
+            readings_key=key_of_readings(group.key, group.members.receiver),
+            clock=self._clock,
+        )
+
+
+def _has_yet_to_escalate(pipeline: Pipeline, group: Group) -> bool:
+    if not pipeline.min_age_ns or not pipeline.deliveries:
+        return False
+    entries = (pipeline.context.nflog.peek(_key(group, delivery)) for delivery in pipeline.deliveries)
+    return not any(entry and entry.firing for entry in entries)
 
 
 def _key(group: Group, delivery: Delivery) -> Key:

@@ -14,6 +14,7 @@ from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.summary import Summary
 from amfast._ext.listing.worst_alerts import WorstAlerts
 from amfast._ext.messages.message import json_labels, json_text
+from amfast.daemon.group_delivery import ActiveAlerts
 from amfast.dispatch.group import Group
 from amfast.model.json_text import encode_for_html
 from amfast.model.severity import rank_of
@@ -37,7 +38,7 @@ class Sources(NamedTuple):
     """What the summary draws on besides the alerts."""
 
     silences: Silences
-    delivery_of: Callable[[Group, int | None], Mapping[str, object]]
+    delivery_of: Callable[[Group, ActiveAlerts], Generator[object, None, Mapping[str, object]]]
     unprocessed: int
     """For so many alerts it is not known yet what mutes them. They count as active."""
 
@@ -59,8 +60,8 @@ def summarize(
     passing: Passing | None = None,
     *,
     sources: Sources,
-) -> Generator[None, None, bytes]:
-    """Compute the summary in steps, and return it as JSON."""
+) -> Generator[object, None, bytes]:
+    """Compute the summary in steps, and return it as JSON. A step that is a function has to be called and awaited."""
     takes = _receivers_taken(wanted)
     only = None
     if wanted.group_id:
@@ -141,7 +142,7 @@ def _receivers_taken(wanted: AlertFilter) -> Callable[[str], bool]:
     return lru_cache(None)(lambda name: takes is None or takes((name,)))
 
 
-def _all_shown(summary: Summary, rows: list[_Row], sources: Sources) -> Generator[None, None, list[bytes]]:
+def _all_shown(summary: Summary, rows: list[_Row], sources: Sources) -> Generator[object, None, list[bytes]]:
     shown, silences = [], sources.silences
     summary.begin()
     for row in rows:
@@ -149,13 +150,20 @@ def _all_shown(summary: Summary, rows: list[_Row], sources: Sources) -> Generato
             yield
             summary.begin()
         text = _shown(row, shared or _NOTHING_SHARED)
-        more = dict(sources.delivery_of(row[5], -row[2] if row[6][0] else None))
+        more: dict[str, object] = {}
         if shared and (varying := _varying(summary.examples, json.loads(shared[2]))):
             more["varying"] = varying
         if active := silences.active(tuple(summary.acknowledgements)):
             more["acknowledgement"] = _latest(silences.stored(active))
-        shown.append(b"%b,%b" % (text[:-1], _json(more)[1:]) if more else text)
+        shown.append(_with_members(text, more))
+    for number, row in enumerate(rows):
+        delivery = yield from sources.delivery_of(row[5], ActiveAlerts(row[6][0], -row[2]))
+        shown[number] = _with_members(shown[number], delivery)
     return shown
+
+
+def _with_members(json_object: bytes, members: Mapping[str, object]) -> bytes:
+    return b"%b,%b" % (json_object[:-1], _json(members)[1:]) if members else json_object
 
 
 def _json(value: object) -> bytes:

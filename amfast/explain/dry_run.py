@@ -7,7 +7,7 @@ pipeline gets a copy of the notification log, integrations that only record, and
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -21,14 +21,16 @@ from amfast.model.notification import Integration, Notification
 from amfast.notify.acknowledged import key_of_recoveries
 from amfast.notify.ages import key_of_readings
 from amfast.notify.metrics import Counts
-from amfast.notify.nflog import LogKey
+from amfast.notify.nflog import LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tracing import Tracing
 
-_NO_LOG: Final = logging.getLogger("amfast.dry_run")
-_NO_LOG.disabled = True
+NO_LOG: Final = logging.getLogger("amfast.dry_run")
+NO_LOG.disabled = True
+Choose = Callable[[Alerts, NotificationLog], Awaitable[Alerts]]
+"""Gives the alerts on which a dry run works. It may drop the others from the dry run's copy of the log."""
 
 
 class DryNotification(NamedTuple):
@@ -102,13 +104,22 @@ class _DryIntegration:
 class DryRun:
     """Runs one flush of a group after the other. The alerts stay as they are, while silences and intervals change.
 
-    ``alert_hash`` names the alert whose changes matter: flushes that concern only other alerts may be skipped.
+    ``alert_hash`` names the alert whose changes matter: flushes that concern only other alerts may be skipped. Without
+    it, those of all alerts matter. ``choose`` may leave out alerts that make no difference to the caller.
     """
 
-    def __init__(self, group: Group, pipeline: Pipeline, clock: Clock, alert_hash: int) -> None:
+    def __init__(
+        self,
+        group: Group,
+        pipeline: Pipeline,
+        clock: Clock,
+        alert_hash: int | None,
+        choose: Choose | None = None,
+    ) -> None:
         context = pipeline.context
         self._group = group
         self._alert_hash = alert_hash
+        self._choose = choose
         self._escalation = group.escalation
         self._context = context
         self._alerts: Alerts | None = None
@@ -129,7 +140,7 @@ class DryRun:
         dry_context = replace(
             context,
             clock=self._clock,
-            log=_NO_LOG,
+            log=NO_LOG,
             nflog=context.nflog.part(
                 [*keys, *map(key_of_recoveries, keys), key_of_readings(group.key, group.members.receiver)],
                 self._clock,
@@ -156,7 +167,10 @@ class DryRun:
             snapshot, self._held = await in_steps(
                 take_held_snapshot(self._group.members, self._now_ns), self._clock.pause
             )
-            self._alerts = self._left = snapshot.alerts()
+            chosen: Alerts = snapshot.alerts()
+            if self._choose is not None:
+                chosen = await self._choose(chosen, self._pipeline.context.nflog)
+            self._alerts = self._left = chosen
         alerts, group = under_way() or self._left, DetachedGroup(self._escalation)
         flush = self._group.flush_at(at_ns, self._clock.monotonic_us(), group)
         pending = await self._pipeline(flush, alerts)
@@ -164,12 +178,21 @@ class DryRun:
             self._escalation = group.escalation
         if forgotten := frozenset(alerts.resolved).intersection(self._left.resolved) - pending:
             self._left = _without(self._left, forgotten.__contains__)
-        explained = _without(self._alerts, self._alert_hash.__ne__)
+        watched = self._alerts
+        if group.escalation.has_young and not group.escalation.has_begun and group.flush_by_us is not None:
+            # The first escalation has asked for its own flush. Until then, others matter only if any mute changes.
+            group.escalation = group.escalation._replace(has_young=False)
+        elif self._alert_hash is not None:
+            watched = _without(watched, self._alert_hash.__ne__)
         return DryFlush(
             [integration.notification for integration in self._integrations],
             group.flush_by_us,
-            await self._pipeline.next_change_ns(flush, explained),
+            await self._pipeline.next_change_ns(flush, watched),
         )
+
+    def skip(self, at_ns: int) -> None:
+        """Note the time of a flush that is left out, because a mute that the next one finds has begun after it."""
+        self._escalation = self._escalation._replace(flushed_ns=at_ns)
 
     async def inspect(self) -> None:
         """Find the alerts that were not received since the start. Call this after the first flush."""

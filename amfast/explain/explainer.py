@@ -15,7 +15,7 @@ from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
 from amfast.config.types import Intervals
 from amfast.dispatch.dispatcher import Dispatcher
-from amfast.dispatch.flush import STAGGER
+from amfast.dispatch.flush import STAGGER, FlushPipeline
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.explain import explanation as ex
@@ -182,6 +182,9 @@ class _Explainer:
             for one in map(self._parts.silences.get, silence_ids)
             if one and one.state(now_ns) != "expired"
         ]
+        if self._at_ns is not None:
+            # An alert that begins to fire has a new incident, which nobody has acknowledged.
+            stored = [silence for silence in stored if silence.named_alerts is None]
         silences = tuple(self._silences(stored))
         dispatcher = self._parts.routing.dispatcher
         routes = (
@@ -219,11 +222,16 @@ class _Explainer:
             state="absent" if alert is None else "resolved" if has_ended else "firing",
             starts_at_ns=None if alert is None else alert.starts_at_ns,
             ends_at_ns=ends_at_ns,
+            incident_began_ns=self._incident_began_ns(labels),
             silences=silences,
             inhibited=await self._inhibited(labels),
             groups=tuple(groups),
             turn=self._turn(),
         )
+
+    def _incident_began_ns(self, labels: Labels) -> int | None:
+        incident = self._parts.store.incidents.of(label_fingerprint(labels))
+        return None if incident is None or self._at_ns is not None else incident.began_ns
 
     def _wall_ns(self, monotonic_us: int | None) -> int | None:
         clock = self._parts.clock
@@ -252,11 +260,17 @@ class _Explainer:
         first, last = ([one.name for one in muting_intervals(route, self._intervals, ns)] for ns in firing_ns)
         return tuple(name for name in last if name in first)
 
-    async def _would_notify_ns(self, about: _About, route: Route, min_age_ns: int) -> int | None:
-        if self._at_ns is None:
+    async def _would_notify_ns(self, about: _About, route: Route, pipeline: FlushPipeline) -> int | None:
+        if self._at_ns is None or not isinstance(pipeline, Pipeline) or not pipeline.deliveries:
             return None
         return await first_notification_ns(
-            route, min_age_ns, about.stored, self._intervals, self._at_ns, self._parts.clock
+            about.labels,
+            route,
+            pipeline,
+            self._parts.clock,
+            silences=about.stored,
+            intervals=self._intervals,
+            at_ns=self._at_ns,
         )
 
     async def _inhibited(self, labels: Labels) -> ex.Inhibited | None:
@@ -305,7 +319,7 @@ class _Explainer:
             due_at_ns=None if group is None else self._wall_ns(due_us(group, self._parts.nflog)),
             intervals=tuple(muting_intervals(route, self._intervals, self._at_ns or about.now_ns)),
             muted_then=self._muted_then(route, about.firing_ns),
-            would_notify_ns=await self._would_notify_ns(about, route, pipeline.min_age_ns),
+            would_notify_ns=await self._would_notify_ns(about, route, pipeline),
             integrations=tuple(
                 self._integration(
                     about, (route.group_key(labels), options.receiver), *its, has_alert=has_alert

@@ -180,7 +180,7 @@ class Group:
     muted_then: tuple[str, ...] = ()
     """The time intervals that muted the route at both the start and the end of an alert that is over."""
     would_notify_ns: int | None = None
-    """The first notification of an alert that begins at another time; None if no end of its mutes was found."""
+    """The first notification of an alert that begins at another time; None if none was found."""
 
 
 @dataclass(slots=True)
@@ -249,6 +249,8 @@ class Explanation:
     groups: tuple[Group, ...]
     turn: Turn | None
     """This node's turn; None for a node on its own."""
+    incident_began_ns: int | None = None
+    """When the alert's last incident began; None if the node knows of none."""
     past: Past | None = None
     unknown: Unknown | None = None
     """This is set if the labels are those of the question, and not of an alert."""

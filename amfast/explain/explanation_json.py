@@ -14,6 +14,7 @@ def as_json(about: ex.Explanation) -> dict[str, object]:
         "endsAt": _time(about.ends_at_ns),
         "fingerprint": about.fingerprint,
         "groups": [_group(about, group) for group in about.groups],
+        "incidentBeganAt": _time(about.incident_began_ns),
         "inhibitedBy": about.inhibited and _inhibited(about.inhibited),
         "labels": dict(about.labels),
         "sentences": sentences(about),

@@ -1,11 +1,11 @@
-"""Forecasts what the coming flushes of a group will notify."""
+"""Forecasts what the coming flushes of a group will notify. Explain and the summary take all such times from here."""
 
 from __future__ import annotations
 
 from typing import Final, NamedTuple
 
 from amfast.dispatch.group import Group
-from amfast.explain.dry_run import DryNotification, DryRun
+from amfast.explain.dry_run import Choose, DryNotification, DryRun
 from amfast.explain.explanation import NextNotification
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.nflog import NotificationLog
@@ -34,17 +34,30 @@ class _Flushed(NamedTuple):
 
 
 class Forecast:
-    """Forecasts the notifications of one group, for an alert and all others that the same silences match."""
+    """Forecasts the notifications of one group, for an alert and all others that the same silences match.
 
-    def __init__(self, group: Group, pipeline: Pipeline, clock: Clock, now_ns: int, alert_hash: int) -> None:
-        self.dry_run = DryRun(group, pipeline, clock, alert_hash)
+    Without an ``alert_hash`` it is for the whole group. See :class:`DryRun` for ``choose``.
+    """
+
+    def __init__(
+        self,
+        group: Group,
+        pipeline: Pipeline,
+        clock: Clock,
+        now_ns: int,
+        alert_hash: int | None = None,
+        *,
+        choose: Choose | None = None,
+        flushes_max: int = FLUSHES_MAX,
+    ) -> None:
+        self.dry_run = DryRun(group, pipeline, clock, alert_hash, choose)
         self._group = group
         self._due_us = due_us(group, pipeline.context.nflog)
         self._shift_ns = clock.now_ns() - clock.monotonic_us() * 1000
         self._deliveries = pipeline.deliveries
         self._is_flushing = group.is_flushing
-        # No flush is skipped while an alert is too young.
-        self._flushes_max = FLUSHES_MAX + min(
+        # Once a group has escalated, no flush is skipped while an alert is too young.
+        self._flushes_max = flushes_max + min(
             pipeline.min_age_ns // group.route.options.group_interval_ns, _YOUNG_MAX
         )
         self._flushes: list[_Flushed] = []
@@ -65,12 +78,26 @@ class Forecast:
                 break
         return found
 
+    async def first_firing_ns(self) -> int | None:
+        """The time of the first notification that has any alert as firing; None if none is due."""
+        for number in range(self._flushes_max):
+            if number == len(self._flushes) and not await self._flush():
+                break
+            at_ns, notifications, _ = self._flushes[number]
+            if any(notification and notification.firing for notification in notifications):
+                return at_ns
+        return None
+
     async def _flush(self) -> bool:
         """Run the next flush that may notify. False if there is none."""
         at_ns = self._next_ns
         if at_ns is None:
             return False
         is_under_way = not self._flushes and self._is_flushing
+        if self._flushes:
+            skipped_ns = self._flush_after(at_ns - self._group.route.options.group_interval_ns)
+            if skipped_ns is not None and self._flushes[-1].at_ns < skipped_ns < at_ns:
+                self.dry_run.skip(skipped_ns)
         result = await (
             self.dry_run.flush(at_ns, self._under_way) if is_under_way else self.dry_run.flush(at_ns)
         )

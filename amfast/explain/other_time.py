@@ -1,4 +1,8 @@
-"""Finds when an alert would be notified that begins to fire at a later time, in a group of its own."""
+"""Finds when an alert would be notified that begins to fire at a later time, in a group of its own.
+
+The alert gets a store, a group and a pipeline that the node does not know of. They are made of the node's own classes
+and stages, so the usual forecast answers. Only the mutes differ: nothing inhibits, and series have all their windows.
+"""
 
 from __future__ import annotations
 
@@ -9,17 +13,23 @@ from itertools import islice
 from typing import Final
 
 from amfast.dispatch.route import Route
-from amfast.explain.intervals import muting_intervals
+from amfast.explain.forecast import Forecast
+from amfast.explain.supposed_group import StandingClock, supposed_group
+from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
 from amfast.model.schedule import ScheduleError, schedule_of
 from amfast.model.silence import REPEAT, Silence
 from amfast.model.timestamp import NS
 from amfast.mute.intervals import NamedIntervals
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.restored_alerts import NOTHING_RESTORED
+from amfast.notify.stages import Muters, build_stages
 from amfast.runtime.clock import Clock
 
 _SUCCESSOR_DUE_NS: Final = 16 * NS
 """So long after a window has begun, the node may not have made the next one yet."""
-_MUTES_MAX: Final = 50
-"""After so many mutes in a row the search is given up."""
+_FLUSHES_MAX: Final = 800
+"""This is enough for a silence of a year on a route whose time interval begins and ends each day."""
 
 
 def as_of(silences: Sequence[Silence], at_ns: int, now_ns: int) -> Iterator[Silence]:
@@ -38,37 +48,59 @@ def as_of(silences: Sequence[Silence], at_ns: int, now_ns: int) -> Iterator[Sile
                     yield replace(silence, starts_at_ns=starts_ns, ends_at_ns=ends_ns)
 
 
+class _NoInhibitions:
+    """See :class:`amfast.notify.stage.Muter`. Nobody knows which other alerts will fire."""
+
+    async def muted(self, _alerts: Alerts, _now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
+        return []
+
+
+class _PlannedSilences:
+    """See :class:`amfast.notify.stage.Silencer`. It has the silences that match the one alert of a group."""
+
+    has_acknowledgements = False
+    """Before the first notification, an acknowledgement does the same as any other silence."""
+
+    def __init__(self, silences: Sequence[Silence], today_ns: int) -> None:
+        self._silences = silences
+        self._today_ns = today_ns
+
+    async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
+        coming = as_of(self._silences, now_ns, self._today_ns)
+        return list(range(len(alerts))) if any(silence.starts_at_ns <= now_ns for silence in coming) else []
+
+    async def next_change_ns(self, _alerts: Alerts, since_ns: int) -> int | None:
+        coming = list(as_of(self._silences, since_ns, self._today_ns))
+        ends_ns = [silence.ends_at_ns for silence in coming if silence.starts_at_ns <= since_ns]
+        return max(ends_ns) if ends_ns else min((silence.starts_at_ns for silence in coming), default=None)
+
+    async def acknowledged(self, _alerts: Alerts, _now_ns: int) -> tuple[list[int], dict[int, int]]:
+        return [], {}
+
+
 async def first_notification_ns(
+    labels: Labels,
     route: Route,
-    min_age_ns: int,
+    pipeline: Pipeline,
+    clock: Clock,
+    *,
     silences: Sequence[Silence],
     intervals: NamedIntervals,
     at_ns: int,
-    clock: Clock,
 ) -> int | None:
-    """The time of the first notification of an alert that begins at ``at_ns``; None if no end of its mutes is found."""
-    first_ns, period_ns = at_ns + route.options.group_wait_ns, route.options.group_interval_ns
-
-    def flush_from(time_ns: int) -> int:
-        return first_ns + max(-((first_ns - time_ns) // period_ns), 0) * period_ns
-
-    flush_ns, due_ns = first_ns, max(first_ns, at_ns + min_age_ns)
-    was_muted = False
-    for _ in range(_MUTES_MAX):
-        await clock.pause()
-        coming = list(as_of(silences, flush_ns, clock.now_ns()))
-        ends: list[int | None] = [one.ends_at_ns for one in coming if one.starts_at_ns <= flush_ns]
-        ends += [one.until_ns for one in muting_intervals(route, intervals, flush_ns)]
-        if None in ends:
-            return None
-        if ends:
-            flush_ns, was_muted = flush_from(max(filter(None, ends))), True
-            continue
-        if was_muted:  # The age begins again at the first flush after a mute.
-            due_ns, was_muted = flush_ns + min_age_ns, False
-        if flush_ns >= due_ns:
-            return flush_ns
-        names = route.active_time_intervals + route.mute_time_intervals
-        changes = [*(one.starts_at_ns for one in coming), intervals.next_change_ns(names, flush_ns)]
-        flush_ns = min([due_ns, *map(flush_from, filter(None, changes))])
-    return None
+    """The second of the first notification of an alert that begins at ``at_ns``; None if none is found."""
+    later_clock = StandingClock(clock, at_ns)
+    muters = Muters(_NoInhibitions(), _PlannedSilences(silences, clock.now_ns()), intervals)
+    context = replace(
+        pipeline.context,
+        clock=later_clock,
+        nflog=pipeline.context.nflog.part((), later_clock),
+        restored=NOTHING_RESTORED,
+        cold_start=None,
+    )
+    integrations = [delivery.integration for delivery in pipeline.deliveries]
+    later_pipeline = Pipeline(build_stages(muters), integrations, context, None, pipeline.min_age_ns)
+    with supposed_group(labels, route, later_pipeline, later_clock) as group:
+        forecast = Forecast(group, later_pipeline, later_clock, at_ns, flushes_max=_FLUSHES_MAX)
+        first_ns = await forecast.first_firing_ns()
+    return None if first_ns is None else first_ns // NS * NS

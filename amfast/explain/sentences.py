@@ -31,6 +31,8 @@ from amfast.model.timestamp import NS, Time, format_nano
 
 _CLOCKS_NS: Final = 5 * NS
 """A start that lies this little ahead comes from the sender's clock, and needs no explanation."""
+_ARRIVAL_NS: Final = 60 * NS
+"""An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
 _LABELS_SHOWN: Final = 5
 
 
@@ -50,6 +52,8 @@ def _all(about: Explanation) -> Iterator[str]:
     yield from _groups(about)
     if about.state == "resolved":
         yield from _past(about)
+    if (began_ns := _other_beginning_ns(about, about.starts_at_ns)) is not None:
+        yield f"Its incident began at {_time(began_ns)}, when the cluster first had it as firing."
     is_due = any(one.next for group in about.groups for one in group.integrations)
     if about.turn is not None and is_due:
         yield from _turn(about, about.turn)
@@ -115,6 +119,14 @@ def _which_alert(about: Explanation) -> Iterator[str]:
     yield f"What follows assumes no other labels than {{{labels}}}{routes}."
 
 
+def _other_beginning_ns(about: Explanation, starts_ns: int | None) -> int | None:
+    """When the incident began, if that was not at the start of the alert."""
+    began_ns = about.incident_began_ns
+    if began_ns is None or starts_ns is None or abs(began_ns - starts_ns) <= _ARRIVAL_NS:
+        return None
+    return began_ns
+
+
 def _other_time(about: Explanation) -> Iterator[str]:
     yield f"Suppose that it begins to fire at {_time(about.now_ns)}, as the first alert of its group."
     last_ns = max([about.now_ns, *(group.would_notify_ns or about.now_ns for group in about.groups)])
@@ -168,18 +180,22 @@ def _why_not(about: Explanation, past: Past, group: Group, one: Integration) -> 
 
 def _too_short(about: Explanation, past: Past, group: Group) -> str:
     """The wait that an alert has not outlasted; empty if none is known."""
-    if about.firing_ns is not None:
-        length_ns = about.firing_ns[1] - about.firing_ns[0]
-        short = f"it fired for only {format_duration(length_ns // NS * NS)}"
+    if about.firing_ns is None:
+        return ""
+    starts_ns, ends_ns = about.firing_ns
+    length_ns = ends_ns - starts_ns
+    short = f"it fired for only {format_duration(length_ns // NS * NS)}"
+    too_young = f"less than the min_age of {format_duration(group.min_age_ns)}"
+    if (began_ns := _other_beginning_ns(about, starts_ns)) is None:
         if length_ns < group.min_age_ns:
-            return f"{short}, less than the min_age of {format_duration(group.min_age_ns)}"
-        if length_ns < group.group_wait_ns:
-            return f"{short}, less than the group_wait of {format_duration(group.group_wait_ns)}"
-        was_unmuted = past.is_complete and not past.was_muted_earlier and not _is_muted(about, group)
-        if length_ns < group.group_interval_ns and was_unmuted:
-            return (
-                f"{short}, and changes of its group are sent every {format_duration(group.group_interval_ns)}"
-            )
+            return f"{short}, {too_young}"
+    elif 0 <= (age_ns := ends_ns - began_ns) < group.min_age_ns:
+        return f"its incident had lasted only {format_duration(age_ns // NS * NS)}, {too_young}"
+    if length_ns < group.group_wait_ns and not group.min_age_ns:
+        return f"{short}, less than the group_wait of {format_duration(group.group_wait_ns)}"
+    was_unmuted = past.is_complete and not past.was_muted_earlier and not _is_muted(about, group)
+    if length_ns < group.group_interval_ns and was_unmuted:
+        return f"{short}, and changes of its group are sent every {format_duration(group.group_interval_ns)}"
     return ""
 
 
@@ -349,14 +365,29 @@ def attempt_elsewhere(node: str, name: str, attempt: Attempt) -> str:
 def _where_to(about: Explanation, group: Group) -> str:
     if not group.integrations:
         return f"One would go to {group.receiver}, which has no integrations and notifies nobody."
+    if _would_relapse(about, group):
+        return (
+            f"One would be sent to {group.receiver} although it is acknowledged, to correct the resolution."
+        )
     if _is_muted(about, group):
         return f"One would be sent to {group.receiver} when nothing mutes it any more."
     if group.min_age_ns:
         age = format_duration(group.min_age_ns)
-        return f"One would be sent to {group.receiver} when it has fired for {age}, unless somebody acknowledges."
+        when = f"once its incident has lasted {age}"
+        return f"One would be sent to {group.receiver} {when}, unless somebody acknowledges."
     if group.is_there and group.due_at_ns is not None:
         return f"One would be sent to {group.receiver} at {_time(group.due_at_ns)}, with others of its group."
     return f"One would be sent to {group.receiver} {format_duration(group.group_wait_ns)} after it arrives."
+
+
+def _would_relapse(about: Explanation, group: Group) -> bool:
+    """Whether only acknowledgements mute an alert that an integration has last got as resolved."""
+    holding = [silence for silence in about.silences if silence.starts_at_ns <= about.now_ns]
+    if not holding or about.inhibited is not None or group.intervals:
+        return False
+    return all(silence.acknowledged_at_ns is not None for silence in holding) and any(
+        integration.last is not None and not integration.last.fires for integration in group.integrations
+    )
 
 
 def _turn(about: Explanation, turn: Turn) -> Iterator[str]:

@@ -875,6 +875,7 @@ components:
         state: {type: string, enum: [firing, resolved, absent]}
         startsAt: *timeOrNull
         endsAt: *timeOrNull
+        incidentBeganAt: {<<: *timeOrNull, description: When the last incident of the alert began.}
         node: *string
         sentences: {<<: *texts, description: 'The answer for people, the most important first.'}
         groups: {type: array, items: {$ref: '#/components/schemas/ExplainedGroup'}}

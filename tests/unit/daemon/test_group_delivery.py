@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import random
 from typing import Any
 
 import pytest
 
 from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.notify.min_age import MinAge
+from amfast.sim.contract.loop import START_NS
 from tests.support.nodes import Nodes
 
 CONFIG = """
@@ -21,6 +24,7 @@ receivers:
 - {name: lead, webhook_configs: [{url: "http://lead/"}]}
 """
 DOWN = {"alertname": "HostDown", "instance": "db1"}
+ESCALATING = "receivers: {lead: {min_age: 15m}}"
 ACKNOWLEDGEMENTS = "/acknowledgements?filter=alertname=HostDown"
 
 
@@ -62,7 +66,7 @@ def test_a_group_that_is_silenced_has_nothing_left_to_deliver() -> None:
 
 @pytest.mark.parametrize("is_taken_back", [False, True])
 def test_a_group_escalates_at_the_time_that_the_summary_gives(is_taken_back: bool) -> None:
-    with Nodes(CONFIG, 1, "page lead", "receivers: {lead: {min_age: 15m}}") as nodes:
+    with Nodes(CONFIG, 1, "page lead", ESCALATING) as nodes:
         nodes.post(DOWN | {"severity": "page"})
         if is_taken_back:
             nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada"})
@@ -80,6 +84,64 @@ def test_a_group_escalates_at_the_time_that_the_summary_gives(is_taken_back: boo
         nodes.pass_s(14)
         assert "lead" in {one.receiver for one in nodes.notified}
         assert "escalation" not in groups(nodes, "receiver=lead")[0]
+
+
+def hosts(first: int, count: int, **labels: str) -> list[dict[str, str]]:
+    return [DOWN | {"severity": "page", "instance": f"db{first + n}"} | labels for n in range(count)]
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_a_large_group_with_mixed_mutes_escalates_at_the_time_that_the_summary_gives(seed: int) -> None:
+    rng = random.Random(seed)
+    config = CONFIG + "inhibit_rules: [{source_matchers: [alertname=Rack], target_matchers: [wave=w0]}]"
+    with Nodes(config, 1, "page lead", ESCALATING) as nodes:
+        nodes.until(200)
+        for wave in range(5):
+            nodes.post(*hosts(wave * 10, 10, wave=f"w{wave}"), began_s=rng.choice([0, 7200]))
+            if wave < 4 and rng.random() < 0.7:
+                nodes.silence(f"wave=w{wave}", from_s=rng.choice([0, 100, 600]), for_s=rng.uniform(70, 900))
+            nodes.pass_s(rng.uniform(35, 120))
+        if seed % 2:
+            nodes.post({"alertname": "Rack"})
+        at_ns = parse_rfc3339(groups(nodes, "receiver=lead")[0]["escalation"]["at"]).ns
+        nodes.until((at_ns - START_NS) / NS + 1)
+        (escalated_us,) = [sent.time_us for sent in nodes.notified if sent.receiver == "lead"]
+        assert abs(START_NS + escalated_us * 1000 - at_ns) < NS / 10
+
+
+def test_the_summary_waits_with_a_large_group_for_the_alerts_that_follow_closely() -> None:
+    with Nodes(CONFIG, 1, "page lead", ESCALATING) as nodes:
+        for wave in range(3):
+            nodes.until(200 + wave * 20)
+            nodes.post(*hosts(wave * 10, 10))
+        at_ns = parse_rfc3339(groups(nodes, "receiver=lead")[0]["escalation"]["at"]).ns
+        assert (at_ns - START_NS) // NS == 220 + 900
+
+
+def test_the_summary_forecasts_only_its_page_with_few_alerts_and_only_after_a_change(monkeypatch) -> None:
+    sizes, run_stage = [], MinAge.__call__
+
+    async def counting(stage, flush, alerts):
+        sizes.append(len(flush.background.alerts))
+        return await run_stage(stage, flush, alerts)
+
+    monkeypatch.setattr(MinAge, "__call__", counting)
+    with Nodes(CONFIG, 1, "page lead", ESCALATING) as nodes:
+        for name in "ABC":
+            nodes.post(*hosts(0, 300, alertname=name))
+        nodes.get("alerts/groups/summary?receiver=lead&limit=1")
+        assert sizes == [1, 1], "the first flush, and the one that escalates"
+        nodes.get("alerts/groups/summary?limit=1&receiver=lead&silenced=true")
+        assert sizes == [1, 1]
+
+
+def test_a_planned_silence_moves_the_escalation_at_once() -> None:
+    with Nodes(CONFIG, 1, "page lead", ESCALATING) as nodes:
+        nodes.post(*hosts(0, 1))
+        before = groups(nodes, "receiver=lead")[0]["escalation"]["at"]
+        nodes.silence("instance=db0", from_s=300, for_s=3600)
+        after = groups(nodes, "receiver=lead")[0]["escalation"]["at"]
+        assert parse_rfc3339(after).ns - parse_rfc3339(before).ns >= 3600 * NS
 
 
 def test_an_acknowledged_group_keeps_its_place_and_states_select_groups() -> None:

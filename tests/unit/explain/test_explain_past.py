@@ -36,6 +36,7 @@ time_intervals:
 """
 EXTRA = "receivers: {lead: {min_age: 15m}}"
 PAGE = {"alertname": "HostDown", "instance": "a", "severity": "page"}
+SLOW = {"alertname": "HostDown", "team": "slow"}
 MATCHERS = [{"name": "alertname", "value": "HostDown", "isRegex": False}]
 SERIES = {
     "matchers": MATCHERS,
@@ -168,7 +169,43 @@ def test_an_alert_that_ends_before_min_age_says_so(nodes: Nodes) -> None:
     assert said(nodes)[-1].endswith("it fired for only 10m, less than the min_age of 15m.")
 
 
+def test_min_age_is_compared_with_the_incident_and_not_with_an_old_start(nodes: Nodes) -> None:
+    nodes.pass_s(900)
+    nodes.post(SLOW, began_s=7200)
+    nodes.pass_s(600.5)
+    nodes.post(SLOW, began_s=7800.5, ends_in_s=0)
+    reason = "its incident had lasted only 10m, less than the min_age of 15m"
+    assert f"Nobody was notified that it fired: {reason}." in said(nodes)
+
+
+def test_one_would_be_sent_in_spite_of_its_acknowledgement_after_a_resolution(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(60)
+    times = {"startsAt": "2027-01-15T08:00:00Z", "endsAt": "2027-01-15T12:00:00Z"}
+    nodes.request("POST", "/silences", {"matchers": MATCHERS, "createdBy": "kai", "comment": "ACK!"} | times)
+    nodes.post(PAGE, ends_in_s=0)
+    nodes.pass_s(3700)
+    assert "One would be sent to pager although it is acknowledged, to correct the resolution." in said(nodes)
+    nodes.post(PAGE)
+    nodes.pass_s(40)
+    assert [len(notification.firing) for notification in nodes.notified] == [1, 0, 1]
+
+
 # Alerts that fire
+
+
+@pytest.mark.parametrize(("began_s", "has_flapped"), [(0, False), (7200, False), (0, True)])
+def test_the_beginning_of_the_incident_is_said_if_it_is_not_the_start(
+    nodes: Nodes, began_s: int, has_flapped: bool
+) -> None:
+    assert answer(nodes)["incidentBeganAt"] is None
+    if has_flapped:
+        fire(nodes, PAGE, 100)
+        nodes.pass_s(100)
+    nodes.post(PAGE, began_s=began_s)
+    assert answer(nodes)["incidentBeganAt"].startswith("2027-01-15T08:00:30.")
+    sentence = "Its incident began at 08:00:30Z, when the cluster first had it as firing."
+    assert (sentence in said(nodes)) == bool(began_s or has_flapped)
 
 
 def test_a_start_in_the_future_is_explained(nodes: Nodes) -> None:
@@ -202,7 +239,7 @@ def test_an_acknowledged_alert_has_who_since_when_and_the_deadline(nodes: Nodes)
         ("day", "15T09:21", "15T09:31:30"),
         ("slow", "15T08:20", "15T08:35:00"),
         ("slow", "15T08:07", "15T08:32:30"),
-        ("slow", "15T08:35", "15T09:05:30"),
+        ("slow", "15T08:35", "15T08:57:30"),
     ],
 )
 def test_what_is_said_of_another_time_comes_true(team: str, at: str, expected: str) -> None:
@@ -226,6 +263,39 @@ def test_a_window_that_is_no_silence_yet_counts_at_its_time(nodes: Nodes) -> Non
         "Silenced until 2027-01-17T09:30:00Z by ada (Backup).",
         "chat would be notified at 2027-01-17T09:31:30Z.",
     ]
+
+
+def test_an_acknowledgement_does_not_cover_the_incident_of_another_time(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.request("POST", "/acknowledgements?filter=instance=a", {"createdBy": "ada"})
+    assert said(nodes, "filter=alertname=HostDown&at=2027-01-15T10:00:00Z")[1:] == [
+        "pager would be notified at 10:00:30Z."
+    ]
+
+
+@pytest.mark.parametrize(
+    ("min_age", "expected"), [("10s", "2027-01-15T10:00:10"), ("20h", "2027-01-16T06:00:00")]
+)
+def test_min_age_may_be_shorter_than_group_wait_or_last_for_thousands_of_flushes(
+    min_age: str, expected: str
+) -> None:
+    config = CONFIG.replace("group_interval: 5m", "group_interval: 10s")
+    with Nodes(config, 1, "chat pager lead", f"receivers: {{chat: {{min_age: {min_age}}}}}") as nodes:
+        alert = answer(nodes, "filter=alertname=HostDown&at=2027-01-15T10:00:00Z")
+        assert alert["groups"][0]["wouldNotifyAt"] == f"{expected}.000Z"
+
+
+def test_another_time_looks_beyond_a_long_silence_on_a_route_with_time_intervals(nodes: Nodes) -> None:
+    nodes.silence("team=day", for_s=100 * 86_400 + 7200)
+    alert = answer(nodes, "filter=team=day&at=2027-01-15T10:01:00Z")
+    assert alert["groups"][0]["wouldNotifyAt"] == "2027-04-25T10:01:30.000Z"
+
+
+def test_a_question_about_another_time_leaves_no_alert_and_notifies_nobody(nodes: Nodes) -> None:
+    answer(nodes, "filter=alertname=HostDown&at=2027-01-15T08:01:00Z")
+    nodes.pass_s(600)
+    assert nodes.notified == []
+    assert nodes.get("alerts") == []
 
 
 @pytest.mark.parametrize("at", ["2027-01-15T07:00:00Z", "2029-01-01T00:00:00Z", "sunday"])

@@ -63,6 +63,25 @@ def test_an_unknown_stage_runs_in_explain():
 
 
 @pytest.mark.usefixtures("opening_hours")
+def test_an_unknown_stage_runs_in_explain_for_another_time():
+    with Nodes(CONFIG) as nodes:
+        at = format_ms(Time(START_NS + WARM_S * NS))
+        (explained,) = nodes.get(f"explain?filter=alertname=Down&at={at}")["alerts"]
+        assert explained["groups"][0]["wouldNotifyAt"] == format_ms(Time(START_NS + 510 * NS))
+
+
+@pytest.mark.usefixtures("opening_hours")
+def test_an_unknown_stage_runs_in_the_summary():
+    with Nodes(CONFIG, extra="receivers: {page: {min_age: 2m}}") as nodes:
+        nodes.until(WARM_S)
+        nodes.post({"alertname": "Down"})
+        (group,) = nodes.get("alerts/groups/summary")["groups"]
+        nodes.until(700)
+        assert notified_s(nodes) == [510]
+        assert group["escalation"]["at"] == format_ms(Time(START_NS + 510 * NS))
+
+
+@pytest.mark.usefixtures("opening_hours")
 def test_an_unknown_stage_runs_in_replay_which_then_skips_no_flush():
     begins_ns = START_NS + WARM_S * NS
     past = Past(START_NS, START_NS + 700 * NS, [Change(begins_ns, {"alertname": "Down"}, begins_ns)])

@@ -1,0 +1,93 @@
+"""Chooses the few alerts of a large group that decide when it escalates, so that its forecast stays cheap.
+
+Alerts with the same mutes grow old at the same pace. Of 10,000 such alerts only two matter: the oldest, and the last
+that follows it closely enough to be waited for. The stages then compute the time from these.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Hashable, Mapping
+from dataclasses import dataclass
+from typing import Final
+
+from amfast.dispatch.flush import spacing_ns
+from amfast.model.flush_alerts import Alerts
+from amfast.mute.inhibition import Inhibitor
+from amfast.mute.silences import Silences
+from amfast.notify.ages import Reading, read_readings, write_readings
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.pending_resolved import Key
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_ITEMS
+
+FEW: Final = 10
+"""A group of at most so many alerts is forecast as a whole."""
+_STEP: Final = 5 * STEP_ITEMS
+"""An alert takes only some look-ups here, so a step can have more than usual."""
+_Positions = dict[int, int]
+"""The positions of alerts by the time from which their age counts."""
+
+
+@dataclass(frozen=True, slots=True)
+class OldestAlerts:
+    """See :data:`amfast.explain.dry_run.Choose`. An alert that may be muted has one of the marks."""
+
+    silences: Silences
+    silence_marks: int
+    inhibitor: Inhibitor
+    inhibition_marks: int
+    min_age_ns: int
+    readings_key: Key
+    clock: Clock
+
+    async def __call__(self, alerts: Alerts, dry_log: NotificationLog) -> Alerts:
+        if len(alerts) <= FEW:
+            return alerts
+        firing, readings = alerts.still_firing(), read_readings(dry_log, self.readings_key)
+        others = list(range(len(firing)))
+        positions = []
+        for alike in await self._by_mutes(firing, readings):
+            oldest_ns = min(alike)
+            latest_ns = max(filter((oldest_ns + spacing_ns(self.min_age_ns)).__ge__, alike))
+            positions += {alike[oldest_ns], alike[latest_ns]}
+            await self.clock.pause()
+        for position in sorted(positions, reverse=True):
+            del others[position]
+        chosen = firing.without(others)
+        if readings:  # Each flush would otherwise read and write those of all alerts.
+            kept = {
+                alert_hash: readings[alert_hash] for alert_hash in chosen.hashes if alert_hash in readings
+            }
+            write_readings(dry_log, self.readings_key, kept)
+        return chosen
+
+    async def _by_mutes(self, firing: Alerts, readings: Mapping[int, Reading]) -> list[_Positions]:
+        """Sort the alerts by what mutes them, and by when their last mute began or ended."""
+        by_mutes: dict[Hashable, _Positions] = defaultdict(dict)
+        for start in range(0, len(firing), _STEP):
+            await self.clock.pause()
+            mutes = self._mutes(firing, start)
+            for position, began_ns in enumerate(firing.incidents_ns(start, _STEP), start):
+                reading = readings.get(firing.hashes[position]) if readings else None
+                if reading is None or reading.at_ns < began_ns:
+                    by_mutes[mutes.get(position)][began_ns] = position
+                else:
+                    alike = by_mutes[mutes.get(position), reading.at_ns, reading.is_muted]
+                    alike[reading.at_ns - reading.age_ns] = position
+        return list(by_mutes.values())
+
+    def _mutes(self, firing: Alerts, start: int) -> dict[int, Hashable]:
+        """For the positions of one step: a value that alerts with the same mutes share, if they have any.
+
+        An alert whose mutes are not known yet gets its own key, so it is chosen.
+        """
+        mutes: dict[int, Hashable] = {}
+        for position, key in firing.marked(start, _STEP, self.silence_marks):
+            if (silence_ids := self.silences.known(key)) != ():
+                mutes[position] = key if silence_ids is None else silence_ids
+        for position, key in firing.marked(start, _STEP, self.inhibition_marks):
+            verdict, is_known = self.inhibitor.known(key, firing.now_ns)
+            if verdict is not None or not is_known:
+                mutes[position] = "inhibited" if is_known else key
+        return mutes
