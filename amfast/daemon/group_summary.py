@@ -74,14 +74,14 @@ def summarize(
 
     summary = Summary(listing, states, is_wanted, passing)
     while not summary.begin():
-        yield
+        yield None
     after = None if page.after is None else tuple(page.after)
     rows: list[_Row] = []
     count = 0
     asked = [place for place, state in enumerate(STATES) if state in page.states]
     for looked_at, group in enumerate(groups, 1):
         if looked_at % STEP_ITEMS == 0:
-            yield
+            yield None
         found = summary.of_group(group.members)
         if not found or (asked and not any(found[0][place] for place in asked)):
             continue
@@ -100,7 +100,7 @@ def summarize(
     rows.sort()
     shown = yield from _all_shown(summary, rows[: page.limit], sources)
     for number, row in enumerate(rows[: page.limit] if page.alerts else ()):
-        yield
+        yield None
         alerts = yield from _alerts_of(WorstAlerts(listing, states, row[5].members, page.alerts))
         shown[number] = b"%b,%b}" % (shown[number][:-1], alerts)
     following = _following(rows, page.limit)
@@ -147,7 +147,7 @@ def _all_shown(summary: Summary, rows: list[_Row], sources: Sources) -> Generato
     summary.begin()
     for row in rows:
         while (shared := summary.compare(row[5].members)) is None:
-            yield
+            yield None
             summary.begin()
         text = _shown(row, shared or _NOTHING_SHARED)
         more: dict[str, object] = {}

@@ -20,6 +20,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.notify.acknowledged import key_of_recoveries
 from amfast.notify.ages import key_of_readings
+from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
@@ -152,6 +153,7 @@ class DryRun:
             recording=Recording(),
             cold_start=context.cold_start and replace(context.cold_start, clock=self._clock),
         )
+        stop_watching_peers(dry_context)
         self._pipeline = Pipeline(pipeline.stages, self._integrations, dry_context, None, pipeline.min_age_ns)
 
     async def flush(self, at_ns: int, under_way: Callable[[], Alerts | None] = lambda: None) -> DryFlush:
@@ -215,6 +217,11 @@ class DryRun:
 
 def _without(alerts: Alerts, is_omitted: Callable[[int], bool]) -> Alerts:
     return alerts.without([position for position, one in enumerate(alerts.hashes) if is_omitted(one)])
+
+
+def stop_watching_peers(context: DeliveryContext) -> None:
+    """End the cycle of references between a context's outbox and its copy of the log, which no peer writes to."""
+    context.nflog.peer_watchers.clear()
 
 
 def key_of(group_key: str, receiver: str, integration: Integration) -> LogKey:

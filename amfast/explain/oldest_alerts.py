@@ -46,7 +46,7 @@ class OldestAlerts:
             return alerts
         firing, readings = alerts.still_firing(), read_readings(dry_log, self.readings_key)
         others = list(range(len(firing)))
-        positions = []
+        positions: list[int] = []
         for alike in await self._by_mutes(firing, readings):
             oldest_ns = min(alike)
             latest_ns = max(filter((oldest_ns + spacing_ns(self.min_age_ns)).__ge__, alike))

@@ -13,6 +13,7 @@ from itertools import islice
 from typing import Final
 
 from amfast.dispatch.route import Route
+from amfast.explain.dry_run import stop_watching_peers
 from amfast.explain.forecast import Forecast
 from amfast.explain.supposed_group import StandingClock, supposed_group
 from amfast.model.flush_alerts import Alerts
@@ -98,6 +99,7 @@ async def first_notification_ns(
         restored=NOTHING_RESTORED,
         cold_start=None,
     )
+    stop_watching_peers(context)
     integrations = [delivery.integration for delivery in pipeline.deliveries]
     later_pipeline = Pipeline(build_stages(muters), integrations, context, None, pipeline.min_age_ns)
     with supposed_group(labels, route, later_pipeline, later_clock) as group:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import random
 from typing import Any
 
@@ -9,6 +10,7 @@ import pytest
 
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.min_age import MinAge
+from amfast.notify.nflog import NotificationLog
 from amfast.sim.contract.loop import START_NS
 from tests.support.nodes import Nodes
 
@@ -133,6 +135,22 @@ def test_the_summary_forecasts_only_its_page_with_few_alerts_and_only_after_a_ch
         assert sizes == [1, 1], "the first flush, and the one that escalates"
         nodes.get("alerts/groups/summary?limit=1&receiver=lead&silenced=true")
         assert sizes == [1, 1]
+
+
+@pytest.mark.parametrize("path", ["alerts/groups/summary", "explain?filter=a=b&at=2027-01-16T00:00:00Z"])
+def test_a_forecast_leaves_no_copy_of_the_log_to_the_cycle_collector(path: str) -> None:
+    def count_logs() -> int:
+        return sum(type(thing) is NotificationLog for thing in gc.get_objects())
+
+    with Nodes(CONFIG, 1, "page lead", ESCALATING) as nodes:
+        nodes.post(*hosts(0, 1))
+        gc.disable()
+        try:
+            before = count_logs()
+            nodes.get(path)
+            assert count_logs() == before
+        finally:
+            gc.enable()
 
 
 def test_a_planned_silence_moves_the_escalation_at_once() -> None:

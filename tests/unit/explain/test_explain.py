@@ -368,11 +368,16 @@ def test_a_restored_alert_that_prometheus_may_have_sent_is_not_repeated_until_it
 def test_a_node_that_knows_nothing_from_before_waits_for_what_may_inhibit():
     with started() as nodes:
         nodes.post(HOST_A, began_s=3600)
+        incident = "Its incident began at 08:00:30Z, when the cluster first had it as firing."
         assert explained(nodes) == [
-            "Nobody has been notified yet: until 08:02:00Z, this node waits for alerts that may inhibit it."
+            "Nobody has been notified yet: until 08:02:00Z, this node waits for alerts that may inhibit it.",
+            incident,
         ]
         nodes.pass_s(100)
-        assert explained(nodes) == ["page/webhook[0] was notified at 08:02:00Z; this repeats at 12:05:30Z."]
+        assert explained(nodes) == [
+            "page/webhook[0] was notified at 08:02:00Z; this repeats at 12:05:30Z.",
+            incident,
+        ]
 
 
 def test_nothing_is_notified_before_the_start_delay_is_over():
