@@ -177,7 +177,7 @@ export function notes(group, wanted, escalation) {
         h("b", {}, taken.createdBy),
         ` since ${at(taken.since)}. `,
         `Notifies again at ${at(taken.endsAt)}`,
-        escalation ? `, and escalates to ${escalation.receiver} ${escalation.minAge} later. ` : ". ",
+        escalation ? `, and escalates to ${escalation.receiver} within ${escalation.minAge} of that. ` : ". ",
         h("button", { class: "back", onclick: acting("takeBack", group, wanted) }, "Take back"),
       ),
     escalation?.at &&

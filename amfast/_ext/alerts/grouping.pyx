@@ -84,6 +84,7 @@ cdef class Places(Router):
         cdef uint32_t i
         cdef tuple nothing = ()
         self.begin(None)
+        self.table.router = Router()  # The table and its places would keep each other alive.
         for i in range(self.places_size):
             if self.places[i].groups != NULL:  # a row is still there
                 Py_INCREF(nothing)
