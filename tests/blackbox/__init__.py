@@ -2,18 +2,22 @@
 
 A run has four steps, and only the second touches a node:
 
-1. ``scenarios.py`` and ``situations.py`` draw a ``Plan`` from a seed: a configuration, alerts, and what goes wrong.
+1. ``scenarios.py``, ``situations.py`` and ``on_call.py`` draw a ``Plan`` from a seed: a configuration, alerts, what
+   people do, and what goes wrong.
 2. ``play.py`` runs the daemon's own application on virtual time. Its integrations reach the mocks of the services
    through ``wire.py``. The result is a ``Record`` of what was posted, what people did and what the services got.
 3. ``facts.py`` works out when each alert fired, ``flushes.py`` when Alertmanager would have sent it, and ``debts.py``
-   what each integration was owed from when until when. ``destination.py`` says when a service could have taken it.
-4. Each function of ``rules.py`` holds the record to one sentence.
+   what each integration was owed from when until when. ``destination.py`` says when a service could have taken it,
+   and ``incidents.py`` when an alert was acknowledged or old enough for a lead.
+4. Each function of ``rules.py`` and ``on_call_rules.py`` holds the record to one sentence.
 
 An example: a warning is posted at 100 s, and ``group_wait`` is 10 s. From 110 s a chat is owed the news that it fires.
 If the chat is up and its window has room, the rule ``prompt`` wants the message by 111 s. If not, ``flows`` wants some
 message to arrive whenever there is room, and ``order`` wants none that matters less to go first. Should the warning
 resolve at 200 s without having arrived, ``true`` forbids to announce it as firing, and the chat is owed the news that
 it is over.
+
+Alertmanager cannot run on virtual time, so ``test_go_member.py`` makes a record with real processes.
 
 Steps 3 and 4 import nothing of amfast. Their numbers come from the manual and from the documents of the services.
 """

@@ -16,7 +16,7 @@ def main() -> int:
         for title, functions in (("scenarios", SCENARIOS), ("rules", RULES))
         for line in (
             f"{title}:",
-            *(f"  {name:10} {function.__doc__}" for name, function in functions.items()),
+            *(f"  {name:12} {function.__doc__}" for name, function in functions.items()),
         )
     ]
     parser = argparse.ArgumentParser(

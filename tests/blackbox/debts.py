@@ -12,11 +12,13 @@ from tests.blackbox.facts import NEWS_S
 from tests.blackbox.flushes import flushes
 from tests.blackbox.plan import Alert
 from tests.blackbox.record import Request
-from tests.blackbox.spans import Span, touches, without
+from tests.blackbox.spans import Span, around, touches, without
 
 News = Literal["firing", "resolved", "repeated", "over"]
 """An alert is *over* if it has resolved before anybody was told that it fired."""
 ORDER: Final[tuple[News, ...]] = ("firing", "resolved", "repeated", "over")
+GATHERING_SHARE: Final = 1 / 30
+"""The first escalation of a group may wait this share of ``min_age`` for alerts that follow it."""
 
 
 @dataclass(frozen=True)
@@ -70,7 +72,12 @@ class _Account:
         for alert in self._facts.members[self._group]:
             # A fallback is owed only the end of what it was told. The rule ``fallback`` has the rest.
             if self._destination.receiver.team:
-                for span in self._facts.audible(alert):
+                for span in self._destination.relapses(alert):
+                    if span not in self._destination.wanted(alert):
+                        yield from self._owed(
+                            "firing", alert, span, self._facts.latest_flush_s(span.begin_s), False
+                        )
+                for span in self._destination.wanted(alert):
                     yield from self._firing(alert, span)
                     yield from self._repeats(alert, span)
             if self._destination.outlet.send_resolved:
@@ -79,21 +86,34 @@ class _Account:
                         yield from self._owed("resolved", alert, span, *self._due(span.begin_s))
 
     def _firing(self, alert: Alert, span: Span) -> Iterator[Debt]:
-        if min_age_s := self._destination.receiver.min_age_s:
-            since_s, is_exact = self._latest_flush_s(span.begin_s + min_age_s), False
+        destination = self._destination
+        if destination.receiver.min_age_s:
+            since_s, is_exact = self._escalated_s(alert, span.begin_s), False
         else:
             since_s, is_exact = self._due(span.begin_s)
-        if self._destination.believes_firing(alert, span.begin_s) and not self._is_forgotten(span.begin_s):
+        pages_again = span.begin_s in destination.incidents[alert].pages_again_s
+        if destination.believes_firing(alert, span.begin_s) and not (
+            pages_again or self._is_forgotten(span.begin_s)
+        ):
             return
         for debt in self._owed("firing", alert, span, since_s, is_exact):
             yield debt
             if debt.payment is None:
                 yield from self._over(debt)
 
+    def _escalated_s(self, alert: Alert, aged_s: float) -> float:
+        """Return by when an alert is escalated. Only the first of a group does not wait for a flush."""
+        facts, destination = self._facts, self._destination
+        gathered_s = aged_s + destination.receiver.min_age_s * GATHERING_SHARE + NEWS_S
+        if any(request.group == self._group and request.at_s < aged_s for request in destination.requests):
+            return max(gathered_s, facts.latest_flush_s(aged_s))
+        unmuted = without(facts.audible(alert), destination.incidents[alert].maybe_acknowledged)
+        return max(gathered_s, facts.latest_flush_s(around(unmuted, aged_s).begin_s))
+
     def _is_forgotten(self, at_s: float) -> bool:
         """Return whether the whole group was resolved for so long that its return is news without ``send_resolved``."""
         facts = self._facts
-        begin_s = at_s - 2 * (self._latest_flush_s(at_s) - at_s)
+        begin_s = at_s - 2 * (self._facts.latest_flush_s(at_s) - at_s)
         return not (
             self._destination.outlet.send_resolved
             or touches(facts.unsteady, begin_s, at_s)
@@ -121,12 +141,12 @@ class _Account:
         for span in self._facts.quiet(unpaid.alert):
             if span.begin_s == ended_s:
                 cause = Span(ended_s, min(span.end_s, next_outage_s))
-                yield from self._owed("over", unpaid.alert, cause, self._latest_flush_s(ended_s), False)
+                yield from self._owed("over", unpaid.alert, cause, self._facts.latest_flush_s(ended_s), False)
 
     def _repeats(self, alert: Alert, span: Span) -> Iterator[Debt]:
         for message in self._messages:
             if alert in message.firing and span.begin_s <= message.at_s < span.end_s:
-                since_s = self._latest_flush_s(message.ended_s + self._facts.setup.repeat_interval_s)
+                since_s = self._facts.latest_flush_s(message.ended_s + self._facts.setup.repeat_interval_s)
                 yield from self._owed(
                     "repeated", alert, Span(message.at_s + 0.001, span.end_s), since_s, False
                 )
@@ -146,7 +166,7 @@ class _Account:
     def _due(self, changed_s: float) -> tuple[float, bool]:
         """Return when a change is flushed, and whether that is known exactly."""
         facts, destination = self._facts, self._destination
-        latest_s = self._latest_flush_s(changed_s)
+        latest_s = self._facts.latest_flush_s(changed_s)
         flush = next((flush for flush in self._flushes if changed_s <= flush.at_s <= latest_s), None)
         born_s = facts.posts[self._group][0].at_s
         if flush is None or touches(facts.unsteady, born_s, flush.at_s + NEWS_S):
@@ -166,7 +186,3 @@ class _Account:
         if not destination.receiver.team or (holds_back and not flush.is_in_first_life):
             return latest_s, False
         return flush.at_s, True
-
-    def _latest_flush_s(self, changed_s: float) -> float:
-        setup = self._facts.setup
-        return changed_s + max(setup.group_wait_s, setup.group_interval_s) + NEWS_S

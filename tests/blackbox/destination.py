@@ -7,11 +7,12 @@ from collections.abc import Iterator
 from math import inf
 from typing import Final
 
-from tests.blackbox.facts import Facts
+from tests.blackbox.facts import NEWS_S, Facts
+from tests.blackbox.incidents import Incidents
 from tests.blackbox.kinds import windows_kept
 from tests.blackbox.plan import Alert, Outage, Outlet, Receiver
 from tests.blackbox.record import Request
-from tests.blackbox.spans import Span, crowded, joined, touches, without
+from tests.blackbox.spans import Span, around, crowded, joined, touches, within, without
 
 PATIENCE_S: Final = 5.0
 """A service that has room may go without a message for this long. Those with short rates take one a second."""
@@ -28,6 +29,7 @@ class Destination:
         self.facts = facts
         self.receiver = receiver
         self.outlet = outlet
+        self.incidents = {alert: Incidents(facts, alert) for alert in facts.firing}
         self.windows = windows_kept(receiver, outlet)
         self.requests = [request for request in facts.record.requests if request.outlet == outlet]
         self.messages = [request for request in self.requests if request.outcome == "accepted"]
@@ -42,6 +44,11 @@ class Destination:
         self._full = [list(self._full_windows(reserves)) for reserves in range(3)]
         self._busy = [Span(message.at_s, message.ended_s) for message in self.messages]
 
+    def spare(self) -> Destination | None:
+        """Return the destination of the receiver's fallback, if it has one."""
+        fallback = self.receiver.fallback
+        return None if fallback is None else Destination(self.facts, fallback, fallback.outlets[0])
+
     def last_word(self, alert: Alert, before_s: float) -> Request | None:
         """Return the last accepted message that names the alert."""
         for message in reversed(self.by_group[alert.group]):
@@ -52,6 +59,47 @@ class Destination:
     def believes_firing(self, alert: Alert, at_s: float) -> bool:
         message = self.last_word(alert, at_s)
         return message is not None and alert in message.firing
+
+    def told_firing(self, alert: Alert) -> list[Span]:
+        """Return the times in which the last message that names the alert says that it fires."""
+        messages = self.naming(alert)
+        times_s = [*(message.at_s for message in messages), inf]
+        return joined(
+            Span(message.at_s, next_s)
+            for message, next_s in zip(messages, times_s[1:], strict=True)
+            if alert in message.firing
+        )
+
+    def naming(self, alert: Alert) -> list[Request]:
+        """Return the accepted messages that name the alert."""
+        return [
+            message for message in self.by_group[alert.group] if alert in (*message.firing, *message.resolved)
+        ]
+
+    def wanted(self, alert: Alert) -> list[Span]:
+        """Return the times in which the alert fires, is not muted, and is old enough for the receiver."""
+        incidents = self.incidents[alert]
+        unmuted = without(self.facts.audible(alert), incidents.maybe_acknowledged)
+        if not self.receiver.min_age_s:
+            return unmuted
+        return within(unmuted, incidents.surely_aged(self.receiver.min_age_s))
+
+    def relapses(self, alert: Alert) -> list[Span]:
+        """Return the times in which the alert fires again within an incident whose end was announced."""
+        return [
+            span
+            for span in self.facts.audible(alert)
+            if not self.believes_firing(alert, span.begin_s + NEWS_S)
+            and self.was_told_within(
+                alert, around(self.incidents[alert].sure, span.begin_s).begin_s, span.begin_s
+            )
+        ]
+
+    def was_told_within(self, alert: Alert, begin_s: float, end_s: float) -> bool:
+        return any(
+            begin_s <= message.at_s < end_s and alert in message.firing
+            for message in self.by_group[alert.group]
+        )
 
     def counted(self, window_s: float) -> list[tuple[Request, Span]]:
         """Return each request that the service may have counted, with the time for which it has a place in a window."""

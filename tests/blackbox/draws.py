@@ -69,7 +69,10 @@ def add_flapping(plan: Plan, random: Random, groups: int, until_s: float) -> Non
 def add_people(plan: Plan, random: Random, until_s: float) -> None:
     """Add up to three silences and two reloads."""
     for _ in range(random.randint(0, 3)):
-        attribute, begin_s = random.choice(("name", "group", "severity")), random.uniform(BEGIN_S, until_s)
+        attribute, begin_s = (
+            random.choice(("instance", "group", "severity")),
+            random.uniform(BEGIN_S, until_s),
+        )
         value = getattr(random.choice(plan.sources).alert, attribute)
         span = Span(begin_s, begin_s + random.uniform(20, 200))
         plan.silences.append(Silence(attribute, value, span, random.randrange(plan.setup.nodes)))

@@ -7,14 +7,16 @@ from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final
 
-from tests.blackbox.plan import Alert
+from tests.blackbox.plan import Alert, Silence
 from tests.blackbox.record import Post, Record
-from tests.blackbox.spans import Span, crowded, joined, without
+from tests.blackbox.spans import Span, around, crowded, joined, without
 
 NEWS_S: Final = 1.0
 """What was posted to one node is known to all within this time."""
 UNSAVED_S: Final = 61.0
 """The manual says that a node which is killed forgets what was posted within this time."""
+HEALED_S: Final = 75.0
+"""After a partition, nodes have dialled each other and exchanged all that they know within this time."""
 ALWAYS: Final = (Span(0.0),)
 
 
@@ -26,7 +28,8 @@ class Facts:
         self.setup = setup = record.setup
         self.posts: dict[str, list[Post]] = defaultdict(list)
         """These are the posts of each group."""
-        posts_by_alert: dict[Alert, list[Post]] = defaultdict(list)
+        self.posts_by_alert: dict[Alert, list[Post]] = defaultdict(list)
+        posts_by_alert = self.posts_by_alert
         for post in record.posts:
             self.posts[post.alert.group].append(post)
             posts_by_alert[post.alert].append(post)
@@ -45,7 +48,7 @@ class Facts:
             for span in (*firing, *self.silenced[alert], *self.doubtful[alert]):
                 self.changes_s[alert.group] += span
         ready_after_s = setup.settle_timeout_s if setup.nodes > 1 else 0
-        absences = [
+        self.absences = absences = [
             joined(
                 Span(down.span.begin_s, down.span.end_s + ready_after_s)
                 for down in record.downtimes
@@ -53,13 +56,32 @@ class Facts:
             )
             for node in range(setup.nodes)
         ]
-        self.unsteady = joined(span for spans in absences for span in spans)
-        """In these times a node is down, or may still wait for its cluster to settle."""
+        """In these times each node is down, or may still wait for its cluster to settle."""
+        self._divided = joined(Span(cut.span.begin_s, cut.span.end_s + HEALED_S) for cut in record.partitions)
+        self.unsteady = joined(span for spans in (*absences, self._divided) for span in spans)
+        """In these times a node is absent or cut off."""
         self.deserted = crowded((span for spans in absences for span in spans), setup.nodes)
-        """In these times that holds for all nodes."""
+        """In these times all nodes are absent."""
+        self.surely_silenced = {
+            alert: joined(self._known_part(silence) for silence in record.silences if silence.matches(alert))
+            for alert in posts_by_alert
+        }
+        """In these times every node knows of a silence."""
+
+    def known_s(self, done_s: float) -> float:
+        """Return when all nodes know what a person has done at one of them."""
+        return max(around(self._divided, at_s).end_s for at_s in (done_s, done_s + NEWS_S))
+
+    def _known_part(self, silence: Silence) -> Span:
+        made_s = silence.span.begin_s if silence.planned_s is None else silence.planned_s
+        return Span(max(silence.span.begin_s, self.known_s(made_s) - NEWS_S), silence.span.end_s)
+
+    def latest_flush_s(self, changed_s: float) -> float:
+        """Return by when a group is flushed after a change."""
+        return changed_s + max(self.setup.group_wait_s, self.setup.group_interval_s) + NEWS_S
 
     def audible(self, alert: Alert) -> list[Span]:
-        """Return the times in which people want to know that the alert fires."""
+        """Return the times in which the alert fires and is not silenced."""
         return without(self.firing[alert], [*self.silenced[alert], *self.doubtful[alert]])
 
     def quiet(self, alert: Alert) -> list[Span]:

@@ -12,7 +12,7 @@ from tests.blackbox.plan import Outlet, Receiver, Setup
 from tests.support.every_kind import entry
 from tests.support.services import robots
 
-_TEXT: Final = "{{ range .Alerts }}{{ .Status }}.{{ .Labels.instance }} {{ end }}"
+_TEXT: Final = "{{ range .Alerts }}{{ .Status }}.{{ .Labels.instance }}{{ .Labels.disk }} {{ end }}"
 _TEXT_KEYS: Final[Mapping[str, str]] = {
     **dict.fromkeys(("email", "mattermost", "msteams", "msteamsv2", "rocketchat", "slack"), "text"),
     **dict.fromkeys(

@@ -3,12 +3,21 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Literal
+from math import inf
+from typing import Final, Literal
 
 from tests.blackbox.spans import Span
 
 Trouble = Literal["refuses", "fails", "maintenance", "hangs"]
 """A service refuses connections, answers 502, answers 503 with ``Retry-After``, or never answers."""
+LABELS: Final = {
+    "instance": "instance",
+    "disk": "disk",
+    "group": "alertname",
+    "severity": "severity",
+    "team": "team",
+}
+"""These are the labels that carry the attributes of an alert."""
 
 
 @dataclass(frozen=True)
@@ -59,6 +68,8 @@ class Setup:
     peer_timeout_s: int = 15
     settle_timeout_s: int = 60
     alerts_of_a_name_max: int = 0
+    probe_interval_s: int = 1
+    has_go_member: bool = False
 
     @property
     def receivers(self) -> list[Receiver]:
@@ -67,12 +78,21 @@ class Setup:
 
 @dataclass(frozen=True)
 class Alert:
-    """An alert. ``name`` is its label ``instance``, and ``group`` its ``alertname``."""
+    """An alert. ``name`` is its label ``instance`` followed by its label ``disk``, and ``group`` its ``alertname``."""
 
     name: str
     group: str
     severity: str
     team: str = "ops"
+    disk: str = ""
+
+    @property
+    def instance(self) -> str:
+        return self.name.removesuffix(self.disk)
+
+    @property
+    def labels(self) -> dict[str, str]:
+        return {label: value for attribute, label in LABELS.items() if (value := getattr(self, attribute))}
 
 
 @dataclass(frozen=True)
@@ -87,19 +107,64 @@ class Source:
     fires: tuple[Span, ...]
     sender: Literal["prometheus", "balancer", "script"] = "prometheus"
     node: int = 0
+    backdated_s: float = 0.0
+    """When it first fires, its ``startsAt`` is so old already."""
 
 
 @dataclass(frozen=True)
-class Silence:
-    """A silence for all alerts whose ``name``, ``group`` or ``severity`` has a value."""
+class Choice:
+    """A person chooses all alerts whose ``instance``, ``disk``, ``group`` or ``severity`` has a value."""
 
     attribute: str
     value: str
-    span: Span
-    node: int = 0
 
     def matches(self, alert: Alert) -> bool:
         return getattr(alert, self.attribute) == self.value
+
+
+@dataclass(frozen=True)
+class Silence(Choice):
+    span: Span
+    node: int = 0
+    planned_s: float | None = None
+    """A window of maintenance is planned at this time. Any other silence is made when it begins."""
+
+
+@dataclass(frozen=True)
+class Maintenance(Choice):
+    """A daily series, whose first window is ``span``. That begins and ends on whole minutes."""
+
+    span: Span
+    node: int
+    planned_s: float
+    called_off_s: float = inf
+
+
+@dataclass(frozen=True)
+class Acknowledgement(Choice):
+    """A person acknowledges at ``at_s``. With a ``team``, the request names the receiver of that name too."""
+
+    at_s: float
+    at_most_s: int = 14_400
+    node: int = 0
+    team: str = ""
+
+    def matches(self, alert: Alert) -> bool:
+        return super().matches(alert) and self.team in ("", alert.team)
+
+
+@dataclass(frozen=True)
+class Undo(Choice):
+    at_s: float
+    node: int = 0
+
+
+@dataclass(frozen=True)
+class Partition:
+    """A node does not reach its peers. Senders, people and services still reach it."""
+
+    node: int
+    span: Span
 
 
 @dataclass(frozen=True)
@@ -109,6 +174,8 @@ class Downtime:
     node: int
     span: Span
     is_killed: bool = False
+    is_replaced: bool = False
+    """It comes back with an empty disk."""
 
 
 @dataclass(frozen=True)
@@ -128,3 +195,6 @@ class Plan:
     reloads_s: list[float] = field(default_factory=list)
     downtimes: list[Downtime] = field(default_factory=list)
     outages: list[Outage] = field(default_factory=list)
+    answers: list[Acknowledgement | Undo] = field(default_factory=list)
+    maintenances: list[Maintenance] = field(default_factory=list)
+    partitions: list[Partition] = field(default_factory=list)

@@ -23,8 +23,22 @@ from amfast.sim.digest import Digest
 from amfast.sim.network import Link, Network
 from amfast.sim.node import ip_of
 from amfast.sim.seeds import stream
-from tests.blackbox import files
-from tests.blackbox.plan import Alert, Downtime, Plan, Setup, Silence, Source
+from amfast.sim.timing import Timing
+from amfast.web.message import Request, Response, parse_target
+from tests.blackbox import files, people
+from tests.blackbox.plan import (
+    LABELS,
+    Acknowledgement,
+    Alert,
+    Downtime,
+    Maintenance,
+    Partition,
+    Plan,
+    Setup,
+    Silence,
+    Source,
+    Undo,
+)
 from tests.blackbox.record import Post, Record
 from tests.blackbox.spans import Span
 from tests.blackbox.wire import Clients, Outside
@@ -32,7 +46,6 @@ from tests.blackbox.wire import Clients, Outside
 _RESEND_S: Final = 60
 _RESOLVED_RESENDS: Final = 3
 _VALID_S: Final = {"prometheus": 4 * _RESEND_S, "balancer": 4 * _RESEND_S, "script": 8 * 3600}
-_LABELS: Final = {"name": "instance", "group": "alertname", "severity": "severity", "team": "team"}
 
 
 class _Report(NamedTuple):
@@ -71,6 +84,19 @@ class _Node(Node):
         options = replace(super().options(), alerts_per_alertname_limit=self._setup.alerts_of_a_name_max)
         return options if self._setup.nodes > 1 else replace(options, cluster_listen_address="")
 
+    def ask(self, call: people.ApiCall, then: Callable[[int, bytes], None]) -> None:
+        """Send a request to the API. ``then`` gets the status and the body, unless the process ends first."""
+
+        async def exchange() -> None:
+            headers = [(b"content-type", b"application/json")]
+            request = Request(call.method, parse_target(call.target.encode()), headers)
+            request.body = b"" if call.body is None else json.dumps(call.body).encode()
+            answer = self.app._answer(request)
+            response = answer if isinstance(answer, Response) else await answer
+            then(response.status, bytes(response.body))
+
+        self.process.spawn(exchange())
+
 
 class _Stage:
     """The nodes of a run, with the senders and the people around them."""
@@ -83,7 +109,10 @@ class _Stage:
         context = SimContext(
             loop,
             Promises(
-                setup.nodes, peer_timeout_s=setup.peer_timeout_s, settle_timeout_s=setup.settle_timeout_s
+                setup.nodes,
+                peer_timeout_s=setup.peer_timeout_s,
+                settle_timeout_s=setup.settle_timeout_s,
+                timing=Timing(probe_interval_us=setup.probe_interval_s * 1_000_000),
             ),
             receivers={},
             config=lambda: files.alertmanager_yml(setup, len(self.record.reloads_s)),
@@ -94,7 +123,8 @@ class _Stage:
             ),
             extra=lambda: files.amfast_yml(setup),
         )
-        network, digest = Network(loop, seed, Link()), Digest()
+        self._network = network = Network(loop, seed, Link())
+        digest = Digest()
         outside = Outside(plan, self.record, loop, stream(seed, "services"))
         self._nodes = [
             _Node(index, context, Port(index, ip_of(index), network, digest), setup, outside)
@@ -112,8 +142,9 @@ class _Stage:
                 batches[at_s, source.sender, node].append(report)
         for (at_s, sender, node), reports in batches.items():
             self._at(at_s, self._post, sender, node, reports)
-        for silence in plan.silences:
-            self._at(silence.span.begin_s, self._silence, silence)
+        self._schedule_people()
+        for partition in plan.partitions:
+            self._at(partition.span.begin_s, self._cut_off, partition)
         for at_s in plan.reloads_s:
             self._at(at_s, self._reload)
         for downtime in plan.downtimes:
@@ -121,6 +152,14 @@ class _Stage:
         self._at(plan.end_s, self._loop.stop)
         self._loop.run_forever()
         self.record.defects += self._loop.failures()
+
+    def _schedule_people(self) -> None:
+        for silence in self._plan.silences:
+            self._at(silence.span.begin_s, self._silence, silence)
+        for answer in self._plan.answers:
+            self._at(answer.at_s, self._answer, answer)
+        for maintenance in self._plan.maintenances:
+            self._at(maintenance.planned_s, self._plan_maintenance, maintenance)
 
     def close(self) -> None:
         for node in self._nodes:
@@ -166,7 +205,7 @@ class _Stage:
         for node in self._serving(silence.node)[:1]:
             posted = PostedSilence(
                 id="",
-                matcher_sets=((MatcherSpec(0, _LABELS[silence.attribute], silence.value),),),
+                matcher_sets=((MatcherSpec(0, LABELS[silence.attribute], silence.value),),),
                 starts_at_ns=node.now_ns(),
                 ends_at_ns=_wall_ns(silence.span.end_s),
                 updated_at_ns=0,
@@ -176,6 +215,50 @@ class _Stage:
             )
             node.process.run(node.app.silences.set, posted)
             self.record.silences.append(silence)
+
+    def _answer(self, answer: Acknowledgement | Undo) -> None:
+        def note(status: int, body: bytes) -> None:
+            if status not in (200, 404):
+                self.record.defects.append(f"{answer} was refused: {status} {body!r}")
+
+        for node in self._serving(answer.node)[:1]:
+            self.record.answers.append(replace(answer, node=node.index))
+            node.ask(people.answering(answer), note)
+
+    def _plan_maintenance(self, maintenance: Maintenance) -> None:
+        def note(status: int, body: bytes) -> None:
+            if status != 200:
+                self.record.defects.append(f"{maintenance} was refused: {status} {body!r}")
+                return
+            self._at(maintenance.called_off_s, self._call_off, window, json.loads(body)["silenceID"])
+
+        window = Silence(
+            maintenance.attribute,
+            maintenance.value,
+            maintenance.span,
+            maintenance.node,
+            maintenance.planned_s,
+        )
+        for node in self._serving(maintenance.node)[:1]:
+            self.record.silences.append(window)
+            node.ask(people.planning(maintenance, START_NS / 1e9), note)
+
+    def _call_off(self, window: Silence, silence_id: str) -> None:
+        def note(status: int, _body: bytes) -> None:
+            if status == 200:
+                self.record.silences.remove(window)
+                if window.span.begin_s < now_s:
+                    self.record.silences.append(replace(window, span=Span(window.span.begin_s, now_s)))
+
+        now_s = self._loop.time()
+        for node in self._serving(window.node)[:1]:
+            node.ask(people.ApiCall("DELETE", f"/api/v2/silence/{silence_id}"), note)
+
+    def _cut_off(self, partition: Partition) -> None:
+        self.record.partitions.append(partition)
+        peers = [node.index for node in self._nodes if node.index != partition.node]
+        for sources, targets in (([partition.node], peers), (peers, [partition.node])):
+            self._at(partition.span.end_s, self._network.cut(sources, targets))
 
     def _reload(self) -> None:
         if nodes := self._serving(0):
@@ -190,6 +273,8 @@ class _Stage:
         self.record.downtimes.append(replace(downtime, span=Span(self._loop.time())))
 
         def start_later() -> None:
+            if downtime.is_replaced:
+                node.machine.lose("everything")
             self._at(max(downtime.span.end_s, self._loop.time()), node.start)
 
         if downtime.is_killed:
@@ -209,17 +294,18 @@ def _reports(source: Source, end_s: float) -> Iterator[tuple[float, _Report]]:
     """Yield each time at which the sender posts the alert, with what it says then."""
     next_starts_s = [span.begin_s for span in source.fires[1:]] + [inf]
     for span, next_start_s in zip(source.fires, next_starts_s, strict=True):
+        starts_s = span.begin_s - (source.backdated_s if span == source.fires[0] else 0)
         resolved_until_s = min(next_start_s, span.end_s + _RESOLVED_RESENDS * _RESEND_S + 1)
         for from_s, until_s, ends_s in ((*span, inf), (span.end_s, resolved_until_s, span.end_s)):
             at_s = from_s
             while at_s < min(until_s, end_s):
-                yield at_s, _Report(source.alert, span.begin_s, ends_s)
+                yield at_s, _Report(source.alert, starts_s, ends_s)
                 at_s += inf if source.sender == "script" else _RESEND_S
 
 
 def _as_json(post: Post) -> dict[str, object]:
     return {
-        "labels": {label: getattr(post.alert, attribute) for attribute, label in _LABELS.items()},
+        "labels": post.alert.labels,
         "startsAt": format_nano(Time(_wall_ns(post.starts_s))),
         "endsAt": format_nano(Time(_wall_ns(post.ends_s))),
     }

@@ -6,7 +6,17 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import Literal
 
-from tests.blackbox.plan import Alert, Downtime, Outage, Outlet, Setup, Silence
+from tests.blackbox.plan import (
+    Acknowledgement,
+    Alert,
+    Downtime,
+    Outage,
+    Outlet,
+    Partition,
+    Setup,
+    Silence,
+    Undo,
+)
 
 Outcome = Literal["accepted", "too often", "invalid", "down", "unanswered"]
 
@@ -52,6 +62,9 @@ class Record:
     outages: list[Outage] = field(default_factory=list)
     posts: list[Post] = field(default_factory=list)
     silences: list[Silence] = field(default_factory=list)
+    answers: list[Acknowledgement | Undo] = field(default_factory=list)
+    """These are the answers of people to pages."""
+    partitions: list[Partition] = field(default_factory=list)
     reloads_s: list[float] = field(default_factory=list)
     downtimes: list[Downtime] = field(default_factory=list)
     requests: list[Request] = field(default_factory=list)

@@ -8,13 +8,14 @@ from math import inf
 from random import Random
 from typing import Final
 
-from tests.blackbox import scenarios, situations
+from tests.blackbox import on_call, scenarios, situations
+from tests.blackbox.plan import Acknowledgement, Downtime
 from tests.blackbox.play import play
 from tests.blackbox.record import Record, Request
 from tests.blackbox.rules import Violation
 
-SCENARIOS: Final = {draw.__name__: draw for draw in (*scenarios.ALL, *situations.ALL)}
-_LINES_MAX: Final = 16
+SCENARIOS: Final = {draw.__name__: draw for draw in (*scenarios.ALL, *situations.ALL, *on_call.ALL)}
+_LINES_MAX: Final = 24
 
 Line = tuple[float, str]
 
@@ -72,15 +73,21 @@ def _time_line(record: Record, violation: Violation) -> Iterator[Line]:
             for outage in record.outages
             if outage.server == outlet.server
         ),
-        *(
-            (down.span, f"the {'kill' if down.is_killed else 'stop'} of node {down.node}")
-            for down in record.downtimes
-        ),
+        *((down.span, _downtime_text(down)) for down in record.downtimes),
+        *((cut.span, f"the partition of node {cut.node}") for cut in record.partitions),
     ]
     for span, text in spans:
         yield span.begin_s, f"{text} begins"
         if span.end_s < inf:
             yield span.end_s, f"{text} ends"
+    for answer in record.answers:
+        if answer.matches(alert):
+            deed = (
+                f"acknowledged for {answer.at_most_s} s"
+                if isinstance(answer, Acknowledgement)
+                else "unacknowledged"
+            )
+            yield answer.at_s, f"{answer.attribute}={answer.value} is {deed} at node {answer.node}"
     yield from ((at_s, "the configuration is reloaded") for at_s in record.reloads_s)
     requests = [request for request in record.requests if request.group == alert.group]
     for outcome, (request, *retries) in groupby(
@@ -95,6 +102,11 @@ def _time_line(record: Record, violation: Violation) -> Iterator[Line]:
         for request in requests
         if request.outlet != outlet and request.outcome == "accepted"
     )
+
+
+def _downtime_text(downtime: Downtime) -> str:
+    text = f"the {'kill' if downtime.is_killed else 'stop'} of node {downtime.node}"
+    return f"{text}, which loses its disk," if downtime.is_replaced else text
 
 
 def _request_line(request: Request) -> Line:

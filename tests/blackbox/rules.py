@@ -7,10 +7,12 @@ from itertools import pairwise
 from math import inf
 from typing import Final, NamedTuple
 
+from tests.blackbox.complaint import Complaint
 from tests.blackbox.debts import ORDER, Debt, News, debts_of
 from tests.blackbox.destination import PATIENCE_S, Destination
 from tests.blackbox.facts import ALWAYS, NEWS_S, Facts
 from tests.blackbox.kinds import AT_ONCE, COSTLY, Window
+from tests.blackbox.on_call_rules import acknowledged, early, handed, heard, spaced
 from tests.blackbox.plan import Alert, Outlet
 from tests.blackbox.record import Record, Request
 from tests.blackbox.spans import Span, covers, touches, without
@@ -24,12 +26,6 @@ _ANSWER_GRACE_S: Final = 1.0
 _SEVERITIES: Final = ("critical", "error", "warning", "info", "none")
 _URGENT_MAX: Final = 10
 """A service that takes one message a second has room for this many critical alerts in their time."""
-
-
-class Complaint(NamedTuple):
-    at_s: float
-    alert: Alert
-    text: str
 
 
 class Violation(NamedTuple):
@@ -64,7 +60,7 @@ def true(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint
         for alert in (*message.firing, *message.resolved):
             firing, is_said_to_fire = facts.firing[alert], alert in message.firing
             as_said = firing if is_said_to_fire else without(ALWAYS, firing)
-            if covers(facts.silenced[alert], *moment):
+            if covers(facts.surely_silenced[alert], *moment):
                 yield Complaint(message.at_s, alert, f"{alert.name} was sent although it is silenced")
             elif not touches([*as_said, *facts.doubtful[alert]], *moment):
                 state = "firing after it has resolved" if is_said_to_fire else "resolved while it fires"
@@ -198,7 +194,8 @@ def _is_new(destination: Destination, alert: Alert, at_s: float) -> bool:
     message = destination.last_word(alert, at_s)
     if message is None or alert in message.resolved:
         return True
-    return not covers(destination.facts.audible(alert), message.at_s, at_s)
+    has_paged_again = any(message.at_s < end_s <= at_s for end_s in destination.incidents[alert].ends_s)
+    return has_paged_again or not covers(destination.facts.audible(alert), message.at_s, at_s)
 
 
 def _waited_s(destination: Destination, message: Request) -> float:
@@ -271,9 +268,8 @@ def bygone(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complain
 def fallback(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
     """The fallback is told of an alert that has waited for ``fallback_after``, or was over within an outage."""
     facts, receiver = destination.facts, destination.receiver
-    if receiver.fallback is None:
+    if (spare := destination.spare()) is None:
         return
-    spare = Destination(facts, receiver.fallback, receiver.fallback.outlets[0])
     # In a cluster each node has its attempt first.
     slack_s = PATIENCE_S + (facts.setup.nodes > 1) * facts.setup.nodes * facts.setup.peer_timeout_s
     missed = _missed(destination, debts)
@@ -357,6 +353,9 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
     for group, messages in destination.by_group.items():
         # Nodes that have kept different alerts under a limit need some flushes to agree.
         settles_s = 3 * setup.group_interval_s if facts.is_over_limit(group) else NEWS_S
+        changes_s = facts.changes_s[group] + [
+            end_s for alert in facts.members[group] for end_s in destination.incidents[alert].ends_s
+        ]
         for earlier, message in pairwise(messages):
             if message.at_s - earlier.at_s >= setup.repeat_interval_s - NEWS_S:
                 continue
@@ -368,20 +367,16 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             has_crossed = message.node != earlier.node and message.at_s < earlier.ended_s + NEWS_S
             if has_crossed and touches(destination.troubled, earlier.at_s, message.at_s):
                 continue
-            # For a fallback it is a change too that a further alert has waited long enough.
-            is_fallback = not destination.receiver.team
-            if is_fallback and any(_is_new(destination, alert, message.at_s) for alert in message.firing):
+            # For a fallback and a lead it is a change too that a further alert has waited long enough.
+            gets_late = not destination.receiver.team or destination.receiver.min_age_s
+            if gets_late and any(_is_new(destination, alert, message.at_s) for alert in message.firing):
                 continue
             is_same = (set(message.firing), set(message.resolved)) == (
                 set(earlier.firing),
                 set(earlier.resolved),
             )
             begin_s = earlier.at_s - (0 if is_same else settles_s)
-            has_changed = any(
-                begin_s <= change_s + age_s <= message.at_s
-                for change_s in facts.changes_s[group]
-                for age_s in (0, destination.receiver.min_age_s)
-            )
+            has_changed = any(begin_s <= change_s <= message.at_s for change_s in changes_s)
             # Alertmanager too sends a resolution again that is posted again after a message without it.
             if not (has_changed or set(message.resolved) - set(earlier.resolved)):
                 text = f"node {message.node} sent {group} again, although nothing has changed since {earlier.at_s:.1f}"
@@ -405,5 +400,22 @@ def _fate(debt: Debt) -> str:
 Rule = Callable[[Destination, Sequence[Debt]], Iterator[Complaint]]
 RULES: Final[Mapping[str, Rule]] = {
     rule.__name__: rule
-    for rule in (true, prompt, urgent, flows, order, rate, bygone, fallback, spared, needless, limited)
+    for rule in (
+        true,
+        prompt,
+        urgent,
+        flows,
+        order,
+        rate,
+        bygone,
+        fallback,
+        spared,
+        needless,
+        limited,
+        heard,
+        acknowledged,
+        early,
+        spaced,
+        handed,
+    )
 }

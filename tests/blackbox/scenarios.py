@@ -120,7 +120,7 @@ def once(random: Random) -> Plan:
             alert = Alert(f"{group}n{number}", group, random.choice(SEVERITIES))
             fires = Span(BEGIN_S + round(random.uniform(1, 60), 3), random.choice((inf, inf, 700.5)))
             plan.sources.append(Source(alert, (fires,), "script", random.randrange(plan.setup.nodes)))
-    plan.silences.append(Silence("name", "g0n1", Span(BEGIN_S, random.uniform(300, 450))))
+    plan.silences.append(Silence("instance", "g0n1", Span(BEGIN_S, random.uniform(300, 450))))
     add_restarts(plan, random, random.uniform(200, 280), random.randint(1, 3))
     return plan
 

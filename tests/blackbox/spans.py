@@ -40,6 +40,16 @@ def without(spans: Iterable[Span], holes: Iterable[Span]) -> list[Span]:
     return joined(rest)
 
 
+def within(spans: Iterable[Span], frames: Iterable[Span]) -> list[Span]:
+    """Return the times of ``spans`` that lie in one of ``frames``."""
+    return without(spans, without([Span(-inf)], frames))
+
+
+def around(spans: Iterable[Span], at_s: float) -> Span:
+    """Return the span that has a moment, or an empty one at that moment."""
+    return next((span for span in spans if span.begin_s <= at_s <= span.end_s), Span(at_s, at_s))
+
+
 def touches(spans: Iterable[Span], begin_s: float, end_s: float) -> bool:
     """Return whether any of the spans has a moment between the two times."""
     return any(span.begin_s <= end_s and begin_s <= span.end_s for span in spans)

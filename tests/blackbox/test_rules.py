@@ -9,60 +9,11 @@ from pathlib import Path
 import pytest
 
 from tests.blackbox.draws import SPARE
-from tests.blackbox.plan import Alert, Downtime, Outage, Outlet, Receiver, Server, Setup, Silence
-from tests.blackbox.record import Outcome, Post, Record, Request
+from tests.blackbox.plan import Downtime, Silence
 from tests.blackbox.report import report
 from tests.blackbox.rules import violations
 from tests.blackbox.spans import Span
-
-FLUSH_S = 110
-"""Alerts are posted at 100 s unless a test says otherwise, and ``group_wait`` is 10 s."""
-
-
-class Story:
-    """A record that is written by hand. It has one receiver with one integration, and lasts for 1,000 s."""
-
-    def __init__(self, kind: str = "webhook", *, send_resolved: bool = True, **receiver_keys: object) -> None:
-        self.outlet = Outlet(Server("chat", kind, is_strict=True), send_resolved)
-        self.record = Record(Setup(1, (Receiver("ops", "ops", (self.outlet,), **receiver_keys),)), 1000)
-
-    def fires(
-        self, severity: str = "warning", begin_s: float = 100, end_s: float = 9000, group: str = ""
-    ) -> Alert:
-        number = len(self.record.posts)
-        alert = Alert(f"g{number}n0", group or f"g{number}", severity)
-        self.record.posts += [
-            Post(begin_s, alert, begin_s, 9000, (0,)),
-            Post(end_s, alert, begin_s, end_s, (0,)),
-        ]
-        return alert
-
-    def gets(
-        self,
-        at_s: float,
-        alert: Alert,
-        status: str = "firing",
-        outcome: Outcome = "accepted",
-        *,
-        spare: bool = False,
-    ) -> None:
-        firing, resolved = ((alert,), ()) if status == "firing" else ((), (alert,))
-        outlet = SPARE.outlets[0] if spare else self.outlet
-        self.record.requests.append(Request(at_s, 0, outlet, firing, resolved, outcome, at_s + 0.05))
-
-    def fill(self, at_s: float, count: int, severity: str = "warning") -> None:
-        """Have so many other alerts fire, and arrive in time at ``at_s``."""
-        for _ in range(count):
-            self.gets(at_s, self.fires(severity, at_s - 10))
-
-    def is_down(self, begin_s: float, end_s: float, retry_after_s: int = 0) -> None:
-        trouble = "maintenance" if retry_after_s else "refuses"
-        self.record.outages.append(Outage(self.outlet.server, Span(begin_s, end_s), trouble, retry_after_s))
-
-    def broken(self) -> set[str]:
-        self.record.posts.sort(key=lambda post: post.at_s)
-        self.record.requests.sort(key=lambda request: request.at_s)
-        return {violation.rule for violation in violations(self.record)}
+from tests.blackbox.story import FLUSH_S, Story
 
 
 @pytest.mark.parametrize(("late_s", "rules"), [(0.9, set()), (1.1, {"prompt"}), (6, {"prompt", "flows"})])
@@ -105,7 +56,7 @@ def test_a_message_that_is_not_true_is_noticed(status: str, at_s: float) -> None
 def test_a_silence_holds_back_an_alert_until_it_ends() -> None:
     story = Story()
     alert = story.fires()
-    story.record.silences.append(Silence("name", alert.name, Span(105, 300)))
+    story.record.silences.append(Silence("instance", alert.name, Span(105, 300)))
     assert story.broken() == {"prompt", "flows"}
     story.gets(350, alert)
     assert story.broken() == set()
@@ -240,7 +191,7 @@ def test_only_a_kill_within_a_minute_may_lose_what_was_posted_once(
     ended_s: float, is_killed: bool, rules: set[str]
 ) -> None:
     story = Story()
-    story.record.silences.append(Silence("name", story.fires().name, Span(90, 300)))
+    story.record.silences.append(Silence("instance", story.fires().name, Span(90, 300)))
     story.record.downtimes.append(Downtime(0, Span(ended_s, ended_s + 5), is_killed))
     assert story.broken() == rules
 

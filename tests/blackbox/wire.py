@@ -144,9 +144,16 @@ class Outside:
             request.ended_s = self._loop.time()
 
 
+def said_by_webhook(body: Mapping[str, Any]) -> Said:
+    return [
+        (alert["status"], alert["labels"]["instance"] + alert["labels"].get("disk", ""))
+        for alert in body["alerts"]
+    ]
+
+
 def _said(server: Server, call: Call) -> Said:
     if server.kind in ("webhook", "incidentio"):
-        return [(alert["status"], alert["labels"]["instance"]) for alert in call.json()["alerts"]]
+        return said_by_webhook(call.json())
     return _NAMED.findall(f"{call.query} {call.body.decode()}")
 
 

@@ -1,0 +1,13 @@
+"""What a rule yields."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from tests.blackbox.plan import Alert
+
+
+class Complaint(NamedTuple):
+    at_s: float
+    alert: Alert
+    text: str

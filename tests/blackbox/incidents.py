@@ -1,0 +1,130 @@
+"""Works out the incidents of an alert, when they were acknowledged, and when they were old enough to escalate.
+
+Seen from outside, some of these times have two values. An alert that returns after 305 s may be in its old incident or
+in a new one, and an acknowledgement that is made during a partition reaches some nodes late. So each is worked out
+twice. A rule that demands a message uses the value that asks for the fewest, and one that forbids a message uses the
+value that allows the most.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from math import inf
+from typing import Final
+
+from tests.blackbox.facts import NEWS_S, UNSAVED_S, Facts
+from tests.blackbox.plan import Acknowledgement, Alert, Undo
+from tests.blackbox.spans import Span, around, covers, joined, touches, within, without
+
+GAP_S: Final = 300.0
+"""An incident ends when its alert has not fired for this time."""
+NOTICED_S: Final = 15.0
+"""Nodes notice the end of an incident within this time."""
+UNDO_S: Final = 30.0
+"""An undo within this time notifies nobody."""
+
+
+class Incidents:
+    """The incidents of one alert."""
+
+    def __init__(self, facts: Facts, alert: Alert) -> None:
+        self._facts = facts
+        self._alert = alert
+        posts, doubtful = facts.posts_by_alert[alert], facts.doubtful[alert]
+        unsaved = [Span(span.begin_s - UNSAVED_S, span.end_s) for span in doubtful]
+        resolved_unheard = [Span(post.ends_s, post.at_s) for post in posts if not post.is_firing]
+        self._surely_firing = without(facts.firing[alert], [*unsaved, *resolved_unheard])
+        self._maybe_firing = joined([*facts.firing[alert], *doubtful])
+        self.sure = _prolonged(self._surely_firing, GAP_S - NEWS_S)
+        """Each of these spans lies within one incident."""
+        # A node that was stopped may learn from ``startsAt`` that an incident has gone on meanwhile.
+        claimed = [Span(post.starts_s, min(post.at_s, post.ends_s)) for post in posts]
+        self.possible = [
+            Span(firing[0].begin_s, span.end_s)
+            for span in _prolonged([*self._maybe_firing, *claimed], GAP_S + NOTICED_S + NEWS_S)
+            if (firing := within(self._maybe_firing, [span]))
+        ]
+        """Each incident lies within one of these spans."""
+        self.maybe_acknowledged: list[Span] = []
+        self.surely_acknowledged: list[Span] = []
+        self.ends_s: list[float] = []
+        """At these times an acknowledgement may have ended in a way that pages again."""
+        self.pages_again_s: list[float] = []
+        """At these times one has done so for certain."""
+        self._follow_answers()
+
+    def maybe_aged(self, min_age_s: float) -> list[Span]:
+        """Return the times in which an incident may have reached an age."""
+        mutes = joined([*self._facts.surely_silenced[self._alert], *self.surely_acknowledged])
+        # A mute that no flush sees may go unnoticed.
+        noticed = [Span(self._flushed_s(mute.begin_s), mute.end_s) for mute in mutes]
+        return list(_aged(self.possible, min_age_s, noticed))
+
+    def surely_aged(self, min_age_s: float) -> list[Span]:
+        """Return the times in which an incident has reached an age."""
+        mutes = [*self._facts.silenced[self._alert], *self.maybe_acknowledged]
+        # A mute counts until the next flush after it.
+        counted = [Span(mute.begin_s, self._flushed_s(mute.end_s)) for mute in mutes]
+        long_stops = [stop for stop in self._facts.deserted if stop.length_s > GAP_S]
+        return list(_aged(self.sure, min_age_s, [*counted, *long_stops]))
+
+    def _flushed_s(self, from_s: float) -> float:
+        """Return by when a flush has seen the alert fire."""
+        facts = self._facts
+        for span in without(within(self._surely_firing, [Span(from_s)]), facts.deserted):
+            if (flush_s := facts.latest_flush_s(span.begin_s)) <= span.end_s:
+                return flush_s
+        return inf
+
+    def _follow_answers(self) -> None:
+        answers = [answer for answer in self._facts.record.answers if self._may_name(answer)]
+        for position, answer in enumerate(answers):
+            if isinstance(answer, Acknowledgement):
+                self._follow(answer, answers[position + 1 :])
+
+    def _follow(self, acknowledgement: Acknowledgement, later: list[Acknowledgement | Undo]) -> None:
+        """Note how long an acknowledgement holds: until its deadline, its incident's end, or the next answer."""
+        at_s, known_s = acknowledgement.at_s, self._facts.known_s(acknowledgement.at_s)
+        deadline_s = at_s + acknowledgement.at_most_s
+        ending = next((answer for answer in later if answer.at_s >= known_s and self._names(answer)), None)
+        incident_end_s = max(around(self.possible, at_s + shift_s).end_s for shift_s in (0, NEWS_S))
+        latest_s = min(deadline_s, incident_end_s, inf if ending is None else ending.at_s)
+        earliest_s = min(deadline_s, around(self.sure, at_s).end_s, *(answer.at_s for answer in later))
+        is_first = not touches(self.maybe_acknowledged, at_s, at_s)
+        outlasts_others = not touches(self.maybe_acknowledged, latest_s, inf)
+        self.maybe_acknowledged = joined([*self.maybe_acknowledged, Span(at_s, latest_s)])
+        undos_s = [answer.at_s for answer in later if isinstance(answer, Undo) and answer.at_s <= latest_s]
+        ends_s = [*undos_s, deadline_s] if latest_s == deadline_s else undos_s
+        self.ends_s += [end_s for end_s in ends_s if not (is_first and end_s - at_s < UNDO_S)]
+        if self._names(acknowledgement):
+            self.surely_acknowledged = joined([*self.surely_acknowledged, Span(known_s, earliest_s)])
+            if earliest_s == latest_s and latest_s in ends_s and latest_s - at_s > UNDO_S and outlasts_others:
+                self.pages_again_s.append(latest_s)
+
+    def _may_name(self, answer: Acknowledgement | Undo) -> bool:
+        """Return whether an answer may concern the alert. An acknowledgement takes only active alerts."""
+        moment = answer.at_s - NEWS_S, answer.at_s + NEWS_S
+        is_hidden = covers(self._facts.surely_silenced[self._alert], *moment)
+        is_active = touches(self._maybe_firing, *moment) and not is_hidden
+        return answer.matches(self._alert) and (is_active or isinstance(answer, Undo))
+
+    def _names(self, answer: Acknowledgement | Undo) -> bool:
+        """Return whether the node that got an answer had the alert as active for certain."""
+        facts, moment = self._facts, (answer.at_s - NEWS_S, answer.at_s + NEWS_S)
+        is_unsure = touches([*facts.silenced[self._alert], *facts.absences[answer.node]], *moment)
+        return covers(self._surely_firing, *moment) and not is_unsure
+
+
+def _prolonged(spans: Iterable[Span], by_s: float) -> list[Span]:
+    return joined(Span(span.begin_s, span.end_s + by_s) for span in spans)
+
+
+def _aged(incidents: Iterable[Span], min_age_s: float, pauses: list[Span]) -> Iterator[Span]:
+    """Yield the rest of each incident after ``min_age_s`` of it have passed outside the pauses."""
+    for incident in incidents:
+        missing_s = min_age_s
+        for span in without([incident], pauses):
+            if span.length_s >= missing_s:
+                yield Span(span.begin_s + missing_s, incident.end_s)
+                break
+            missing_s -= span.length_s

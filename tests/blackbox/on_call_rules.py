@@ -1,0 +1,156 @@
+"""The rules for acknowledgements, escalation and fallbacks under flapping. ``rules.py`` lists them with the others."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from math import inf
+
+from tests.blackbox.complaint import Complaint
+from tests.blackbox.debts import GATHERING_SHARE, Debt
+from tests.blackbox.destination import PATIENCE_S, Destination
+from tests.blackbox.facts import NEWS_S
+from tests.blackbox.plan import Alert, Setup
+from tests.blackbox.record import Request
+from tests.blackbox.spans import Span, around, covers, touches, without
+
+
+def heard(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """An alert that fires is muted by a person's choice, or its receiver or fallback was last told that it fires."""
+    facts, spare = destination.facts, destination.spare()
+    # How long an alert may wait for the pace of a service is the matter of ``flows`` and ``fallback``.
+    if destination.windows or destination.outlet.server.is_strict:
+        return
+    excuses = [*facts.deserted, *(spare or destination).troubled, Span(facts.record.end_s)]
+    for alert in facts.firing:
+        if alert.team != destination.receiver.team or facts.is_over_limit(alert.group):
+            continue
+        told = [*destination.told_firing(alert), *(spare.told_firing(alert) if spare else ())]
+        for span in without([*destination.wanted(alert), *destination.relapses(alert)], [*told, *excuses]):
+            if span.length_s > (stated_s := _stated_s(destination, span)):
+                text = f"{alert.name} fired unheard from {span.begin_s:.1f} to {span.end_s:.1f}, over {stated_s:.0f} s"
+                yield Complaint(span.begin_s + stated_s, alert, text)
+
+
+def _stated_s(destination: Destination, span: Span) -> float:
+    """Return ``notified_s``, ``fallback_s`` or ``corrected_s`` of the manual, counted from the post."""
+    facts, receiver = destination.facts, destination.receiver
+    round_s = facts.latest_flush_s(0) + _turn_s(facts.setup) + PATIENCE_S
+    stated_s = round_s * (2 if facts.setup.has_go_member else 1) + receiver.min_age_s * GATHERING_SHARE
+    if touches(destination.troubled, span.begin_s, span.begin_s + stated_s):
+        return stated_s + max(receiver.fallback_after_s, _turn_s(facts.setup) + 2) + round_s
+    return stated_s
+
+
+def _turn_s(setup: Setup) -> float:
+    return 1.1 * (setup.nodes - 1) * setup.peer_timeout_s
+
+
+def acknowledged(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """An acknowledged incident is neither repeated nor escalated."""
+    for message in destination.messages:
+        if not message.resolved and all(_is_settled(destination, alert, message) for alert in message.firing):
+            alert = message.firing[0]
+            deed = "repeated" if destination.believes_firing(alert, message.at_s) else "escalated"
+            yield Complaint(message.at_s, alert, f"{alert.name} was {deed} although it is acknowledged")
+
+
+def _is_settled(destination: Destination, alert: Alert, message: Request) -> bool:
+    """Return whether the alert is acknowledged, and so no reason for this message."""
+    incidents, at_s = destination.incidents[alert], message.at_s
+    if not covers(incidents.surely_acknowledged, at_s - NEWS_S, at_s):
+        return False
+    incident_s = around(incidents.possible, at_s).begin_s
+    if not destination.was_told_within(alert, incident_s, at_s):
+        return destination.receiver.min_age_s > 0
+    last_word = destination.last_word(alert, at_s)
+    # A node that has not heard of the last message sends a copy of it.
+    return alert in last_word.firing and not touches(
+        destination.facts.unsteady, last_word.at_s, last_word.ended_s + NEWS_S
+    )
+
+
+def early(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """A lead hears of no incident that is younger than ``min_age`` without its muted time."""
+    if not (min_age_s := destination.receiver.min_age_s):
+        return
+    for alert, incidents in destination.incidents.items():
+        aged = incidents.maybe_aged(min_age_s)
+        for message in destination.naming(alert):
+            incident_s = around(incidents.possible, message.at_s).begin_s
+            if alert in message.resolved:
+                is_early = not any(
+                    alert in request.firing and request.at_s < message.at_s
+                    for request in destination.requests
+                )
+            else:
+                is_early = not (
+                    touches(aged, message.at_s, message.at_s + NEWS_S)
+                    or destination.was_told_within(alert, incident_s, message.at_s)
+                )
+            if is_early:
+                text = f"{alert.name} was escalated before its incident of {incident_s:.1f} was {min_age_s} s old"
+                yield Complaint(message.at_s, alert, text)
+
+
+def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """After the first escalation of a group, further alerts follow its ``group_interval``."""
+    facts = destination.facts
+    if not destination.receiver.min_age_s:
+        return
+    disturbed = [
+        *facts.unsteady,
+        *destination.troubled,
+        *(Span(at_s, at_s) for at_s in facts.record.reloads_s),
+    ]
+    interval_s = facts.setup.group_interval_s
+    for messages in destination.by_group.values():
+        for earlier, message in pairwise(messages):
+            gap_s = message.at_s - earlier.at_s
+            further = [alert for alert in message.firing if alert not in earlier.firing]
+            is_calm = not touches(disturbed, earlier.at_s - interval_s, message.at_s)
+            if earlier.firing and further and gap_s < interval_s - NEWS_S and is_calm:
+                text = f"{further[0].name} was escalated {gap_s:.1f} s after the last message of its group"
+                yield Complaint(message.at_s, further[0], text)
+
+
+def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """Only a success stops the clock of a fallback, which gets what never arrived, even if that has resolved."""
+    facts, spare = destination.facts, destination.spare()
+    if spare is None:
+        return
+    round_s = facts.latest_flush_s(0) + _turn_s(facts.setup) + PATIENCE_S
+    wait_s = max(destination.receiver.fallback_after_s, _turn_s(facts.setup) + 2)
+    for outage in destination.down:
+        failures = [
+            request for request in destination.requests if outage.begin_s <= request.at_s < outage.end_s
+        ]
+        first_failure_s: dict[str, float] = {}
+        judged: set[tuple[Alert, Span]] = set()
+        for request in failures:
+            for alert in request.firing:
+                episode = alert, around(facts.firing[alert], request.at_s)
+                if episode in judged or destination.believes_firing(alert, request.at_s):
+                    continue
+                judged.add(episode)
+                began_s = first_failure_s.setdefault(request.group, request.at_s)
+                due_s = _with_a_node(destination, max(began_s + wait_s, request.at_s), round_s)
+                mutes = [
+                    *facts.silenced[alert],
+                    *facts.doubtful[alert],
+                    *destination.incidents[alert].maybe_acknowledged,
+                ]
+                if due_s >= min(outage.end_s, facts.record.end_s) or touches(mutes, began_s, due_s):
+                    continue
+                has_arrived = spare.believes_firing(alert, request.at_s) or any(
+                    episode[1].begin_s <= message.at_s <= due_s for message in spare.naming(alert)
+                )
+                if not has_arrived:
+                    text = f"{alert.name} failed at {request.at_s:.1f} in an outage that was seen at {began_s:.1f}"
+                    yield Complaint(due_s, alert, f"{text}, and had reached nobody at {due_s:.1f}")
+
+
+def _with_a_node(destination: Destination, begin_s: float, length_s: float) -> float:
+    """Return when a node has been ready for some time without a break."""
+    spans = without([Span(begin_s)], destination.facts.deserted)
+    return next((span.begin_s + length_s for span in spans if span.length_s >= length_s), inf)

@@ -1,0 +1,132 @@
+"""People acknowledge in a cluster of real processes, one of which is Alertmanager. The checker judges the record.
+
+Alertmanager mutes all that the matchers of an acknowledgement fit, and sends what it saw before its peer wait. So only
+the rule ``heard`` holds here.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterator
+from contextlib import closing, suppress
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from tests.blackbox import files, people
+from tests.blackbox.draws import PAGER
+from tests.blackbox.facts import NEWS_S
+from tests.blackbox.plan import Acknowledgement, Alert, Receiver, Setup, Undo
+from tests.blackbox.record import Post, Record, Request
+from tests.blackbox.report import stories
+from tests.blackbox.rules import violations
+from tests.blackbox.wire import said_by_webhook
+from tests.e2e.api import call
+from tests.e2e.cluster import Cluster
+from tests.e2e.polling import eventually, stays_quiet
+from tests.e2e.programs import Programs, alertmanager_command
+from tests.e2e.settings import PEER_TIMEOUT_S
+from tests.e2e.sink import Sink
+
+SETUP = Setup(
+    2,
+    (Receiver("ops", "ops", (PAGER,)),),
+    group_wait_s=1,
+    group_interval_s=3,
+    peer_timeout_s=PEER_TIMEOUT_S,
+    has_go_member=True,
+)
+FIRST, SECOND, CROSSED = (
+    Alert(f"g0n{host}{disk}", "g0", "critical", disk=disk) for host, disk in ("11", "22", "12")
+)
+ALERTS = {alert.name: alert for alert in (FIRST, SECOND, CROSSED)}
+VALID_S = 600
+
+
+class Night(Sink):
+    """The pager of a cluster. It also sends what Prometheus and people send, and keeps the record of it all."""
+
+    def __init__(self, programs: Programs) -> None:
+        super().__init__()
+        self.record = Record(SETUP, 0)
+        self._epoch_s = time.time()
+        config = files.alertmanager_yml(SETUP).replace(f"http://{PAGER.server.host}:80", self.url(""))
+        self.cluster = Cluster(programs, ("amfast", "go"), config)
+        self._starts_s: dict[Alert, float] = {}
+
+    def now_s(self) -> float:
+        return time.time() - self._epoch_s
+
+    def take(self, _path: str, body: bytes) -> int:
+        notification, at_s = json.loads(body), self.now_s()
+        said = said_by_webhook(notification)
+        firing, resolved = (
+            tuple(ALERTS[name] for status, name in said if status == wanted_status)
+            for wanted_status in ("firing", "resolved")
+        )
+        sender = [node.api.base_url for node in self.cluster].index(notification["externalURL"])
+        self.record.requests.append(Request(at_s, sender, PAGER, firing, resolved, "accepted", at_s))
+        return 200
+
+    def posts(self, alert: Alert, *, is_firing: bool) -> None:
+        """Post a change to all nodes, and wait until the pager has it or the checker has a reason to complain."""
+        now_s = self.now_s()
+        if is_firing:
+            self._starts_s[alert] = now_s
+        post = Post(now_s, alert, self._starts_s[alert], now_s + VALID_S * is_firing, (0, 1))
+        self.record.posts.append(post)
+        self.cluster.post_alert(
+            {"labels": alert.labels, "startsAt": self._text(post.starts_s), "endsAt": self._text(post.ends_s)}
+        )
+        with suppress(AssertionError):
+            eventually(lambda: self._has_arrived(post), "the pager has the change")
+
+    def answers(self, answer: Acknowledgement | Undo) -> None:
+        """Send an answer to the amfast member, and leave it the time to spread."""
+        method, target, body = people.answering(answer)
+        status, text = call(method, self.cluster[0].api.base_url + target, body)
+        assert status == 200, text
+        self.record.answers.append(answer)
+        stays_quiet(2 * NEWS_S)
+
+    def _has_arrived(self, post: Post) -> bool:
+        return any(
+            request.at_s > post.at_s
+            and post.alert in (request.firing if post.is_firing else request.resolved)
+            for request in self.record.requests
+        )
+
+    def _text(self, at_s: float) -> str:
+        return datetime.fromtimestamp(self._epoch_s + at_s, UTC).isoformat()
+
+
+@pytest.fixture
+def night(tmp_path: Path) -> Iterator[Night]:
+    alertmanager_command("go")
+    programs = Programs(tmp_path)
+    with closing(Night(programs)) as pager:
+        try:
+            yield pager
+        finally:
+            programs.stop()
+
+
+@pytest.mark.parametrize("first", ["amfast", "go"])
+def test_an_acknowledgement_hides_no_outage_whichever_member_notifies_first(night: Night, first: str) -> None:
+    # Members notify in the order of their names, and Alertmanager's is random.
+    night.cluster[0].flags = [f"--cluster.peer-name={'0' if first == 'amfast' else 'z'}"]
+    night.cluster.start()
+    assert night.cluster.by_position()[0].kind == first
+    night.posts(FIRST, is_firing=True)
+    night.posts(SECOND, is_firing=True)
+    night.answers(Acknowledgement("group", "g0", night.now_s()))
+    night.posts(CROSSED, is_firing=True)
+    night.posts(FIRST, is_firing=False)
+    night.posts(FIRST, is_firing=True)
+    night.answers(Undo("instance", SECOND.instance, night.now_s()))
+    night.record.end_s = night.now_s()
+    if unheard := [violation for violation in violations(night.record) if violation.rule == "heard"]:
+        pytest.fail(stories(night.record, unheard), pytrace=False)
+    assert {alert for request in night.record.requests for alert in request.firing} == set(ALERTS.values())
