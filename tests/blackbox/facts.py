@@ -15,6 +15,7 @@ NEWS_S: Final = 1.0
 """What was posted to one node is known to all within this time."""
 UNSAVED_S: Final = 61.0
 """The manual says that a node which is killed forgets what was posted within this time."""
+_LENT_MAX_S: Final = 300.0
 HEALED_S: Final = 75.0
 """After a partition, nodes have dialled each other and exchanged all that they know within this time."""
 ALWAYS: Final = (Span(0.0),)
@@ -62,6 +63,8 @@ class Facts:
         """In these times a node is absent or cut off."""
         self.deserted = crowded((span for spans in absences for span in spans), setup.nodes)
         """In these times all nodes are absent."""
+        self.lent = {alert: list(self._lent(posts)) for alert, posts in posts_by_alert.items()}
+        """In these times the end of an alert has passed, but it may have time left from before a stop."""
         self.surely_silenced = {
             alert: joined(self._known_part(silence) for silence in record.silences if silence.matches(alert))
             for alert in posts_by_alert
@@ -86,11 +89,22 @@ class Facts:
 
     def quiet(self, alert: Alert) -> list[Span]:
         """Return the times in which people want to know that the alert is resolved."""
-        return without(ALWAYS, [*self.firing[alert], *self.silenced[alert], *self.doubtful[alert]])
+        return without(
+            ALWAYS, [*self.firing[alert], *self.silenced[alert], *self.doubtful[alert], *self.lent[alert]]
+        )
 
     def is_over_limit(self, group: str) -> bool:
         """Return whether nodes may refuse alerts of the group, so that nobody outside knows which they have."""
         return 0 < self.setup.alerts_of_a_name_max < len(self.members[group])
+
+    def _lent(self, posts: Sequence[Post]) -> Iterator[Span]:
+        for stop in self.deserted:
+            last = next((post for post in reversed(posts) if post.at_s < stop.begin_s), None)
+            if last is not None and last.ends_s > stop.begin_s - UNSAVED_S and last.is_firing:
+                next_s = min((post.at_s for post in posts if post.at_s > last.at_s), default=inf)
+                until_s = min(next_s, stop.end_s + _LENT_MAX_S)
+                if last.ends_s < until_s:
+                    yield Span(last.ends_s, until_s)
 
     def _forgotten(self, posts: Sequence[Post]) -> Iterator[Span]:
         """Yield the times from a kill that may have lost a change of the alert until the next post."""

@@ -34,7 +34,7 @@ class Incidents:
         unsaved = [Span(span.begin_s - UNSAVED_S, span.end_s) for span in doubtful]
         resolved_unheard = [Span(post.ends_s, post.at_s) for post in posts if not post.is_firing]
         self._surely_firing = without(facts.firing[alert], [*unsaved, *resolved_unheard])
-        self._maybe_firing = joined([*facts.firing[alert], *doubtful])
+        self._maybe_firing = joined([*facts.firing[alert], *doubtful, *facts.lent[alert]])
         self.sure = _prolonged(self._surely_firing, GAP_S - NEWS_S)
         """Each of these spans lies within one incident."""
         # A node that was stopped may learn from ``startsAt`` that an incident has gone on meanwhile.

@@ -45,6 +45,8 @@ from tests.blackbox.wire import Clients, Outside
 
 _RESEND_S: Final = 60
 _RESOLVED_RESENDS: Final = 3
+_TRANSIT_S: Final = 0.001
+"""An alert that began at the very moment of its arrival would look like one that was posted without times."""
 _VALID_S: Final = {"prometheus": 4 * _RESEND_S, "balancer": 4 * _RESEND_S, "script": 8 * 3600}
 
 
@@ -294,7 +296,7 @@ def _reports(source: Source, end_s: float) -> Iterator[tuple[float, _Report]]:
     """Yield each time at which the sender posts the alert, with what it says then."""
     next_starts_s = [span.begin_s for span in source.fires[1:]] + [inf]
     for span, next_start_s in zip(source.fires, next_starts_s, strict=True):
-        starts_s = span.begin_s - (source.backdated_s if span == source.fires[0] else 0)
+        starts_s = span.begin_s - _TRANSIT_S - (source.backdated_s if span == source.fires[0] else 0)
         resolved_until_s = min(next_start_s, span.end_s + _RESOLVED_RESENDS * _RESEND_S + 1)
         for from_s, until_s, ends_s in ((*span, inf), (span.end_s, resolved_until_s, span.end_s)):
             at_s = from_s

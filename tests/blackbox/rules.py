@@ -60,6 +60,8 @@ def true(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint
         for alert in (*message.firing, *message.resolved):
             firing, is_said_to_fire = facts.firing[alert], alert in message.firing
             as_said = firing if is_said_to_fire else without(ALWAYS, firing)
+            if is_said_to_fire and destination.believes_firing(alert, message.at_s):
+                as_said = [*as_said, *facts.lent[alert]]
             if covers(facts.surely_silenced[alert], *moment):
                 yield Complaint(message.at_s, alert, f"{alert.name} was sent although it is silenced")
             elif not touches([*as_said, *facts.doubtful[alert]], *moment):
@@ -353,9 +355,9 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
     for group, messages in destination.by_group.items():
         # Nodes that have kept different alerts under a limit need some flushes to agree.
         settles_s = 3 * setup.group_interval_s if facts.is_over_limit(group) else NEWS_S
-        changes_s = facts.changes_s[group] + [
-            end_s for alert in facts.members[group] for end_s in destination.incidents[alert].ends_s
-        ]
+        changes_s = list(facts.changes_s[group])
+        for alert in facts.members[group]:
+            changes_s += [*destination.incidents[alert].ends_s, *(span.end_s for span in facts.lent[alert])]
         for earlier, message in pairwise(messages):
             if message.at_s - earlier.at_s >= setup.repeat_interval_s - NEWS_S:
                 continue
