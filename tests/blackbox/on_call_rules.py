@@ -9,7 +9,7 @@ from math import inf
 from tests.blackbox.complaint import Complaint
 from tests.blackbox.debts import GATHERING_SHARE, Debt
 from tests.blackbox.destination import PATIENCE_S, Destination
-from tests.blackbox.facts import NEWS_S
+from tests.blackbox.facts import NEWS_S, Facts
 from tests.blackbox.plan import Alert, Setup
 from tests.blackbox.record import Request
 from tests.blackbox.spans import Span, around, covers, touches, without
@@ -35,11 +35,16 @@ def heard(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
 def _stated_s(destination: Destination, span: Span) -> float:
     """Return ``notified_s``, ``fallback_s`` or ``corrected_s`` of the manual, counted from the post."""
     facts, receiver = destination.facts, destination.receiver
-    round_s = facts.latest_flush_s(0) + _turn_s(facts.setup) + PATIENCE_S
+    round_s = _round_s(facts)
     stated_s = round_s * (2 if facts.setup.has_go_member else 1) + receiver.min_age_s * GATHERING_SHARE
     if touches(destination.troubled, span.begin_s, span.begin_s + stated_s):
         return stated_s + max(receiver.fallback_after_s, _turn_s(facts.setup) + 2) + round_s
     return stated_s
+
+
+def _round_s(facts: Facts) -> float:
+    """Return how long it takes until a group is flushed, the last node has had its turn, and a service has answered."""
+    return facts.latest_flush_s(0) + _turn_s(facts.setup) + PATIENCE_S
 
 
 def _turn_s(setup: Setup) -> float:
@@ -119,35 +124,42 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
     facts, spare = destination.facts, destination.spare()
     if spare is None:
         return
-    round_s = facts.latest_flush_s(0) + _turn_s(facts.setup) + PATIENCE_S
     wait_s = max(destination.receiver.fallback_after_s, _turn_s(facts.setup) + 2)
     for outage in destination.down:
         failures = [
-            request for request in destination.requests if outage.begin_s <= request.at_s < outage.end_s
+            request
+            for request in destination.requests
+            if outage.begin_s <= request.at_s < outage.end_s and request.firing
         ]
-        first_failure_s: dict[str, float] = {}
-        judged: set[tuple[Alert, Span]] = set()
-        for request in failures:
-            for alert in request.firing:
-                episode = alert, around(facts.firing[alert], request.at_s)
-                if episode in judged or destination.believes_firing(alert, request.at_s):
-                    continue
-                judged.add(episode)
-                began_s = first_failure_s.setdefault(request.group, request.at_s)
-                due_s = _with_a_node(destination, max(began_s + wait_s, request.at_s), round_s)
-                mutes = [
-                    *facts.silenced[alert],
-                    *facts.doubtful[alert],
-                    *destination.incidents[alert].maybe_acknowledged,
-                ]
-                if due_s >= min(outage.end_s, facts.record.end_s) or touches(mutes, began_s, due_s):
-                    continue
-                has_arrived = spare.believes_firing(alert, request.at_s) or any(
-                    episode[1].begin_s <= message.at_s <= due_s for message in spare.naming(alert)
-                )
-                if not has_arrived:
-                    text = f"{alert.name} failed at {request.at_s:.1f} in an outage that was seen at {began_s:.1f}"
-                    yield Complaint(due_s, alert, f"{text}, and had reached nobody at {due_s:.1f}")
+        for (alert, fires), failed_s in _first_failures_s(destination, failures).items():
+            over_s = max(failures[0].at_s + wait_s, failed_s + _turn_s(facts.setup))
+            due_s = _with_a_node(destination, over_s, _round_s(facts))
+            mutes = [
+                *facts.silenced[alert],
+                *facts.doubtful[alert],
+                *destination.incidents[alert].maybe_acknowledged,
+            ]
+            if due_s >= min(outage.end_s, facts.record.end_s) or touches(mutes, failed_s, due_s):
+                continue
+            # A relapse between two flushes would not reach a working pager either, although a retry may carry it.
+            is_brief = fires.end_s < facts.latest_flush_s(fires.begin_s)
+            since_s = outage.begin_s if is_brief else fires.begin_s
+            has_arrived = any(since_s <= message.at_s <= due_s for message in spare.naming(alert))
+            if not (has_arrived or spare.believes_firing(alert, failed_s)):
+                text = f"{alert.name} failed at {failed_s:.1f} in an outage that was seen at {failures[0].at_s:.1f}"
+                yield Complaint(due_s, alert, f"{text}, and had reached nobody at {due_s:.1f}")
+
+
+def _first_failures_s(
+    destination: Destination, failures: Sequence[Request]
+) -> dict[tuple[Alert, Span], float]:
+    """Return when the news first failed to arrive, for each time that an alert has begun to fire."""
+    return {
+        (alert, around(destination.facts.firing[alert], request.at_s)): request.at_s
+        for request in reversed(failures)
+        for alert in request.firing
+        if not destination.believes_firing(alert, request.at_s)
+    }
 
 
 def _with_a_node(destination: Destination, begin_s: float, length_s: float) -> float:

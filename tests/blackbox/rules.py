@@ -367,7 +367,10 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
                 continue
             # All nodes retry during an outage, and two may succeed before either hears of the other.
             has_crossed = message.node != earlier.node and message.at_s < earlier.ended_s + NEWS_S
-            if has_crossed and touches(destination.troubled, earlier.at_s, message.at_s):
+            may_collide = touches(destination.troubled, earlier.at_s, message.at_s) or _is_out_of_step(
+                facts, group, message.at_s
+            )
+            if has_crossed and may_collide:
                 continue
             # For a fallback and a lead it is a change too that a further alert has waited long enough.
             gets_late = not destination.receiver.team or destination.receiver.min_age_s
@@ -383,6 +386,19 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             if not (has_changed or set(message.resolved) - set(earlier.resolved)):
                 text = f"node {message.node} sent {group} again, although nothing has changed since {earlier.at_s:.1f}"
                 yield Complaint(message.at_s, (message.firing or message.resolved)[0], text)
+
+
+def _is_out_of_step(facts: Facts, group: str, at_s: float) -> bool:
+    """Return whether an alert has come when one node had removed its ended group, and another still waited its turn."""
+    turn_s = 1.1 * (facts.setup.nodes - 1) * facts.setup.peer_timeout_s + NEWS_S
+    begins_s = [
+        span.begin_s for alert in facts.members[group] for span in facts.firing[alert] if span.begin_s < at_s
+    ]
+    return any(
+        request.group == group and not request.firing and 0 < begin_s - request.at_s <= turn_s
+        for request in facts.record.requests
+        for begin_s in begins_s
+    )
 
 
 def limited(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
