@@ -183,6 +183,8 @@ class _Account:
             or touches(destination.down, born_s, flush.at_s)
             or any(touches(facts.silenced[alert], born_s, flush.at_s) for alert in facts.members[self._group])
         )
-        if not destination.receiver.team or (holds_back and not flush.is_in_first_life):
+        # A lead's group is also flushed when an alert comes of age, which may end it early.
+        is_out_of_turn = not destination.receiver.team or destination.receiver.min_age_s
+        if is_out_of_turn or (holds_back and not flush.is_in_first_life):
             return latest_s, False
         return flush.at_s, True

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
 from math import inf
 
 from tests.blackbox.complaint import Complaint
@@ -98,6 +97,14 @@ def early(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
                 yield Complaint(message.at_s, alert, text)
 
 
+def marked(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
+    """A webhook says that it is an escalation if its receiver has a ``min_age``, and only then."""
+    for message in destination.messages:
+        if message.firing and message.is_escalation not in (None, destination.receiver.min_age_s > 0):
+            text = "is marked as an escalation" if message.is_escalation else "is not marked as an escalation"
+            yield Complaint(message.at_s, message.firing[0], f"the message {text}")
+
+
 def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
     """After the first escalation of a group, further alerts follow its ``group_interval``."""
     facts = destination.facts
@@ -110,11 +117,14 @@ def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
     ]
     interval_s = facts.setup.group_interval_s
     for messages in destination.by_group.values():
-        for earlier, message in pairwise(messages):
+        # The first escalation has a time of its own, which may lie just before a flush.
+        for before, earlier, message in zip(messages, messages[1:], messages[2:], strict=False):
             gap_s = message.at_s - earlier.at_s
             further = [alert for alert in message.firing if alert not in earlier.firing]
             is_calm = not touches(disturbed, earlier.at_s - interval_s, message.at_s)
-            if earlier.firing and further and gap_s < interval_s - NEWS_S and is_calm:
+            # Nodes whose groups are out of step each have their own interval, for a pager too.
+            is_same_series = before.firing and earlier.firing and message.node == earlier.node
+            if is_same_series and further and gap_s < interval_s - NEWS_S and is_calm:
                 text = f"{further[0].name} was escalated {gap_s:.1f} s after the last message of its group"
                 yield Complaint(message.at_s, further[0], text)
 

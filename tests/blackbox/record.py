@@ -47,6 +47,8 @@ class Request:
     resolved: tuple[Alert, ...]
     outcome: Outcome = "unanswered"
     ended_s: float = inf
+    is_escalation: bool | None = None
+    """This is known only of a webhook."""
 
     @property
     def group(self) -> str:

@@ -12,7 +12,7 @@ from tests.blackbox.debts import ORDER, Debt, News, debts_of
 from tests.blackbox.destination import PATIENCE_S, Destination
 from tests.blackbox.facts import ALWAYS, NEWS_S, Facts
 from tests.blackbox.kinds import AT_ONCE, COSTLY, Window
-from tests.blackbox.on_call_rules import acknowledged, early, handed, heard, spaced
+from tests.blackbox.on_call_rules import acknowledged, early, handed, heard, marked, spaced
 from tests.blackbox.plan import Alert, Outlet
 from tests.blackbox.record import Record, Request
 from tests.blackbox.spans import Span, covers, touches, without
@@ -433,6 +433,7 @@ RULES: Final[Mapping[str, Rule]] = {
         heard,
         acknowledged,
         early,
+        marked,
         spaced,
         handed,
     )

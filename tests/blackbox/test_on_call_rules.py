@@ -133,13 +133,23 @@ def test_an_acknowledged_alert_is_not_escalated() -> None:
     assert story.broken() == {"acknowledged"}
 
 
-@pytest.mark.parametrize(("at_s", "rules"), [(420, {"spaced"}), (460, set())])
+@pytest.mark.parametrize(("at_s", "rules"), [(440, {"spaced"}), (480, set())])
 def test_a_further_escalation_follows_the_group_interval(at_s: float, rules: set[str]) -> None:
     story = Story(min_age_s=300)
     first = story.fires()
     story.gets(400, first)
-    story.gets(at_s, story.fires(begin_s=120, group=first.group))
+    story.gets(420, story.fires(begin_s=120, group=first.group))
+    story.gets(at_s, story.fires(begin_s=140, group=first.group))
     assert story.broken() == rules
+
+
+@pytest.mark.parametrize(("min_age_s", "at_s"), [(0, FLUSH_S), (300, 400)])
+@pytest.mark.parametrize("is_escalation", [False, True])
+def test_only_a_message_to_a_lead_is_marked(min_age_s: int, at_s: float, is_escalation: bool) -> None:
+    story = Story(min_age_s=min_age_s)
+    story.gets(at_s, story.fires())
+    story.record.requests[0].is_escalation = is_escalation
+    assert story.broken() == (set() if is_escalation == bool(min_age_s) else {"marked"})
 
 
 def test_an_alert_that_flaps_at_a_dead_pager_has_to_reach_the_fallback() -> None:

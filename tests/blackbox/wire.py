@@ -70,6 +70,8 @@ class Outside:
         """Take an HTTP request. Raises HttpError."""
         outage = self._outage(server)
         with self._recorded(node, server, _said(server, call)) as request:
+            if server.kind == "webhook":
+                request.is_escalation = "amfast_escalated_after" in (call.json().get("routeLabels") or {})
             if outage is not None:
                 await self._fail(outage, request)
                 if outage.trouble == "refuses":
