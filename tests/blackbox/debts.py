@@ -17,6 +17,8 @@ from tests.blackbox.spans import Span, around, touches, without
 News = Literal["firing", "resolved", "repeated", "over"]
 """An alert is *over* if it has resolved before anybody was told that it fired."""
 ORDER: Final[tuple[News, ...]] = ("firing", "resolved", "repeated", "over")
+_REPOSTED_S: Final = 120.0
+"""After a start, a repeat waits at most this long for Prometheus to post the alert again."""
 GATHERING_SHARE: Final = 1 / 30
 """The first escalation of a group may wait this share of ``min_age`` for alerts that follow it."""
 
@@ -82,7 +84,8 @@ class _Account:
                     yield from self._repeats(alert, span)
             if self._destination.outlet.send_resolved:
                 for span in self._facts.quiet(alert):
-                    if self._destination.believes_firing(alert, span.begin_s + NEWS_S):
+                    at_s = span.begin_s + NEWS_S
+                    if self._destination.believes_firing(alert, at_s) and not self._has_left_log(alert, at_s):
                         yield from self._owed("resolved", alert, span, *self._due(span.begin_s))
 
     def _firing(self, alert: Alert, span: Span) -> Iterator[Debt]:
@@ -92,6 +95,10 @@ class _Account:
         else:
             since_s, is_exact = self._due(span.begin_s)
         pages_again = span.begin_s in destination.incidents[alert].pages_again_s
+        if pages_again and (repeated_s := self._repeated_s(alert, span.begin_s)) > self._facts.latest_flush_s(
+            span.begin_s
+        ):
+            since_s, is_exact = repeated_s, False
         if destination.believes_firing(alert, span.begin_s) and not (
             pages_again or self._is_forgotten(span.begin_s)
         ):
@@ -107,8 +114,7 @@ class _Account:
         gathered_s = aged_s + destination.receiver.min_age_s * GATHERING_SHARE + NEWS_S
         if any(request.group == self._group and request.at_s < aged_s for request in destination.requests):
             return max(gathered_s, facts.latest_flush_s(aged_s))
-        unmuted = without(facts.audible(alert), destination.incidents[alert].maybe_acknowledged)
-        return max(gathered_s, facts.latest_flush_s(around(unmuted, aged_s).begin_s))
+        return max(gathered_s, facts.latest_flush_s(around(destination.unmuted(alert), aged_s).begin_s))
 
     def _is_forgotten(self, at_s: float) -> bool:
         """Return whether the whole group was resolved for so long that its return is news without ``send_resolved``."""
@@ -146,10 +152,29 @@ class _Account:
     def _repeats(self, alert: Alert, span: Span) -> Iterator[Debt]:
         for message in self._messages:
             if alert in message.firing and span.begin_s <= message.at_s < span.end_s:
-                since_s = self._facts.latest_flush_s(message.ended_s + self._facts.setup.repeat_interval_s)
+                since_s = self._repeated_s(alert, message.ended_s + self._facts.setup.repeat_interval_s)
                 yield from self._owed(
                     "repeated", alert, Span(message.at_s + 0.001, span.end_s), since_s, False
                 )
+
+    def _repeated_s(self, alert: Alert, due_s: float) -> float:
+        """Return by when a notification is repeated. After a stop of all nodes that waits for Prometheus."""
+        facts = self._facts
+        for stop in facts.deserted:
+            posts_s = [post.at_s for post in facts.posts_by_alert[alert] if post.at_s >= stop.end_s]
+            if (
+                posts_s
+                and posts_s[0] <= stop.end_s + _REPOSTED_S
+                and stop.begin_s < facts.latest_flush_s(due_s)
+            ):
+                due_s = max(due_s, posts_s[0])
+        return facts.latest_flush_s(due_s)
+
+    def _has_left_log(self, alert: Alert, at_s: float) -> bool:
+        """Return whether the last message was forgotten during a stop. The log keeps it for two repeat intervals."""
+        message = self._destination.last_word(alert, at_s)
+        forgotten_s = message.at_s + 2 * self._facts.setup.repeat_interval_s
+        return touches(self._facts.deserted, forgotten_s, forgotten_s)
 
     def _owed(self, news: News, alert: Alert, cause: Span, since_s: float, is_exact: bool) -> Iterator[Debt]:
         payments = (

@@ -76,13 +76,15 @@ class Destination:
             message for message in self.by_group[alert.group] if alert in (*message.firing, *message.resolved)
         ]
 
+    def unmuted(self, alert: Alert) -> list[Span]:
+        """Return the times in which the alert fires, and is neither silenced nor acknowledged."""
+        return without(self.facts.audible(alert), self.incidents[alert].maybe_acknowledged)
+
     def wanted(self, alert: Alert) -> list[Span]:
-        """Return the times in which the alert fires, is not muted, and is old enough for the receiver."""
-        incidents = self.incidents[alert]
-        unmuted = without(self.facts.audible(alert), incidents.maybe_acknowledged)
+        """Return the times in which the alert is unmuted, and old enough for the receiver."""
         if not self.receiver.min_age_s:
-            return unmuted
-        return within(unmuted, incidents.surely_aged(self.receiver.min_age_s))
+            return self.unmuted(alert)
+        return within(self.unmuted(alert), self.incidents[alert].surely_aged(self.receiver.min_age_s))
 
     def relapses(self, alert: Alert) -> list[Span]:
         """Return the times in which the alert fires again within an incident whose end was announced."""

@@ -64,10 +64,9 @@ def _is_settled(destination: Destination, alert: Alert, message: Request) -> boo
     incidents, at_s = destination.incidents[alert], message.at_s
     if not covers(incidents.surely_acknowledged, at_s - NEWS_S, at_s):
         return False
-    incident_s = around(incidents.possible, at_s).begin_s
-    if not destination.was_told_within(alert, incident_s, at_s):
-        return destination.receiver.min_age_s > 0
     last_word = destination.last_word(alert, at_s)
+    if last_word is None or last_word.at_s < around(incidents.possible, at_s).begin_s:
+        return destination.receiver.min_age_s > 0
     # A node that has not heard of the last message sends a copy of it.
     return alert in last_word.firing and not touches(
         destination.facts.unsteady, last_word.at_s, last_word.ended_s + NEWS_S
@@ -83,16 +82,15 @@ def early(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
         for message in destination.naming(alert):
             incident_s = around(incidents.possible, message.at_s).begin_s
             if alert in message.resolved:
-                is_early = not any(
-                    alert in request.firing and request.at_s < message.at_s
-                    for request in destination.requests
-                )
-            else:
-                is_early = not (
-                    touches(aged, message.at_s, message.at_s + NEWS_S)
-                    or destination.was_told_within(alert, incident_s, message.at_s)
-                )
-            if is_early:
+                attempts = (request for request in destination.requests if request.at_s < message.at_s)
+                if not any(alert in request.firing for request in attempts):
+                    yield Complaint(
+                        message.at_s, alert, f"{alert.name} was sent as resolved, but never escalated"
+                    )
+            elif not (
+                touches(aged, message.at_s, message.at_s + NEWS_S)
+                or destination.was_told_within(alert, incident_s, message.at_s)
+            ):
                 text = f"{alert.name} was escalated before its incident of {incident_s:.1f} was {min_age_s} s old"
                 yield Complaint(message.at_s, alert, text)
 
@@ -122,8 +120,12 @@ def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             gap_s = message.at_s - earlier.at_s
             further = [alert for alert in message.firing if alert not in earlier.firing]
             is_calm = not touches(disturbed, earlier.at_s - interval_s, message.at_s)
+            # Once all that was escalated is resolved or muted, the next escalation is a first one again.
+            goes_on = any(
+                covers(destination.unmuted(alert), before.at_s, message.at_s) for alert in before.firing
+            )
             # Nodes whose groups are out of step each have their own interval, for a pager too.
-            is_same_series = before.firing and earlier.firing and message.node == earlier.node
+            is_same_series = goes_on and message.node == earlier.node
             if is_same_series and further and gap_s < interval_s - NEWS_S and is_calm:
                 text = f"{further[0].name} was escalated {gap_s:.1f} s after the last message of its group"
                 yield Complaint(message.at_s, further[0], text)

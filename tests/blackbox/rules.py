@@ -309,6 +309,8 @@ def spared(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
                 for primary in primaries
                 for request in primary.by_group[message.group]
             )
+            # A repeat that fails is missing news too.
+            is_known &= not any(_has_failed_repeat(primary, message) for primary in primaries)
             if message.firing and (is_early or is_known):
                 why = "before fallback_after" if is_early else "although every integration had it"
                 yield Complaint(
@@ -331,6 +333,17 @@ def _has_failed_since(destination: Destination, message: Request, before_s: floa
         span.end_s >= worked_s and max(span.begin_s, worked_s) <= message.at_s - before_s
         for span in (*failed, *destination.down)
     )
+
+
+def _has_failed_repeat(destination: Destination, message: Request) -> bool:
+    """Return whether the last attempt for a group before a message has failed, although it had firing alerts."""
+    known_s = message.at_s - PATIENCE_S
+    attempts = [
+        request
+        for request in destination.requests
+        if request.group == message.group and request.at_s < known_s
+    ]
+    return bool(attempts and attempts[-1].firing) and attempts[-1].outcome != "accepted"
 
 
 def _was_abandoned(destination: Destination, message: Request) -> bool:
@@ -375,6 +388,13 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             # For a fallback and a lead it is a change too that a further alert has waited long enough.
             gets_late = not destination.receiver.team or destination.receiver.min_age_s
             if gets_late and any(_is_new(destination, alert, message.at_s) for alert in message.firing):
+                continue
+            # An acknowledgement that is undone at once may have held back the first message of an alert.
+            if any(
+                destination.incidents[alert].maybe_acknowledged
+                and not destination.believes_firing(alert, message.at_s)
+                for alert in message.firing
+            ):
                 continue
             is_same = (set(message.firing), set(message.resolved)) == (
                 set(earlier.firing),

@@ -124,6 +124,12 @@ def test_only_a_long_stop_may_count_towards_no_age(stopped_s: float, rules: set[
     assert story.broken() == rules
 
 
+def test_a_lead_gets_no_resolution_of_what_was_never_escalated() -> None:
+    story = Story(min_age_s=300)
+    story.gets(230, story.fires(end_s=200), "resolved")
+    assert story.broken() == {"early"}
+
+
 def test_an_acknowledged_alert_is_not_escalated() -> None:
     story = Story(min_age_s=300)
     alert = story.fires()

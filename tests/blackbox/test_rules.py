@@ -10,6 +10,7 @@ import pytest
 
 from tests.blackbox.draws import SPARE
 from tests.blackbox.plan import Downtime, Silence
+from tests.blackbox.record import Outcome
 from tests.blackbox.report import report
 from tests.blackbox.rules import violations
 from tests.blackbox.spans import Span
