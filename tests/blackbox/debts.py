@@ -112,6 +112,10 @@ class _Account:
         """Return by when an alert is escalated. Only the first of a group does not wait for a flush."""
         facts, destination = self._facts, self._destination
         gathered_s = aged_s + destination.receiver.min_age_s * GATHERING_SHARE + NEWS_S
+        incidents = destination.incidents[alert]
+        # A node that was stopped for long takes the incident to be younger, and leaves it to the next in turn.
+        if touches(incidents.long_stops(), around(incidents.possible, aged_s).begin_s, aged_s):
+            gathered_s += facts.setup.turn_s
         if any(request.group == self._group and request.at_s < aged_s for request in destination.requests):
             return max(gathered_s, facts.latest_flush_s(aged_s))
         return max(gathered_s, facts.latest_flush_s(around(destination.unmuted(alert), aged_s).begin_s))

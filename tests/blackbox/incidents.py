@@ -65,8 +65,16 @@ class Incidents:
         mutes = [*self._facts.silenced[self._alert], *self.maybe_acknowledged]
         # A mute counts until the next flush after it.
         counted = [Span(mute.begin_s, self._flushed_s(mute.end_s)) for mute in mutes]
-        long_stops = [stop for stop in self._facts.deserted if stop.length_s > GAP_S]
+        long_stops = self.long_stops() if self._facts.setup.nodes == 1 else []
         return list(_aged(self.sure, min_age_s, [*counted, *long_stops]))
+
+    def long_stops(self) -> list[Span]:
+        """Return the stops that a node need not count towards an age. After a kill they count from its last file."""
+        stops = (
+            Span(down.span.begin_s - UNSAVED_S * down.is_killed, down.span.end_s)
+            for down in self._facts.record.downtimes
+        )
+        return [stop for stop in stops if stop.length_s > GAP_S]
 
     def _flushed_s(self, from_s: float) -> float:
         """Return by when a flush has seen the alert fire."""

@@ -9,7 +9,7 @@ from tests.blackbox.complaint import Complaint
 from tests.blackbox.debts import GATHERING_SHARE, Debt
 from tests.blackbox.destination import PATIENCE_S, Destination
 from tests.blackbox.facts import NEWS_S, Facts
-from tests.blackbox.plan import Alert, Setup
+from tests.blackbox.plan import Alert
 from tests.blackbox.record import Request
 from tests.blackbox.spans import Span, around, covers, touches, without
 
@@ -37,17 +37,13 @@ def _stated_s(destination: Destination, span: Span) -> float:
     round_s = _round_s(facts)
     stated_s = round_s * (2 if facts.setup.has_go_member else 1) + receiver.min_age_s * GATHERING_SHARE
     if touches(destination.troubled, span.begin_s, span.begin_s + stated_s):
-        return stated_s + max(receiver.fallback_after_s, _turn_s(facts.setup) + 2) + round_s
+        return stated_s + max(receiver.fallback_after_s, facts.setup.turn_s + 2) + round_s
     return stated_s
 
 
 def _round_s(facts: Facts) -> float:
     """Return how long it takes until a group is flushed, the last node has had its turn, and a service has answered."""
-    return facts.latest_flush_s(0) + _turn_s(facts.setup) + PATIENCE_S
-
-
-def _turn_s(setup: Setup) -> float:
-    return 1.1 * (setup.nodes - 1) * setup.peer_timeout_s
+    return facts.latest_flush_s(0) + facts.setup.turn_s + PATIENCE_S
 
 
 def acknowledged(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
@@ -136,7 +132,7 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
     facts, spare = destination.facts, destination.spare()
     if spare is None:
         return
-    wait_s = max(destination.receiver.fallback_after_s, _turn_s(facts.setup) + 2)
+    wait_s = max(destination.receiver.fallback_after_s, facts.setup.turn_s + 2)
     for outage in destination.down:
         failures = [
             request
@@ -144,7 +140,7 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             if outage.begin_s <= request.at_s < outage.end_s and request.firing
         ]
         for (alert, fires), failed_s in _first_failures_s(destination, failures).items():
-            over_s = max(failures[0].at_s + wait_s, failed_s + _turn_s(facts.setup))
+            over_s = max(failures[0].at_s + wait_s, failed_s + facts.setup.turn_s)
             due_s = _with_a_node(destination, over_s, _round_s(facts))
             mutes = [
                 *facts.silenced[alert],

@@ -72,6 +72,11 @@ class Setup:
     has_go_member: bool = False
 
     @property
+    def turn_s(self) -> float:
+        """The last node has had its turn this long after a flush."""
+        return 1.1 * (self.nodes - 1) * self.peer_timeout_s
+
+    @property
     def receivers(self) -> list[Receiver]:
         return [*self.routed, *{receiver.fallback: None for receiver in self.routed if receiver.fallback}]
 

@@ -385,16 +385,7 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             )
             if has_crossed and may_collide:
                 continue
-            # For a fallback and a lead it is a change too that a further alert has waited long enough.
-            gets_late = not destination.receiver.team or destination.receiver.min_age_s
-            if gets_late and any(_is_new(destination, alert, message.at_s) for alert in message.firing):
-                continue
-            # An acknowledgement that is undone at once may have held back the first message of an alert.
-            if any(
-                destination.incidents[alert].maybe_acknowledged
-                and not destination.believes_firing(alert, message.at_s)
-                for alert in message.firing
-            ):
+            if any(_comes_late(destination, alert, message.at_s) for alert in message.firing):
                 continue
             is_same = (set(message.firing), set(message.resolved)) == (
                 set(earlier.firing),
@@ -408,9 +399,20 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
                 yield Complaint(message.at_s, (message.firing or message.resolved)[0], text)
 
 
+def _comes_late(destination: Destination, alert: Alert, at_s: float) -> bool:
+    """Return whether an alert can be news to a destination, although it has not changed since the last message."""
+    # For a fallback and a lead it is a change too that a further alert has waited long enough.
+    if not destination.receiver.team or destination.receiver.min_age_s:
+        return _is_new(destination, alert, at_s)
+    # An acknowledgement that is undone at once may have held back the first message of an alert.
+    return bool(destination.incidents[alert].maybe_acknowledged) and not destination.believes_firing(
+        alert, at_s
+    )
+
+
 def _is_out_of_step(facts: Facts, group: str, at_s: float) -> bool:
     """Return whether an alert has come when one node had removed its ended group, and another still waited its turn."""
-    turn_s = 1.1 * (facts.setup.nodes - 1) * facts.setup.peer_timeout_s + NEWS_S
+    turn_s = facts.setup.turn_s + NEWS_S
     begins_s = [
         span.begin_s for alert in facts.members[group] for span in facts.firing[alert] if span.begin_s < at_s
     ]
