@@ -446,7 +446,11 @@ class Group:
         )
         alerts = snapshot.alerts()
         has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
-        if has_ended and self.members.on_fire_again is None and not self.is_halted:
+        if (
+            has_ended
+            and self.members.on_fire_again is None
+            and not (self.is_halted or self.escalation.has_begun)
+        ):
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
             self.members.on_fire_again = self._flush_for_relapse
             if not alerts.firing:

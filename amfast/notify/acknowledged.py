@@ -3,9 +3,9 @@
 An acknowledged alert is no reason to notify, except by its resolution. But the receiver must not take a group for
 resolved while somebody works on one of its alerts, as it would if the alert were merely silenced.
 
-Nor must it take an alert for resolved that has *relapsed*: one that it got as resolved, and that fires again under the
-same acknowledgement. The next message replaces a group's entry in the notification log, so a second entry remembers
-these recoveries. Alertmanager carries that along without looking at it.
+Nor must it take an alert for resolved that has *relapsed*: one that it got as resolved, and that fires again. The
+next message replaces a group's entry in the notification log, so each node remembers recoveries (``recoveries.py``).
+Those of acknowledged alerts are also in a second entry, which outlives the node. Alertmanager carries that along.
 """
 
 from __future__ import annotations
@@ -47,14 +47,18 @@ def key_of_recoveries(key: Key) -> Key:
 
 def relapsed(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
     """The acknowledged alerts that fire, although the integration's last message had them as resolved."""
-    entry, recoveries = nflog.peek(key), nflog.peek(key_of_recoveries(key))
-    resolved = (
-        *(() if entry is None else entry.resolved),
-        *(() if recoveries is None else recoveries.resolved),
-    )
-    if not (hashes := acknowledged.firing.intersection(resolved)):
-        return hashes
-    return hashes.difference(() if entry is None else entry.firing, nflog.omitted(key))
+    entry = nflog.peek(key)
+    entries = filter(None, (entry, nflog.peek(key_of_recoveries(key))))
+    hashes, began_ns = set(acknowledged.owed & acknowledged.firing), acknowledged.began_ns
+    for at_ns, resolved in (
+        *nflog.recoveries.get(key, ()),
+        *((told.timestamp_ns, told.resolved) for told in entries),
+    ):
+        recovered = acknowledged.firing.intersection(resolved)
+        hashes.update(alert_hash for alert_hash in recovered if began_ns.get(alert_hash, 0) <= at_ns)
+    if hashes:
+        hashes.difference_update(() if entry is None else entry.firing, nflog.omitted(key))
+    return frozenset(hashes)
 
 
 def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged) -> None:

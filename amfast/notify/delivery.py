@@ -137,11 +137,11 @@ class Delivery:
     def has_muted_news(self, flush: Flush) -> bool:
         """Whether a muted alert has resolved or relapsed, which may matter although none has passed the stages."""
         acknowledged = flush.acknowledged
-        if acknowledged is not None and (acknowledged.firing != acknowledged.hashes or self._relapsed(flush)):
+        if acknowledged is not None and (acknowledged.firing != acknowledged.hashes or self.relapsed(flush)):
             return True
         return self._has_muted_resolution(flush)
 
-    def _relapsed(self, flush: Flush) -> frozenset[int]:
+    def relapsed(self, flush: Flush) -> frozenset[int]:
         """See :func:`amfast.notify.acknowledged.relapsed`."""
         if flush.acknowledged is None or not self.integration.send_resolved:
             return _NOTHING
@@ -209,7 +209,7 @@ class Delivery:
             resolved,
             nflog.omitted(key),
             send_resolved=send_resolved,
-            acknowledged=_NOTHING if acknowledged is None else acknowledged.hashes - self._relapsed(flush),
+            acknowledged=_NOTHING if acknowledged is None else acknowledged.hashes - self.relapsed(flush),
             repeat_interval_ns=interval_ns,
             age_ns=age_ns,
         )
@@ -243,13 +243,19 @@ class Delivery:
             notified = (
                 *(() if entry is None else entry.firing),
                 *(nflog.omitted(key) if send_resolved else ()),
-                *self._relapsed(flush),
+                *self.relapsed(flush),
             )
             alerts = with_acknowledged(alerts, acknowledged, notified)
         if restored.downtimes:
             alerts = self._without_doubted(key, flush, alerts, entry)
         if flush.maybe_inhibited:
             alerts = _without_new(alerts, flush.maybe_inhibited, entry)
+        if flush.background is not None and alerts.resolved:
+            # A receiver with ``min_age`` may have escalated an alert to another integration only.
+            unknown = frozenset(alerts.resolved).difference(
+                self.notified(flush), () if entry is None else entry.resolved
+            )
+            alerts = _without(alerts, unknown) if unknown else alerts
         if self._only_changes and entry is not None and alerts.resolved:
             alerts = self._without_old_recoveries(flush, alerts, entry)
         return alerts

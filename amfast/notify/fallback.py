@@ -291,6 +291,9 @@ class Fallback:
         flush, alerts = await renew(flush, alerts)
         for first in self._first_deliveries:
             _owe(self._context, delivery, flush, still_waiting(self._context, first.key(flush), alerts))
+        if (acknowledged := flush.acknowledged) is not None:
+            owed = frozenset[int]().union(*[first.relapsed(flush) for first in self._first_deliveries])
+            flush = flush._replace(acknowledged=acknowledged._replace(owed=owed))
         return self._redirected(flush, reason), alerts
 
     def _redirected(self, flush: Flush, reason: str) -> Flush:

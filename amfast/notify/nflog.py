@@ -17,6 +17,7 @@ from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.pending_resolved import KEPT_US, Key, PendingResolved
+from amfast.notify.recoveries import Recoveries
 from amfast.notify.writer import signature
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
@@ -71,6 +72,7 @@ class NotificationLog:
         self.pending_resolved = PendingResolved(clock)
         self.unannounced = PendingResolved(clock)
         """The alerts that have had to wait for their first notification (``missed.py``)."""
+        self.recoveries = Recoveries()
         self.partial: dict[Key, PartialNotification] = {}
         """Partial notifications are no entries: peers and files do not get them, and their groups count as
         not notified.
@@ -224,6 +226,8 @@ class NotificationLog:
                 part._omitted[key] = self._omitted[key]
             if key in self._ahead_since_us:
                 part._ahead_since_us[key] = self._ahead_since_us[key]
+            if key in self.recoveries:
+                part.recoveries[key] = self.recoveries[key]
             part.pending_resolved.keep(key, self.pending_resolved.of(key), None)
             part.unannounced.keep(key, self.unannounced.of(key), None)
         return part
@@ -265,6 +269,8 @@ class NotificationLog:
             self.pending_resolved.settle(key, (*new.firing, *new.resolved))
         if self.unannounced:
             self.unannounced.settle(key, (*new.firing, *new.resolved))
+        if old is not None and old.entry.resolved and old.entry.resolved != new.resolved:
+            self.recoveries.note(key, old.entry, self._clock.now_ns())
         was_firing = () if old is None else old.entry.firing
         if not self._omitted and (not was_firing or was_firing == new.firing):
             return
@@ -394,6 +400,7 @@ class NotificationLog:
         now_ns = self._clock.now_ns()
         yield from self.pending_resolved.collecting()
         yield from self.unannounced.collecting()
+        yield from self.recoveries.collecting(now_ns)
         now_us = self._clock.monotonic_us()
         for keys in batches(list(self.partial)):
             for key in keys:

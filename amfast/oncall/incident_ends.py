@@ -7,6 +7,7 @@ still be reported to the others, so then all of them have to answer.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
@@ -125,10 +126,18 @@ class IncidentEnds:
             return
         named = silence.named_alerts
         covered = frozenset(self._watched.get(silence_id, ())) if named is None else named
-        if covered.issubset(fingerprints):
-            self._silences.expire(silence_id, is_automatic=True)
-        elif named is not None:
-            self._silences.add(silence.releasing(fingerprints), self._clock.now_ns())
+        now_ns, is_over = self._clock.now_ns(), covered.issubset(fingerprints)
+        if named is None:
+            if is_over:
+                self._silences.expire(silence_id, is_automatic=True)
+        elif silence.state(now_ns) == "active":
+            # The last alert is released too, or the end would count as a deadline and page its next incident twice.
+            silence = silence.releasing(fingerprints)
+            if is_over:
+                silence = replace(
+                    silence, ends_at_ns=now_ns, updated_at_ns=max(now_ns, silence.updated_at_ns)
+                )
+            self._silences.add(silence, now_ns)
 
 
 def _is_same(incident: Incident, began_ns: int) -> bool:

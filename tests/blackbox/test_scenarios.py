@@ -17,7 +17,14 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
     assert any(request.outcome == "accepted" for request in record.requests)
 
 
-@pytest.mark.parametrize(("scenario", "seed"), [("outages", 228)])
+@pytest.mark.parametrize(
+    ("scenario", "seed"),
+    [
+        ("outages", 228),
+        ("outages", 303),
+        *[("oncall", seed) for seed in (6, 13, 14, 117, 118, 507, 522, 532, 539)],
+    ],
+)
 def test_a_run_that_once_showed_a_fault_breaks_no_rule(scenario: str, seed: int) -> None:
     assert violations(run(scenario, seed)) == []
 

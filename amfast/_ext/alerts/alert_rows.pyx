@@ -339,6 +339,9 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
         table.pool.pairs[form.url].refs += 1
     # The saved incident follows in a frame of its own, and may have begun earlier.
     table.rows[id].incident = Incident(min(micros(&loaded.updated), lease.now_ns // 1000), end_micros(&loaded.ends))
+    if end_micros(&loaded.ends) <= micros(&lease.saved) + lease.longest_ns // 1000:
+        # Its sender repeats it, and may have resolved it at any time since the file was written.
+        table.rows[id].incident.until_us = min(end_micros(&loaded.ends), max(micros(&lease.saved), micros(&loaded.updated)))
     is_lent = _lend(&loaded, lease)
     table.rows[id].starts, table.rows[id].ends, table.rows[id].updated = loaded.starts, loaded.ends, loaded.updated
     table._set_timeout(id, is_lent or flags & FLAG_TIMEOUT)

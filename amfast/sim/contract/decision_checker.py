@@ -28,6 +28,8 @@ class DecisionChecker:
         self._world = world
         self._violations = violations
         self._people = people
+        self._last_rules: dict[str, list[Rule]] = {}
+        """The alerts that each acknowledgement covered when it was last seen active."""
         self._fired_s: dict[str, list[float]] = defaultdict(list)
         """By fingerprint, the times of the polls at which an alert fired."""
         self._known: dict[tuple[int, int, str], tuple[float, Silence]] = {}
@@ -63,6 +65,8 @@ class DecisionChecker:
         named, ends_s = silence.named_alerts or (), (silence.ends_at_ns - START_NS) / NS
         rules = [rule for rule in world.rules() if int(rule.fingerprint, 16) in named]
         is_active = silence.state(node.now_ns()) == "active"
+        if is_active:
+            self._last_rules[silence.id] = rules
         for rule in rules:
             world.acknowledged[rule.fingerprint].note(
                 world.now_us, round(ends_s * MILLION), is_active=is_active
@@ -76,7 +80,7 @@ class DecisionChecker:
         elif silence.ends_at_ns < self._people.deadlines_ns.get(silence.id, 0) and not (
             silence.id in self._judged or silence.id in self._people.taken_back
         ):
-            self._check_early_end(silence.id, rules, ends_s)
+            self._check_early_end(silence.id, self._last_rules.get(silence.id, rules), ends_s)
 
     def _check_early_end(self, silence_id: str, rules: list[Rule], ends_s: float) -> None:
         """A node may have missed the first report of an alert, but not its repeats."""

@@ -1,0 +1,31 @@
+"""Remembers for a while which alerts an integration has got as resolved, as each entry of the log replaces the last."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from amfast._ext.codec.pb import EntryFields
+from amfast.notify.pending_resolved import Key
+from amfast.runtime.slices import portions
+
+KEPT_NS: Final = 900 * 10**9
+"""This covers the longest gap of an incident, and the wait for the flush after it."""
+_ENTRIES_MAX: Final = 30
+
+
+class Recoveries(dict[Key, list[tuple[int, tuple[int, ...]]]]):
+    """By key, the time and the resolved alerts of the latest entries that were replaced."""
+
+    def note(self, key: Key, replaced: EntryFields, now_ns: int) -> None:
+        """Take an entry with resolved alerts that another is replacing."""
+        if replaced.timestamp_ns > now_ns - KEPT_NS:
+            self[key] = [*self.get(key, ()), (replaced.timestamp_ns, replaced.resolved)][-_ENTRIES_MAX:]
+
+    def collecting(self, now_ns: int) -> Iterator[None]:
+        """Forget the keys whose entries are all old, in steps."""
+        for keys in portions(list(self)):
+            for key in keys:
+                if key in self and not now_ns - KEPT_NS < self[key][-1][0] < now_ns + KEPT_NS:
+                    del self[key]
+            yield
