@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from amfast._ext.alerts import incidents
-from amfast._ext.alerts.table import Table
+from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.model.incident import QUIET_S, Incident
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import portions
@@ -25,6 +25,10 @@ class Incidents:
         """The last incident of an alert, which may have ended; None if the node knows of none."""
         known = incidents.find(self._table, fingerprint)
         return None if known is None else Incident(known[0] * 1000, known[1] * 1000, known[2])
+
+    def alert(self, fingerprint: int) -> StoredAlert | None:
+        """The alert of an incident, unless it was removed after its resolution."""
+        return incidents.stored_alert(self._table, fingerprint)
 
     def dump(self, start: int) -> tuple[int, bytes]:
         """Write one slice. Returns the next ``start``, which is 0 at the end, and the bytes."""

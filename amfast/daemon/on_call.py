@@ -14,6 +14,7 @@ from amfast.daemon.parts import logger
 from amfast.daemon.peer_incidents import PeerIncidents
 from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
+from amfast.model.group_name import id_of
 from amfast.model.labels import Labels
 from amfast.model.silence import Silence, SilenceRefused
 from amfast.oncall.acknowledgements import (
@@ -50,12 +51,13 @@ class OnCall:
     ) -> None:
         silences = queries.mutes.silences
         self._queries = queries
+        self._incidents = incidents
         self._extra = extra
         self._clock = clock
         self._peers = None if peer is None else PeerIncidents(incidents, peer, clock)
         ask_peers = no_peers if self._peers is None else self._peers.view
         self._acknowledgements = Acknowledgements(silences, self._matching, clock)
-        self._incident_ends = IncidentEnds(silences, incidents.of, self._matching, ask_peers, clock)
+        self._incident_ends = IncidentEnds(silences, incidents, self._matching, ask_peers, clock)
         self._series = Series(silences, clock, logger("silences"))
         self.series_edits = SeriesEdits(silences, self._series, clock)
 
@@ -101,8 +103,33 @@ class OnCall:
         return [Made(silence, left_out) for silence in made]
 
     async def unacknowledge(self, wanted: AlertFilter, user: str = "") -> Sequence[Silence]:
-        acknowledged = replace(wanted, active=False)
-        return await self._acknowledgements.take_back(await self._selected(acknowledged), user)
+        alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
+        return await self._acknowledgements.take_back(alerts, user)
+
+    async def _in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
+        """The wanted alerts that are acknowledged and do not fire at the moment. No list has them."""
+        silences, in_gaps = self._queries.mutes.silences, []
+        for silence in filter(
+            None, map(silences.get, silences.active(tuple(silences.kinds.acknowledgements)))
+        ):
+            for alert in filter(None, map(self._incidents.alert, silence.named_alerts or ())):
+                if alert.ends_at_ns <= self._clock.now_ns() and self._is_wanted(alert.labels, wanted):
+                    in_gaps.append(alert.labels)
+                await self._clock.pause()
+        return in_gaps
+
+    def _is_wanted(self, labels: Labels, wanted: AlertFilter) -> bool:
+        dispatcher, takes = self._queries.dispatcher, wanted.takes_receivers
+        values = " ".join(labels.values()).lower()
+        return (
+            all(matcher.matches_filter(labels, None) for matcher in wanted.matchers)
+            and all(word.lower() in values for word in wanted.words)
+            and any(
+                (takes is None or takes((route.options.receiver,)))
+                and wanted.group_id in ("", id_of((route.name, route.group_values(labels))))
+                for route in (() if dispatcher is None else dispatcher.root.match(labels))
+            )
+        )
 
     async def planned(self, count: int) -> Sequence[Planned]:
         return await in_steps(self._series.planned(count), self._clock.pause)

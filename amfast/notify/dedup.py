@@ -33,6 +33,13 @@ class Due(NamedTuple):
     """The hashes of the alerts that have resolved while their first notification waited for its turn."""
     is_repeat_due: bool = False
     """Whether the repeat interval is over, whatever else the reason is."""
+    returned: frozenset[int] = frozenset()
+    """The hashes of alerts that the entry has as firing, but from an earlier incident."""
+
+    def known_firing(self) -> Sequence[int]:
+        """The hashes of the alerts whose present firing was notified."""
+        firing = () if self.entry is None else self.entry.firing
+        return tuple(frozenset(firing) - self.returned) if self.returned else firing
 
     def known_resolved(self) -> Sequence[int]:
         """The hashes of the alerts that were resolved at the last notification, and have not fired again since."""
@@ -43,7 +50,7 @@ class Due(NamedTuple):
         """The hashes of the firing alerts that the notification is sent for."""
         if self.reason not in (FIRST, MORE_FIRING):
             return frozenset()
-        return frozenset(self.firing).difference(() if self.entry is None else self.entry.firing)
+        return frozenset(self.firing).difference(self.known_firing())
 
 
 def reason_to_notify(

@@ -147,6 +147,17 @@ class Delivery:
             return _NOTHING
         return relapsed(self._context.nflog, self.key(flush), flush.acknowledged)
 
+    def returned(self, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> frozenset[int]:
+        """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
+
+        Alertmanager leaves them to the next repeat. That is too late where an acknowledged alert keeps the entry alive.
+        """
+        if self.integration.send_resolved or flush.acknowledged is None or entry is None:
+            return _NOTHING
+        logged = only(alerts.still_firing(), frozenset(entry.firing))
+        began = zip(logged.hashes, logged.incidents_ns(0, len(logged)), strict=True)
+        return frozenset(alert_hash for alert_hash, began_ns in began if began_ns > entry.timestamp_ns)
+
     def _has_muted_resolution(self, flush: Flush) -> bool:
         """Whether a muted alert is resolved that the log has as firing, and the log must forget it.
 
@@ -203,8 +214,9 @@ class Delivery:
             resolved += flush.muted_resolved
         interval_ns = flush.repeat_interval_ns if acknowledged is None else repeat_after_ns(flush)
         age_ns = 0 if entry is None else self._listed_ago_ns(key, entry, flush.now_ns)
+        returned = self.returned(flush, alerts, entry)
         reason = reason_to_notify(
-            entry,
+            entry._replace(firing=tuple(frozenset(entry.firing) - returned)) if entry and returned else entry,
             firing,
             resolved,
             nflog.omitted(key),
@@ -221,7 +233,9 @@ class Delivery:
         if reason is None or not restored.allows(reason, alerts):
             return None
         sent_alerts = self._sent_alerts(flush, alerts, entry, missed) if resolved else alerts
-        return Due(key, entry, alerts, firing, resolved, reason, sent_alerts, missed, age_ns > interval_ns)
+        return Due(
+            key, entry, alerts, firing, resolved, reason, sent_alerts, missed, age_ns > interval_ns, returned
+        )
 
     def _sent_alerts(
         self, flush: Flush, alerts: Alerts, entry: EntryFields | None, missed: frozenset[int]
@@ -244,6 +258,8 @@ class Delivery:
                 *(() if entry is None else entry.firing),
                 *(nflog.omitted(key) if send_resolved else ()),
                 *self.relapsed(flush),
+                # A message that is sent anyway lists all, unless that would escalate them.
+                *(() if flush.background or flush.fallback_for else acknowledged.firing),
             )
             alerts = with_acknowledged(alerts, acknowledged, notified)
         if restored.downtimes:
@@ -331,7 +347,7 @@ class Delivery:
             self._context.external_url,
             flush.now_ns,
             kept,
-            () if due.entry is None else due.entry.firing,
+            due.known_firing(),
             due.known_resolved(),
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,

@@ -1,16 +1,17 @@
 """Releases an alert from its acknowledgement when its incident has ended, so that the next one pages.
 
 A node does that only if it has seen the incident, and no member knows better. An alert that has merely expired here may
-still be reported to the others, so then all of them have to answer.
+still be reported to the others, so then all of them have to answer, or its sender has to say that it has begun anew.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
+from amfast._ext.alerts.table import StoredAlert
 from amfast.model.incident import Incident
 from amfast.model.silence import ACKNOWLEDGED, Silence
 from amfast.model.timestamp import NS
@@ -18,6 +19,14 @@ from amfast.mute.large_silences import compile_sets
 from amfast.mute.silences import Silences
 from amfast.oncall.acknowledgements import LINGER_S, Matching
 from amfast.runtime.clock import Clock
+
+
+class KnownIncidents(Protocol):
+    """See :class:`amfast.alerts.incidents.Incidents`."""
+
+    def of(self, fingerprint: int, /) -> Incident | None: ...
+
+    def alert(self, fingerprint: int, /) -> StoredAlert | None: ...
 
 
 class PeersView(NamedTuple):
@@ -44,13 +53,14 @@ class IncidentEnds:
     def __init__(
         self,
         silences: Silences,
-        incident_of: Callable[[int], Incident | None],
+        incidents: KnownIncidents,
         matching: Matching,
         ask_peers: AskPeers,
         clock: Clock,
     ) -> None:
         self._silences = silences
-        self._incident_of = incident_of
+        self._incident_of = incidents.of
+        self._alert = incidents.alert
         self._matching = matching
         self._ask_peers = ask_peers
         self._clock = clock
@@ -117,7 +127,9 @@ class IncidentEnds:
 
     def _is_certain(self, fingerprint: int, seen: Incident, view: PeersView) -> bool:
         theirs = view.incidents.get(fingerprint)
-        if theirs is None or not (seen.was_resolved or view.is_complete):
+        alert = self._alert(fingerprint)
+        has_begun_anew = alert is not None and alert.starts_at_ns > seen.fired_until_ns
+        if theirs is None or not (seen.was_resolved or has_begun_anew or view.is_complete):
             return False
         return all(self._is_quiet(until_ns) for began_ns, until_ns in theirs if _is_same(seen, began_ns))
 

@@ -57,7 +57,9 @@ export async function acknowledge(group, wanted) {
     return false;
   }
   const count = made.reduce((sum, one) => sum + one.alerts, 0);
-  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.`, {
+  const muted = Object.values(made[0].leftOut ?? {}).reduce((sum, number) => sum + number, 0);
+  const rest = muted > 0 ? ` Left out as muted: ${alertCount(muted)}.` : "";
+  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${rest}`, {
     label: "Undo",
     act: () => Promise.all(made.map(({ silenceID }) => api.expire(silenceID))),
   });

@@ -1,7 +1,10 @@
-from amfast._ext.alerts.table import Table
+from amfast._ext.alerts.table import StoredAlert, Table
 
 def find(table: Table, fingerprint: int) -> tuple[int, int, bool] | None:
     """The last incident of an alert that the table knows, as :attr:`Table.set_aside` has it."""
+
+def stored_alert(table: Table, fingerprint: int) -> StoredAlert | None:
+    """The stored alert with a fingerprint, whether it fires or not."""
 
 def dump(table: Table, now_us: int, start: int, count: int) -> tuple[int, bytes]:
     """Write the incidents that have not ended, among ``count`` rows from ``start``.

@@ -55,6 +55,11 @@ def find(Table table not None, uint64_t fingerprint):
     return table.incident_of(id) if table.rows[id].incident.began_us else None
 
 
+def stored_alert(Table table not None, uint64_t fingerprint):
+    cdef uint32_t id = _row_of(table, fingerprint)
+    return None if id == NOTHING else table.look_at(id)
+
+
 def dump(Table table not None, int64_t now_us, uint32_t start, uint32_t count):
     cdef uint32_t id, end = min(table.rows_size, start + count)
     cdef bytearray out = bytearray()

@@ -192,7 +192,9 @@ class EscalationChecker:
             and seen.silenced_s[0] < now_s - stale_s
             and seen.silenced_s[1] == now_s
         }
-        is_news = any((notification.receiver, one) not in self._firing_s for one in acknowledged)
+        is_news = notification.receiver == LEAD and any(
+            (LEAD, fingerprint) not in self._firing_s for fingerprint in acknowledged
+        )
         # The checker of duplicates counts how often a relapse is notified.
         resolved_s = [
             self._resolved_s.get((notification.receiver, fingerprint), -math.inf)

@@ -57,8 +57,7 @@ def test_the_next_incident_of_one_alert_pages_while_the_other_stays_acknowledged
         nodes.pass_s(320)
         nodes.post(DB1)
         assert [active(nodes, node) for node in range(count)] == [["db1"]] * count
-        if config is SELDOM:
-            assert after(nodes, 100) == [("12", "")]
+        assert after(nodes, 600) == [("12", "")]
 
 
 def test_a_relapse_is_notified_although_another_message_has_come_between() -> None:
@@ -183,3 +182,38 @@ def test_one_of_an_earlier_version_covers_what_it_matches_until_the_last_inciden
         assert states(nodes) == ["active"]
         nodes.pass_s(30)
         assert states(nodes) == ["expired"]
+
+
+def test_a_group_is_not_called_resolved_while_an_alert_fires_that_was_acknowledged_unseen() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(20)
+        nodes.post(DB2)
+        ack(nodes)
+        assert after(nodes, 200) == []
+        nodes.post(DB1, ends_in_s=0)
+        assert after(nodes, 600) == [("2", "1")]
+
+
+@pytest.mark.parametrize("by_group", [False, True])
+def test_an_alert_can_be_taken_back_in_a_gap(by_group: bool) -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB2)
+        ack(nodes)
+        (group,) = nodes.request("GET", "/alerts/groups/summary")[1]["groups"]
+        nodes.post(DB1, ends_in_s=0)
+        target = f"/acknowledgements?id={group['id']}" if by_group else path("instance=db1")
+        assert nodes.request("DELETE", target)[0] == 200
+        nodes.post(DB1)
+        assert active(nodes) == ["db1", "db2"][: 1 + by_group]
+
+
+def test_a_new_outage_of_an_expired_alert_pages_although_a_member_is_dead() -> None:
+    with Nodes(QUIET, 2) as nodes:
+        nodes.post(DB1, ends_in_s=240)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.crash(1)
+        nodes.pass_s(1200)
+        nodes.post(DB1, only=0)
+        assert after(nodes, 100) == [("1", "")]
