@@ -11,16 +11,14 @@ Those of acknowledged alerts are also in a second entry, which outlives the node
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
+from itertools import islice
 
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.notify.ages import KEPT_NS, READINGS_MAX, Reading, read_readings, write_readings
 from amfast.notify.dedup import Due
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
-
-_KEPT_NS: Final = 86_400 * 10**9
-_RECOVERIES_MAX: Final = 10_000
 
 
 def with_acknowledged(alerts: Alerts, acknowledged: Acknowledged, notified: Iterable[int]) -> Alerts:
@@ -41,31 +39,35 @@ def repeat_after_ns(flush: Flush) -> int:
 
 
 def key_of_recoveries(key: Key) -> Key:
-    """The key under which the log has the acknowledged alerts that an integration has got as resolved."""
+    """The key under which the log has when acknowledged alerts were sent as resolved, in the form of readings."""
     return key[0], f"{key[1]} (recovered)", key[2], key[3]
 
 
 def relapsed(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
     """The acknowledged alerts that fire, although the integration's last message had them as resolved."""
-    entry = nflog.peek(key)
-    entries = filter(None, (entry, nflog.peek(key_of_recoveries(key))))
-    hashes, began_ns = set(acknowledged.owed & acknowledged.firing), acknowledged.began_ns
-    for at_ns, resolved in (
+    entry, firing, began_ns = nflog.peek(key), acknowledged.firing, acknowledged.began_ns
+    recoveries = [
         *nflog.recoveries.get(key, ()),
-        *((told.timestamp_ns, told.resolved) for told in entries),
-    ):
-        recovered = acknowledged.firing.intersection(resolved)
-        hashes.update(alert_hash for alert_hash in recovered if began_ns.get(alert_hash, 0) <= at_ns)
+        *(() if entry is None else [(entry.timestamp_ns, entry.resolved)]),
+    ]
+    saved = read_readings(nflog, key_of_recoveries(key))
+    recoveries += [(saved[alert_hash].at_ns, (alert_hash,)) for alert_hash in firing.intersection(saved)]
+    hashes = set(acknowledged.owed & firing)
+    for at_ns, resolved in recoveries:
+        hashes.update(
+            alert_hash for alert_hash in firing.intersection(resolved) if began_ns.get(alert_hash, 0) <= at_ns
+        )
     if hashes:
         hashes.difference_update(() if entry is None else entry.firing, nflog.omitted(key))
     return frozenset(hashes)
 
 
-def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged) -> None:
-    """After a notification: remember its acknowledged alerts that were resolved, and forget those that fired."""
-    key = key_of_recoveries(due.key)
-    entry, recovered = nflog.peek(key), acknowledged.hashes.intersection(due.resolved)
-    before = frozenset(() if entry is None else entry.resolved)
-    if recovered or not before.isdisjoint(due.firing):
-        hashes = [*recovered, *before.difference(due.firing, recovered)]
-        nflog.record(key, (), hashes[:_RECOVERIES_MAX], _KEPT_NS)
+def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged, now_ns: int) -> None:
+    """After a notification: remember when its acknowledged alerts were sent as resolved."""
+    if recovered := acknowledged.hashes.intersection(due.resolved).difference(due.known_resolved()):
+        key = key_of_recoveries(due.key)
+        readings = dict.fromkeys(recovered, Reading(now_ns))
+        for alert_hash, reading in read_readings(nflog, key).items():
+            if reading.at_ns > now_ns - KEPT_NS:
+                readings.setdefault(alert_hash, reading)
+        write_readings(nflog, key, dict(islice(readings.items(), READINGS_MAX)))

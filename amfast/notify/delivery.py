@@ -94,7 +94,8 @@ class Delivery:
     ) -> tuple[Flush, Due | None]:
         """Wait a little longer for the peers, and give what is due then."""
         context = self._context
-        if due.entry is None or due.entry.timestamp_ns < flush.now_ns:
+        # An escalation that ends within the peer wait is owed to nobody.
+        if flush.background is None and (due.entry is None or due.entry.timestamp_ns < flush.now_ns):
             context.outbox.note(flush, due)  # No peer has notified the group since these alerts were taken.
         had_firing_news = bool(due.newly_firing())
         await context.clock.sleep(stagger_s)
@@ -150,13 +151,21 @@ class Delivery:
     def returned(self, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> frozenset[int]:
         """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
 
-        Alertmanager leaves them to the next repeat. That is too late where an acknowledged alert keeps the entry alive.
+        Alertmanager leaves them to the next repeat. That is too late if the resolution has failed to arrive, or if an
+        acknowledged alert keeps the entry alive.
         """
-        if self.integration.send_resolved or flush.acknowledged is None or entry is None:
+        is_kept_alive = flush.acknowledged is not None and not self.integration.send_resolved
+        waiting = self._context.outbox.waiting
+        if entry is None or not (is_kept_alive or (waiting and self.key(flush) in waiting)):
             return _NOTHING
         logged = only(alerts.still_firing(), frozenset(entry.firing))
-        began = zip(logged.hashes, logged.incidents_ns(0, len(logged)), strict=True)
-        return frozenset(alert_hash for alert_hash, began_ns in began if began_ns > entry.timestamp_ns)
+        # A new node may not know when the incident began, so the sender has to agree.
+        began_ns = map(min, logged.incidents_ns(0, len(logged)), logged.starts_ns(0, len(logged)))
+        return frozenset(
+            alert_hash
+            for alert_hash, at_ns in zip(logged.hashes, began_ns, strict=True)
+            if at_ns > entry.timestamp_ns
+        )
 
     def _has_muted_resolution(self, flush: Flush) -> bool:
         """Whether a muted alert is resolved that the log has as firing, and the log must forget it.
@@ -377,7 +386,7 @@ class Delivery:
         if self.logged_as:
             interval_ns = max(interval_ns, FALLBACK_KEPT_NS)
         if flush.acknowledged is not None and self.integration.send_resolved:
-            note_recoveries(nflog, due, flush.acknowledged)
+            note_recoveries(nflog, due, flush.acknowledged, flush.now_ns)
         return nflog.record(
             due.key, due.firing, due.resolved, interval_ns, receiver_data, is_on_time=is_on_time
         )

@@ -68,7 +68,7 @@ def dump(Table table not None, int64_t now_us, uint32_t start, uint32_t count):
         row = &table.rows[id]
         if table.states[id] & STORED and row.incident.began_us:
             if max(row.incident.until_us, end_micros(&row.ends)) + table.quiet_us > now_us:
-                _write(out, row.fingerprint, row.incident)
+                _write(out, row.fingerprint, Incident(row.incident.began_us, min(row.incident.until_us, now_us)))
     if end < table.rows_size:
         return end, bytes(out)
     for fingerprint, (began_us, until_us, _) in table.set_aside.items():

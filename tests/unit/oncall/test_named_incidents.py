@@ -217,3 +217,17 @@ def test_a_new_outage_of_an_expired_alert_pages_although_a_member_is_dead() -> N
         nodes.pass_s(1200)
         nodes.post(DB1, only=0)
         assert after(nodes, 100) == [("1", "")]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_next_outage_is_news_to_a_pager_that_has_failed_to_take_the_resolution(count: int) -> None:
+    with Nodes(SELDOM, count) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        mode, nodes.receivers["page"].mode = nodes.receivers["page"].mode, "fails"
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(900)
+        nodes.post(DB1)
+        nodes.pass_s(100)
+        nodes.receivers["page"].mode = mode
+        assert after(nodes, 300) == [("1", "")]
