@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
@@ -153,6 +154,11 @@ class _Stage:
             self._at(downtime.span.begin_s, self._end, downtime)
         self._at(plan.end_s, self._loop.stop)
         self._loop.run_forever()
+        # A flush that is still under way collects the errors of its tasks only when it ends.
+        for node in self._nodes:
+            node.crash()
+        if left := asyncio.all_tasks(self._loop):
+            self._loop.run_until_complete(asyncio.wait(left, timeout=1e-6))
         self.record.defects += self._loop.failures()
 
     def _schedule_people(self) -> None:
