@@ -50,7 +50,9 @@ class Background(NamedTuple):
     notified: frozenset[int]
     """The alerts that some integration or fallback has got as firing, or that wait for its destination."""
     logged: frozenset[int]
-    """The alerts that the last notification of every integration had as firing."""
+    """The alerts that the last notification of some integration had as firing."""
+    have_all_logged: bool = True
+    """Whether that of every integration had one."""
 
 
 class FlushedGroup(Protocol):

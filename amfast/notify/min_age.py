@@ -56,7 +56,7 @@ class MinAge(Stage):
         flush.group.escalation = Escalation(flush.now_ns, has_passed, bool(young))
         if young and not has_passed:
             self._flush_at(flush, min(young.values()))
-        elif young and is_escalated and not background.logged:
+        elif young and is_escalated and not background.have_all_logged:
             # Some integration has not got the first escalation yet, so the others have to make up for it.
             self._flush_at(flush, min(young.values()) + self._min_age_ns)
         held = young.keys() | (frozenset(alerts.resolved) - background.notified)

@@ -125,7 +125,7 @@ class Pipeline:
             for delivery, entry in zip(self.deliveries, entries, strict=True)
         ]
         notified = frozenset[int]().union(*[one.notified(flush) for one in self._all])
-        return Background(alerts, notified, logged[0].intersection(*logged[1:]))
+        return Background(alerts, notified, logged[0].union(*logged[1:]), all(logged))
 
     def _step(self, stage: Stage) -> Step:
         return stage.__call__
