@@ -147,6 +147,13 @@ class Alert(_Span):
         for begin_ns in range(self.from_ns, self.to_ns or end_ns, self.every_ns):
             yield begin_ns, min(begin_ns + self.fires_ns, self.to_ns or end_ns + self.fires_ns)
 
+    def next_episode_end_ns(self, after_ns: int) -> int:
+        """If it flaps for ever, the end of the first episode that begins after a time; otherwise that time."""
+        if self.fires_ns is None or self.every_ns is None or self.to_ns is not None:
+            return after_ns
+        episodes_begun = (after_ns - self.from_ns) // self.every_ns + 1
+        return self.from_ns + episodes_begun * self.every_ns + self.fires_ns
+
     def checked(self, place: Place) -> Alert:
         labels = tuple(sorted(pair for pair in self.labels if pair[1]))
         if not labels:
@@ -253,7 +260,8 @@ class Test(_Placed):
     duration_ns: int | None = key(
         DURATION_OR_UNSET,
         None,
-        "How long it runs. By default until the last time that it names, and then as long as an alert can wait.",
+        "How long it runs. By default until the last time that it names, through one more episode of each alert "
+        "that still flaps, and then as long as an alert can wait.",
         name="duration",
     )
     alerts: tuple[Alert, ...] = key(ListOf(BlockOf(lambda: Alert)), (), "What fires.")

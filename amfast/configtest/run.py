@@ -48,7 +48,7 @@ class Result:
 def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
     """Run one test. Raises AmfastError only for a defect of amfast."""
     config = _narrowed(config, test)
-    end_ns = test.duration_ns or min(test.last_ns + longest_wait_ns(config), 2 * file.DURATION_MAX_NS)
+    end_ns = test.duration_ns or _default_duration_ns(test, config)
     play = _Play(test, config, messages, end_ns)
     with play.node:
         play.until(end_ns + SLACK_NS)
@@ -61,6 +61,13 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
             again.until(result.problems[0].at_ns + SLACK_NS)
             result.explained = again.node.call(again.explained())
     return result
+
+
+def _default_duration_ns(test: file.Test, config: Config) -> int:
+    """Long enough that each alert which still flaps after the last named time fires once more, and is notified."""
+    last_ns = test.last_ns
+    flapped_ns = max((alert.next_episode_end_ns(last_ns) for alert in test.alerts), default=last_ns)
+    return flapped_ns + min(longest_wait_ns(config), 2 * file.DURATION_MAX_NS - last_ns)
 
 
 def _narrowed(config: Config, test: file.Test) -> Config:

@@ -309,6 +309,28 @@ def test_an_alert_flaps_between_from_and_to(run: Run, span: str, firing: int, re
 
 
 @pytest.mark.parametrize(
+    "span", ["fires: 50m, every: 2h", "fires: 1m, every: 7d", "fires: 50m, every: 2h, from: 1d"]
+)
+@pytest.mark.parametrize("state", ["firing", "resolved"])
+@pytest.mark.parametrize(("count", "status"), [(1, 1), (2, 0)])
+def test_a_test_without_a_duration_sees_two_whole_episodes_of_an_alert_that_flaps_for_ever(
+    run: Run, span: str, state: str, count: int, status: int
+) -> None:
+    alerts = f"alerts: [{{labels: {{alertname: Disk}}, {span}}}]"
+    assert run(alerts, f"notified: [{{receiver: chat, status: {state}, count: {count}}}]")[0] == status
+
+
+def test_a_test_without_a_duration_sees_an_episode_that_begins_after_the_last_time_it_names(run: Run) -> None:
+    status, out = run(
+        "alerts: [{labels: {alertname: Disk}, fires: 50m, every: 2h}]",
+        "silences: [{matchers: [alertname=Disk], to: 7h}]",
+        "notified: []",
+    )
+    assert status == 1
+    assert "8h" in out
+
+
+@pytest.mark.parametrize(
     ("line", "said"),
     [
         ("alerts: [{labels: {a: b}, fires: 1m}]", "needs both fires and every"),
