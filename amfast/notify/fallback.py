@@ -68,11 +68,23 @@ def notified_and_owner(logged_as: str) -> tuple[str, str]:
     return (receiver, owner[:-1]) if owner.endswith(")") else (logged_as, logged_as)
 
 
+class _Undelivered(NamedTuple):
+    """The alerts that an integration has not got, and why."""
+
+    failure: Failure
+    hashes: tuple[int, ...]
+
+
 class _Watched:
     """The delivery of one flush to one integration."""
 
-    def __init__(self, delivery: Delivery) -> None:
+    def __init__(self, delivery: Delivery, flush: Flush, alerts: Alerts, context: DeliveryContext) -> None:
         self.delivery = delivery
+        self.flush = flush
+        self.alerts = alerts
+        self.began_us = context.clock.monotonic_us()
+        self.entry = context.nflog.peek(delivery.key(flush))
+        """A later entry in the log shows that a peer has delivered."""
         self.outgoing: Outgoing | None = None
 
     def watch(self, outgoing: Outgoing) -> None:
@@ -104,10 +116,8 @@ class Fallback:
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
-        watched = [_Watched(delivery) for delivery in self._first_deliveries]
-        tasks = [
-            asyncio.ensure_future(self._first(each, flush, alerts, renew, stagger_s)) for each in watched
-        ]
+        watched = [_Watched(delivery, flush, alerts, self._context) for delivery in self._first_deliveries]
+        tasks = [asyncio.ensure_future(self._first(each, renew, stagger_s)) for each in watched]
         reason = asyncio.ensure_future(self._reason(flush, dict(zip(tasks, watched, strict=True))))
         others = [self._resolve(delivery, flush, alerts, renew, stagger_s) for delivery in self.deliveries]
         others += [
@@ -134,9 +144,8 @@ class Fallback:
         """Note that a first integration has nothing to send, so that a later failure is counted from its own start."""
         forget_failure(self._context.nflog, delivery.key(flush), alerts.resolved + flush.muted)
 
-    async def _first(
-        self, watched: _Watched, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float
-    ) -> frozenset[int]:
+    async def _first(self, watched: _Watched, renew: Renew, stagger_s: float) -> frozenset[int]:
+        flush, alerts = watched.flush, watched.alerts
         await self._context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
         try:
             pending = await watched.delivery.deliver(flush, alerts, renew, stagger_s, watched.watch)
@@ -187,25 +196,49 @@ class Fallback:
             look_s = min(2 * look_s, max(unanswered_us / 1e6, _FIRST_LOOK_S))
         return ""
 
+    def _own_failure(self, outgoing: Outgoing, unanswered_us: int) -> _Undelivered | None:
+        """What a notification has failed to deliver; None if it has not failed, or has nothing but resolutions."""
+        due = outgoing.due
+        if not (due.firing or due.missed) or (failure := outgoing.failure(unanswered_us)) is None:
+            return None
+        if outgoing.is_unanswered:
+            # A first attempt has not waited in line, so nothing else remembers its alerts if they end while it hangs.
+            self._context.outbox.note(outgoing.flush, due)
+        return _Undelivered(failure, tuple(due.newly_firing() | due.missed) or due.firing)
+
+    def _held_up(self, watched: _Watched, unanswered_us: int) -> _Undelivered | None:
+        """The new alerts of a flush that cannot begin its notification, because an earlier flush's attempt hangs."""
+        context, delivery, flush = self._context, watched.delivery, watched.flush
+        nflog, key = context.nflog, delivery.key(flush)
+        earlier, waited_us = delivery.outgoing(key), context.clock.monotonic_us() - watched.began_us
+        if earlier is None or not earlier.is_unanswered or waited_us < unanswered_us:
+            return None
+        entry = nflog.peek(key)
+        logged = frozenset(() if entry is None else entry.firing) - delivery.returned(
+            flush, watched.alerts, entry
+        )
+        new = frozenset(watched.alerts.firing).difference(logged, flush.maybe_inhibited)
+        if entry is not watched.entry or not (undelivered := new | delivery.relapsed(flush)):
+            return None
+        nflog.unannounced.keep(key, nflog.unannounced.of(key) | new, flush.next_us)
+        return _Undelivered(Failure(watched.began_us, "no answer", "no answer"), tuple(undelivered))
+
     def _failing(self, watched: _Watched, unanswered_us: int) -> tuple[float, str] | None:
         """In how many seconds an integration's failure makes the fallback due, and the reason; None without one."""
-        outgoing = watched.outgoing
-        if (
-            outgoing is None
-            or not (outgoing.due.firing or outgoing.due.missed)
-            or (failure := outgoing.failure(unanswered_us)) is None
-        ):
+        if watched.outgoing is None:
+            undelivered = self._held_up(watched, unanswered_us)
+        else:
+            undelivered = self._own_failure(watched.outgoing, unanswered_us)
+        if undelivered is None:
             return None
-        context, due = self._context, outgoing.due
+        context, key, failure = self._context, watched.delivery.key(watched.flush), undelivered.failure
         now_ns = context.clock.now_ns()
-        since_ns = failing_since_ns(context.nflog, due.key)
+        since_ns = failing_since_ns(context.nflog, key)
         if since_ns is None or since_ns > now_ns:
             since_ns = now_ns - (context.clock.monotonic_us() - failure.since_us) * 1000
-            record_failure(
-                context.nflog, due.key, since_ns, tuple(due.newly_firing() | due.missed) or due.firing
-            )
+            record_failure(context.nflog, key, since_ns, undelivered.hashes)
         # A notification that only waits for its turn does not show that an outage goes on.
-        clock_ns = since_ns if failure.sign == "pace" else clock_since_ns(context.nflog, due.key, since_ns)
+        clock_ns = since_ns if failure.sign == "pace" else clock_since_ns(context.nflog, key, since_ns)
         due_in_s = (self.due_ns(since_ns, clock_ns, failure) - now_ns) / NS
         return round(due_in_s, 3), self._text(watched.delivery, failure, now_ns - clock_ns)
 
@@ -249,7 +282,7 @@ class Fallback:
                 return frozenset()
             return await self._resolve(delivery, *await renew(flush, alerts), renew, stagger_s)
         renew_all = partial(self._renew_all, delivery, renew, reason)
-        watched = _Watched(delivery)
+        watched = _Watched(delivery, flush, alerts, self._context)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
         pending = await delivery.deliver(*await renew_all(flush, alerts), renew_all, stagger_s, watched.watch)
         if watched.outgoing is not None and watched.outgoing.is_delivered:

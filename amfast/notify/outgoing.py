@@ -89,6 +89,11 @@ class Outgoing:
         return self._ticket.answer is not None and self._ticket.back_off is None
 
     @property
+    def is_unanswered(self) -> bool:
+        """Whether an attempt is under way, or was cut off."""
+        return self._report.is_unanswered
+
+    @property
     def attempt_began_us(self) -> int:
         """When the latest attempt began; 0 if the last wait has ended without one."""
         return self._ticket.began_us

@@ -233,3 +233,61 @@ def test_a_failure_that_an_earlier_version_has_logged_for_a_group_goes_on_counti
             assert firing_s(site.sms, "a") == [20]
 
     run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("interval", ["1m", "5m", "15m"])
+@pytest.mark.parametrize("fires_s", [20, 100])
+@pytest.mark.parametrize("trouble", ["fails", "hangs"])
+def test_an_alert_that_has_ended_reaches_the_fallback_on_time_and_so_does_its_next_episode(
+    trouble: str, fires_s: int, interval: str, nodes: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes, interval) as site:
+            if trouble == "hangs":
+                site.latency_s[site.pager] = 10**6
+            site.post(A)
+            await clock.sleep(fires_s)
+            site.post(A, is_resolved=True)
+            await clock.sleep(200 - fires_s)
+            assert [(arrival.text, round(arrival.at_s)) for arrival in site.sms.arrived] == [
+                ("resolved a", 120)
+            ]
+            site.post(A)
+            await clock.sleep(100)
+            assert site.sms.texts == ["resolved a", "firing a"]
+
+    run_virtual(main)
+
+
+def test_an_alert_whose_slow_attempt_succeeds_in_time_does_not_reach_the_fallback() -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, interval="5m") as site:
+            site.pager.outage, site.latency_s[site.pager] = None, 60
+            await fail_once(site, 1000)
+            assert (site.pager.texts, site.sms.texts) == (["firing a", "resolved a"], [])
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("state", ["firing", "resolved"])
+def test_a_new_alert_behind_a_resolution_that_hangs_reaches_the_fallback_on_time(
+    state: str, nodes: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes, "15m") as site:
+            site.pager.outage = None
+            site.post(A)
+            await clock.sleep(100)
+            site.latency_s[site.pager] = 10**6
+            site.post(A, is_resolved=True)
+            await clock.sleep(860)
+            site.post({**A, "i": "b"})
+            await clock.sleep(45)
+            if state == "resolved":
+                site.post({**A, "i": "b"}, is_resolved=True)
+            await clock.sleep(75)
+            assert site.sms.texts == [f"{state} a b"]
+
+    run_virtual(main)
