@@ -89,7 +89,9 @@ def _has_yet_to_escalate(pipeline: Pipeline, group: Group) -> bool:
     if not pipeline.min_age_ns or not pipeline.deliveries:
         return False
     entries = (pipeline.context.nflog.peek(_key(group, delivery)) for delivery in pipeline.deliveries)
-    return not any(entry and entry.firing for entry in entries)
+    # What has escalated before may be acknowledged, and a further alert then escalates at its own time.
+    is_waiting = group.escalation.has_young and not group.escalation.has_begun
+    return is_waiting or not any(entry and entry.firing for entry in entries)
 
 
 def _key(group: Group, delivery: Delivery) -> Key:

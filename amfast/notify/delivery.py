@@ -131,6 +131,8 @@ class Delivery:
         nflog, key = self._context.nflog, self.key(flush)
         if not alerts:
             self._settle(flush, key)
+        if flush.number == 1 and flush.acknowledged is not None and self.integration.send_resolved:
+            self._context.outbox.inherit_acknowledged(key, flush, flush.acknowledged.hashes)
         if self.integration.send_resolved and (flush.muted or key in nflog.pending_resolved):
             nflog.keep_pending(key, flush.muted, alerts.hashes, flush.next_us)
         return nflog.pending_resolved.of(key)
@@ -151,12 +153,12 @@ class Delivery:
     def returned(self, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> frozenset[int]:
         """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
 
-        Alertmanager leaves them to the next repeat. That is too late if the resolution has failed to arrive, or if an
-        acknowledged alert keeps the entry alive.
+        Alertmanager leaves them to the next repeat. So does an integration without ``send_resolved``, for which this is
+        an everyday case, unless an acknowledged alert keeps its entry alive.
         """
-        is_kept_alive = flush.acknowledged is not None and not self.integration.send_resolved
-        waiting = self._context.outbox.waiting
-        if entry is None or not (is_kept_alive or (waiting and self.key(flush) in waiting)):
+        if entry is None or not (self.integration.send_resolved or flush.acknowledged is not None):
+            return _NOTHING
+        if len(alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
         logged = only(alerts.still_firing(), frozenset(entry.firing))
         # A new node may not know when the incident began, so the sender has to agree.

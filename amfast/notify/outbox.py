@@ -27,6 +27,7 @@ from amfast.notify.writer import writer_of
 from amfast.runtime.clock import Clock, Timer
 
 DAY_US: Final = 86_400 * 1_000_000
+_INHERITED_S: Final = 60.0
 _SWEPT_FROM: Final = 1000
 _REPORT_SPACING_S: Final = 0.1
 """A burst of attempts is reported to the peers with its first one, and then once in this time."""
@@ -114,6 +115,8 @@ class Outbox:
         """Two routes with the same matchers and receiver have one key, so there may be more than one group."""
         self.waiting: dict[Key, Waiting] = {}
         self._unannounced_before: dict[IntegrationKey, set[int]] = {}
+        self._notified_before: dict[IntegrationKey, set[int]] | None = None
+        """What each integration has got as firing, in any group. The first flushes after a reload share this."""
         self._integrations: Mapping[IntegrationKey, tuple[Destination, bool]] = {}
         for entry in nflog.entries():
             if entry.receiver == rate_log.RECEIVER:
@@ -137,6 +140,25 @@ class Outbox:
         ended = before.intersection(alerts.resolved).difference(() if entry is None else entry.resolved)
         before.difference_update(alerts.hashes, flush.muted)
         unannounced.keep(key, unannounced.of(key) | ended, flush.next_us)
+
+    def inherit_acknowledged(self, key: Key, flush: Flush, hashes: frozenset[int]) -> None:
+        """At a group's first flush: owe the resolutions of acknowledged alerts that another group has notified."""
+        if not hashes or self._nflog.peek(key) is not None:
+            return
+        pending = self._nflog.pending_resolved
+        if self._notified_before is None:
+            self._notified_before = {}
+            for entry in self._nflog.entries():
+                self._notified_before.setdefault(entry[1:4], set()).update(entry.firing)
+            for other_key, owed in pending.items():
+                self._notified_before.setdefault(other_key[1:], set()).update(owed)
+            self._clock.call_later(_INHERITED_S, self._forget_notified)
+        pending.keep(
+            key, pending.of(key) | hashes.intersection(self._notified_before.get(key[1:], ())), flush.next_us
+        )
+
+    def _forget_notified(self) -> None:
+        self._notified_before = None
 
     def on_flushing_again(self) -> None:
         """After a reload: give the notifications that have waited a moment to line up, so that their order holds."""

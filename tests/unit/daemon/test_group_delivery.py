@@ -162,6 +162,17 @@ def test_a_planned_silence_moves_the_escalation_at_once() -> None:
         assert parse_rfc3339(after).ns - parse_rfc3339(before).ns >= 3600 * NS
 
 
+def test_the_summary_gives_the_escalation_of_a_new_alert_beside_one_that_is_acknowledged() -> None:
+    with Nodes(CONFIG, 1, "page lead", "receivers: {lead: {min_age: 15m}}") as nodes:
+        nodes.post(DOWN | {"severity": "page"})
+        nodes.pass_s(1000)
+        nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada"})
+        nodes.post(DOWN | {"severity": "page", "instance": "another"})
+        due_ns = nodes.nodes[0].now_ns() + 900 * NS
+        nodes.pass_s(400)
+        assert abs(parse_rfc3339(groups(nodes, "receiver=lead")[0]["escalation"]["at"]).ns - due_ns) < NS
+
+
 def test_an_acknowledged_group_keeps_its_place_and_states_select_groups() -> None:
     with Nodes(CONFIG, 1, "page lead") as nodes:
         nodes.post(DOWN | {"severity": "critical"}, {"alertname": "Mild"}, {"alertname": "Quiet"})

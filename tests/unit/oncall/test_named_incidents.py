@@ -231,3 +231,29 @@ def test_a_next_outage_is_news_to_a_pager_that_has_failed_to_take_the_resolution
         nodes.pass_s(100)
         nodes.receivers["page"].mode = mode
         assert after(nodes, 300) == [("1", "")]
+
+
+@pytest.mark.parametrize("hidden_by", ["a silence", "a long interval"])
+def test_a_next_outage_pages_although_no_flush_could_send_the_resolution(hidden_by: str) -> None:
+    with Nodes(SELDOM if hidden_by == "a silence" else SELDOM.replace("1m", "15m")) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        ack(nodes)
+        if hidden_by == "a silence":
+            nodes.silence("instance=db1", for_s=900)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(400)
+        nodes.post(DB1)
+        assert after(nodes, 1800) == [("1", "")]
+
+
+def test_the_resolution_is_sent_after_a_reload_has_renamed_the_group() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.config = SELDOM.replace("[alertname]", "[instance]")
+        nodes.reload()
+        assert after(nodes, 200) == []
+        nodes.post(DB1, ends_in_s=0)
+        assert after(nodes, 200) == [("", "1")]
