@@ -6,6 +6,7 @@ import { alertsAddress } from "./address.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { alertCount } from "./labels.js";
+import { fromSilence, writeMatcher } from "./matchers.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
 /** @typedef {{ matchers: Matcher[], unread: string }} Typed what is in the field for another matcher */
@@ -16,10 +17,25 @@ const NAMED = 5;
 const GROUPS = 100;
 
 /**
+ * How many alerts an acknowledgement covers of those that it names. Any other silence has no such number.
+ *
+ * @param {import("./api.js").Silence} silence one that has ended is only the pattern of an ordinary silence
+ */
+export async function countNamed({ annotations = {}, matchers, status }) {
+  const { amfast_acknowledged: since, amfast_alerts: named, amfast_released: released = "" } = annotations;
+  if (since === undefined || named === undefined || status?.state === "expired") {
+    return undefined;
+  }
+  const alerts = await api.alerts({ matchers: matchers.map(fromSilence) });
+  return alerts.filter(({ fingerprint }) => named.includes(fingerprint) && !released.includes(fingerprint)).length;
+}
+
+/**
  * @param {Matcher[]} first the matchers with which the silence was begun
  * @param {string} from the id of the group that these stand for
+ * @param {import("./api.js").Silence} [old] the silence that is changed
  */
-export function coverage(first, from) {
+export function coverage(first, from, old) {
   const element = h("p", { class: "covers", role: "status" });
   const wanted = first.filter(({ name, op }) => name === "alertname" && op === "=").map(({ value }) => value);
   let turn = 0;
@@ -65,6 +81,12 @@ export function coverage(first, from) {
 
   /** @param {Matcher[]} matchers */
   async function describe(matchers) {
+    // With other matchers, an acknowledgement covers all that they match.
+    const isUnchanged = matchers.map(writeMatcher).join() === first.map(writeMatcher).join();
+    const named = old && isUnchanged ? await countNamed(old) : undefined;
+    if (named !== undefined) {
+      return { alerts: named, isWide: false, words: [`Covers ${alertCount(named)} now: only what was acknowledged.`] };
+    }
     const [{ groups, total }, { labels }] = await Promise.all([
       api.summary({ matchers }, { limit: from ? GROUPS : 1 }),
       api.labels({ matchers, name: "alertname" }),

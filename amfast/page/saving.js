@@ -9,7 +9,7 @@ import { formatTime } from "./times.js";
 /** @typedef {import("./api.js").Silence} Silence */
 /** @typedef {import("./api.js").Texts} Texts */
 
-const OF_SERIES = /^amfast_(repeat|until|series|window|origin)$/;
+const OF_SERIES = /^amfast_(repeat|until|series|window|origin|day)$/;
 
 /**
  * Gives the id of the silence.
@@ -62,8 +62,10 @@ function wordsFor(times) {
  * @param {boolean} isOtherKind
  */
 async function undo(id, old, isOtherKind) {
-  const restored = old && (await api.setSilence({ ...old, id: isOtherKind ? undefined : id }));
-  if (!old || isOtherKind) {
+  // An edit of its matchers would take the names of its alerts from an acknowledgement.
+  const isMadeAgain = isOtherKind || (id !== old?.id && old?.annotations?.amfast_alerts !== undefined);
+  const restored = old && (await api.setSilence({ ...old, id: isMadeAgain ? undefined : id }));
+  if (!old || isMadeAgain) {
     await api.expire(id);
   }
   if (restored && location.hash === `#/silences/${id}`) {

@@ -4,6 +4,7 @@
 
 import { alertsAddress } from "../address.js";
 import * as api from "../api.js";
+import { countNamed } from "../coverage.js";
 import { h, show, texted } from "../dom.js";
 import { row, rowsOf } from "../group_row.js";
 import { alertCount } from "../labels.js";
@@ -72,7 +73,12 @@ export async function open(place, address) {
     );
     const matchers = silence.matchers.map(fromSilence);
     const found = await api.summary({ matchers }, { limit: MOST });
-    const count = Object.values(found.total.alerts).reduce((sum, one) => sum + one, 0);
+    const named = await countNamed(silence);
+    const count = named ?? Object.values(found.total.alerts).reduce((sum, one) => sum + one, 0);
+    if (named !== undefined) {
+      const opened = await api.openGroups({ matchers }, { limit: MOST, alerts: 1 });
+      found.groups = opened.groups.filter(({ silencedBy }) => silencedBy[address.id]);
+    }
     covered.textContent = `${silence.status?.state === "active" ? "Covers" : "Would cover"} ${alertCount(count)} now`;
     more.hidden = found.next === null;
     more.firstElementChild?.setAttribute("href", alertsAddress({ matchers, shown: ALL }));

@@ -46,7 +46,7 @@ export async function open(place, address) {
     spellcheck: "false",
   });
   const message = messageFor(field);
-  const covers = coverage(matchers, address.from);
+  const covers = coverage(matchers, address.from, old);
   const isPlanned = address.id === "plan";
   const when = silenceTimes(old, isPlanned);
   const author = h("input", {

@@ -201,3 +201,34 @@ def test_a_silence_is_found_by_who_why_and_what_it_covers(node: OurAlertmanager,
         expect(item).to_have_count(0)
         field.fill(words)
         expect(item).to_have_count(1)
+
+
+def test_an_acknowledgement_covers_the_alerts_it_names_and_its_copy_names_none(
+    node: OurAlertmanager, page: Page
+) -> None:
+    node.post_alerts([{"labels": {"alertname": "DiskFull", "instance": host}} for host in ("db-1", "db-2")])
+    named, released, _ = (
+        alert["fingerprint"] for alert in page.request.get(f"{node.url}/api/v2/alerts").json()
+    )
+    now = datetime.now(UTC)
+    times = {"startsAt": now.isoformat(), "endsAt": (now + timedelta(hours=1)).isoformat()}
+    annotations = {
+        "amfast_acknowledged": now.isoformat(),
+        "amfast_alerts": f"{named} {released}",
+        "amfast_released": released,
+    }
+    matchers = [{"name": "instance", "value": "db-.*", "isRegex": True}]
+    fields = {"matchers": matchers, "createdBy": "mara", "comment": "Mine", "annotations": annotations}
+    address = f"{node.url}/#/silences/{node.post_silence(fields | times)}"
+    page.goto(f"{address}/edit")
+    expect(page.locator(".covers")).to_contain_text("Covers 1 alert now")
+    page.get_by_label("Another matcher").fill('alertname="DiskFull"')
+    expect(page.locator(".covers")).to_contain_text("Covers 3 alerts now")
+    page.goto(address)
+    expect(page.get_by_role("heading", name="Covers 1 alert now")).to_be_visible()
+    page.get_by_role("button", name="Expire", exact=True).click()
+    page.get_by_role("link", name="Silence again").click()
+    expect(page.locator(".covers")).to_contain_text("Covers 3 alerts now")
+    with page.expect_request(lambda request: request.method == "POST") as posted:
+        page.get_by_role("button", name="Silence", exact=True).click()
+    assert "amfast_" not in (posted.value.post_data or "")
