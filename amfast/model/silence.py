@@ -27,7 +27,9 @@ WINDOW: Final = "amfast_window"
 """The windows that nodes make have these two annotations: the id of the first window, and their own day."""
 ORIGIN: Final = "amfast_origin"
 """The id of the series, which stays the same when an edit gives a window a new id."""
-OF_SERIES: Final = (REPEAT, UNTIL, SERIES, WINDOW, ORIGIN)
+DAY: Final = "amfast_day"
+"""The day of the schedule that a window stands for, wherever it is moved. Its successors inherit it unchanged."""
+OF_SERIES: Final = (REPEAT, UNTIL, SERIES, WINDOW, ORIGIN, DAY)
 KARMA_PREFIX: Final = "ACK!"
 """The comments of karma's and kthxbye's acknowledgements begin with this."""
 UNDO_NS: Final = 30 * 10**9

@@ -14,7 +14,9 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 from amfast.model.labels import Labels, make_labels
+from amfast.model.schedule import schedule_of
 from amfast.model.silence import (
+    DAY,
     OF_SERIES,
     ORIGIN,
     REPEAT,
@@ -28,7 +30,16 @@ from amfast.model.silence import (
 from amfast.model.timestamp import NS
 from amfast.mute.silences import Silences
 from amfast.oncall.series import Series
-from amfast.oncall.windows import StoredSeries, following, is_scheduled, mute_alike, place_of, window_id
+from amfast.oncall.windows import (
+    StoredSeries,
+    day_of,
+    following,
+    is_past_last_day,
+    is_scheduled,
+    mute_alike,
+    place_of,
+    window_id,
+)
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import completed
 
@@ -104,7 +115,7 @@ class SeriesEdits:
                 self._silences.expire(window.id, user)
             else:
                 moved = replace(window, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
-                self._silences.set(moved, user)
+                self._silences.set(_on_day(moved, later.day.isoformat()), user)
         return WindowChange(series_id, pending[0], next(iter(self._having(series_id, "pending")), None))
 
     def set(self, posted: Silence, user: str = "") -> str:
@@ -114,11 +125,11 @@ class SeriesEdits:
         if not is_window and (REPEAT not in posted.annotations or posted.is_acknowledgement):
             return self._silences.set(posted, user)
         if old is None or (is_window and old.state(self._clock.now_ns()) == "expired"):
-            silence_id = self._bring(posted, user)
+            silence_id = self._bring(_dated(posted), user)
         elif is_window:
-            silence_id = self._edit(self._advanced(old.id), old, posted, user)
+            silence_id = self._edit(self._advanced(old.id), old, _as_edit_of(old, posted), user)
         else:
-            silence_id = self._silences.set(_placed(posted, {ORIGIN: old.id}), user)
+            silence_id = self._silences.set(_placed(_dated(posted), {ORIGIN: old.id}), user)
         if silence_id in self._silences.kinds.windows:
             self._advanced(silence_id)
         return silence_id
@@ -134,6 +145,9 @@ class SeriesEdits:
             ends_at_ns=max(posted.ends_at_ns, now_ns + _SOONEST_END_NS),
             annotations={**schedule, **posted.annotations},
         )
+        if old.state(now_ns) == "pending" and is_past_last_day(edited):
+            self._silences.expire(old.id, user)
+            return old.id
         if old.state(now_ns) == "pending" and edited.annotations[REPEAT] != old.annotations[REPEAT]:
             # In its old chain the window would keep its day, and the new schedule would lose all days before that.
             silence_id = self._silences.set(_placed(replace(edited, id=""), {ORIGIN: series.id}), user)
@@ -165,6 +179,9 @@ class SeriesEdits:
         origin = (known or posted).origin
         going_on = [series for series in stored if series.coming(now_ns)]
         series = next((series for series in going_on if _is_of(series, posted, origin, now_ns)), None)
+        twin = next((other for other in going_on if mute_alike(other.coming(now_ns)[-1], posted)), None)
+        if series is None and twin is not None:
+            return self._add_again(twin, posted, user)
         # An imported window keeps its id, and so its place in its chain, unless that chain has ended here.
         chain_id = place_of(posted)[0]
         has_ended = any(chain.id == chain_id and chain.is_over for other in stored for chain in other.chains)
@@ -178,6 +195,25 @@ class SeriesEdits:
         if not _UUID.fullmatch(origin) or any(other.id == origin for other in going_on):
             origin = new_id
         return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: origin}), user, new_id=new_id)
+
+    def _add_again(self, series: StoredSeries, posted: Silence, user: str) -> str:
+        """Prolong the series that mutes the same. What was finished, skipped or moved stays so.
+
+        It may be somebody else's, so it is never shortened, and only its author gives it another comment.
+        """
+        for window in series.coming(self._clock.now_ns()):
+            wished = window
+            if window.created_by == posted.created_by:
+                own = {name: text for name, text in posted.annotations.items() if name not in OF_SERIES}
+                wished = replace(window, comment=posted.comment, annotations={**window.annotations, **own})
+            if not mute_alike(window, posted):
+                continue
+            if schedule_of(posted.annotations).until > schedule_of(window.annotations).until:
+                wished = replace(wished, annotations={**wished.annotations, UNTIL: posted.annotations[UNTIL]})
+            if wished != window:
+                self._edit(series, window, wished, user)
+        self._advanced(series.id)
+        return series.id if is_scheduled(posted) else self._set_single(posted, user)
 
     def _join(self, series: StoredSeries, posted: Silence, user: str, *, keeps_id: bool) -> str:
         """Take a window for a series that is here already."""
@@ -236,6 +272,8 @@ def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> b
     """Whether a posted window belongs to a series. Without an id it may be a copy that serves as a pattern."""
     if posted.id:
         return _has_id(series, origin)
+    if not origin:
+        return False
     return any(
         mute_alike(window, posted) and (series.id == origin or _described(window) == _described(posted))
         for window in series.coming(now_ns)
@@ -244,6 +282,27 @@ def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> b
 
 def _described(window: Silence) -> tuple[str, str, str | None]:
     return window.created_by, window.comment, window.annotations.get(UNTIL)
+
+
+def _on_day(window: Silence, day: str) -> Silence:
+    annotations = {name: text for name, text in window.annotations.items() if name != DAY}
+    if day:
+        annotations[DAY] = day
+    return replace(window, annotations=make_labels(annotations))
+
+
+def _dated(window: Silence) -> Silence:
+    """Note the day of a window, so that the schedule does not make it a second time after a move."""
+    return _on_day(window, day_of(window))
+
+
+def _as_edit_of(old: Silence, posted: Silence) -> Silence:
+    """The posted window with the schedule and the day of the old one, unless it has other ones."""
+    schedule = {name: old.annotations[name] for name in (REPEAT, UNTIL) if name in old.annotations}
+    edited = replace(posted, annotations={**schedule, **posted.annotations})
+    if edited.annotations[REPEAT] != old.annotations[REPEAT]:
+        return _dated(_on_day(replace(edited, id=""), ""))
+    return _dated(_on_day(edited, day_of(old)))
 
 
 def _placed(posted: Silence, place: Labels) -> Silence:

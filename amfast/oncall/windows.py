@@ -17,12 +17,13 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from datetime import date
 from functools import lru_cache
 from typing import Final
 
-from amfast.model.schedule import ScheduleError, Window, schedule_of
-from amfast.model.silence import ORIGIN, REPEAT, SERIES, WINDOW, Silence
+from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
+from amfast.model.silence import DAY, ORIGIN, REPEAT, SERIES, WINDOW, Silence
 from amfast.model.timestamp import NS
 
 _NAMESPACE: Final = uuid.UUID("7d0c5a4e-52b1-4c0e-9d7b-6f0a3c1e8b42")
@@ -52,17 +53,52 @@ def was_expired(silence: Silence) -> bool:
 
 def mute_alike(window: Silence, other: Silence) -> bool:
     """Whether two windows have the same matchers and the same repetition."""
-    same_times = window.annotations.get(REPEAT) == other.annotations.get(REPEAT)
+    same_times = _repetition(window) == _repetition(other)
     return same_times and set(map(frozenset, window.matcher_sets)) == set(map(frozenset, other.matcher_sets))
+
+
+def _repetition(window: Silence) -> Schedule | str:
+    """The schedule without its last day, however it is spelled. One that cannot be read is its text."""
+    try:
+        return replace(schedule_of(window.annotations), until=date.max)
+    except ScheduleError:
+        return window.annotations.get(REPEAT, "")
 
 
 def is_scheduled(silence: Silence) -> bool:
     """Whether the silence ends when a window of its schedule does, so that nobody has chosen its end."""
+    return _ending_with(silence) is not None
+
+
+def _ending_with(silence: Silence) -> Window | None:
     try:
         window = next(schedule_of(silence.annotations).windows(silence.ends_at_ns - 1), None)
     except ScheduleError:
+        return None
+    return window if window is not None and window.ends_at_ns == silence.ends_at_ns else None
+
+
+def _noted_day(silence: Silence) -> str:
+    return max(place_of(silence)[1], silence.annotations.get(DAY, ""))
+
+
+def day_of(silence: Silence) -> str:
+    """The day of the schedule that a window stands for. It is empty if nothing tells.
+
+    A window with the very times of its schedule is the window of that day, so a skip can be undone.
+    """
+    window, noted_day = _ending_with(silence), _noted_day(silence)
+    if window is not None and (window.starts_at_ns == silence.starts_at_ns or not noted_day):
+        return window.day.isoformat()
+    return noted_day
+
+
+def is_past_last_day(silence: Silence) -> bool:
+    """Whether a window stands for a day after the last of its series."""
+    try:
+        return day_of(silence) > schedule_of(silence.annotations).until.isoformat()
+    except ScheduleError:
         return False
-    return window is not None and window.ends_at_ns == silence.ends_at_ns
 
 
 def following(silence: Silence) -> Iterator[Window]:
@@ -71,7 +107,7 @@ def following(silence: Silence) -> Iterator[Window]:
         schedule = schedule_of(silence.annotations)
     except ScheduleError:
         return
-    day = place_of(silence)[1]
+    day = _noted_day(silence)
     for window in schedule.windows(silence.starts_at_ns):
         if window.starts_at_ns > silence.starts_at_ns and window.day.isoformat() > day:
             yield window

@@ -49,6 +49,48 @@ def origin(window: dict[str, Any]) -> str:
     )
 
 
+def planned(call: Call, any_id: str = "") -> list[Any]:
+    """The series that go on, or the one that an ID names. Alertmanager has none. Raises AmfastError."""
+    try:
+        listed = call.api.get("/series", [("id", any_id)] if any_id else [])
+    except ApiError as error:
+        if error.status != _NOT_FOUND:
+            raise
+        return []
+    with formats.expected():
+        return [series for series in listed if not any_id or any_id in (series["id"], series.get("foundBy"))]
+
+
+def coming(any_id: str, call: Call) -> list[Any]:
+    """The running and the pending windows of the series that an ID names, in order. Raises AmfastError."""
+    windows = [
+        window
+        for series in planned(call, any_id)
+        for window in call.api.get("/silences")
+        if is_window(window) and origin(window) == series["id"] and window["status"]["state"] != "expired"
+    ]
+    return sorted(windows, key=lambda window: times.order(window["startsAt"]))
+
+
+def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: bool) -> dict[str, Any]:
+    """A window with another repetition or last day. Only the last one passes a repetition on. Raises AmfastError."""
+    old = window["annotations"]
+    start, end, schedule = first_window(repeat or old[REPEAT], until or old.get(UNTIL, ""))
+    if not is_last:
+        schedule[REPEAT] = old[REPEAT]
+    changed = {**window, "annotations": {**old, **schedule}}
+    if schedule[REPEAT] != old[REPEAT] and window["status"]["state"] == "pending":
+        changed.update(startsAt=times.written(start), endsAt=times.written(end))
+    return changed
+
+
+def say_if_known(series_id: str, known: Sequence[Any], call: Call) -> None:
+    """Say so if adding has given one of the series that were there before. Raises AmfastError."""
+    if any(series["id"] == series_id for series in known):
+        for series in planned(call, series_id):
+            call.warn(formats.lines([f"This series exists already. It now repeats until {series['until']}."]))
+
+
 def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
     """Post a changed window, and give the silence that the node has made of it. Raises AmfastError."""
     now_ns = times.now().ns
@@ -96,16 +138,16 @@ def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
     if not any(map(is_window, silences)):
         return list(silences), ""
     try:
-        planned = {one["id"]: one for one in call.api.get("/series")}
+        by_id = {one["id"]: one for one in call.api.get("/series")}
     except ApiError as error:
         if error.status != _NOT_FOUND:
             raise
         return list(silences), "\nThis node does not continue series. Only amfast nodes of its cluster do.\n"
-    by_window = {one["silenceID"]: one for one in planned.values()}
+    by_window = {one["silenceID"]: one for one in by_id.values()}
     ids = {one["id"] for one in silences}
 
     def is_later_window(silence: Any) -> bool:  # noqa: ANN401 - JSON
-        series = planned.get(origin(silence)) if is_window(silence) else None
+        series = by_id.get(origin(silence)) if is_window(silence) else None
         return series is not None and silence["id"] not in by_window and series["silenceID"] in ids
 
     kept = [one for one in silences if not is_later_window(one)]

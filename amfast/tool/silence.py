@@ -181,9 +181,12 @@ def add(options: AddOptions, call: Call) -> None:
     }
     if annotations := {**call.words.pairs(options.annotations, "annotations"), **annotations}:
         silence["annotations"] = annotations
-    call.write(formats.lines([post(api, silence)]))
+    known_series = series.planned(call) if options.repeat else []
+    silence_id = post(api, silence)
+    call.write(formats.lines([silence_id]))
     if call.is_for_scripts:
         return
+    series.say_if_known(silence_id, known_series, call)
     if options.start or options.end:
         call.warn(f"It lasts from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
     warn_if_uncovered(matchers, call, begins_later=start.ns > times.now().ns)
@@ -260,6 +263,8 @@ def _given(ids: Sequence[str], call: Call) -> Sequence[str]:
         return ids
     silences = call.api.get("/silences")
     with formats.expected():
+        # The ID of a series outlives its first window.
+        silences += [{"id": series.origin(window)} for window in filter(series.is_window, silences)]
         whole = [_completed(name, silences) if _is_prefix(name, call) else name for name in ids]
         known = {silence["id"] for silence in silences}
     for name in whole:
@@ -274,7 +279,7 @@ def _is_prefix(name: str, call: Call) -> bool:
 
 def _completed(prefix: str, silences: Sequence[Any]) -> str:
     """The ID that begins with a prefix, or the prefix if none does. Raises AmfastError if several do."""
-    ids = sorted(silence["id"] for silence in silences if silence["id"].startswith(prefix.lower()))
+    ids = sorted({silence["id"] for silence in silences if silence["id"].startswith(prefix.lower())})
     if len(ids) > 1 and prefix not in ids:
         listed = formats.printable(", ".join(ids[:_IDS_SHOWN]))
         raise AmfastError(
@@ -301,24 +306,71 @@ class UpdateOptions:
     start: str = flag("start", "string", None, _START)
     end: str = flag("end", "string", None, _END)
     comment: str = flag("comment", "string", None, "Why.", short="c")
+    repeat: str = flag(
+        "repeat", "string", None, "Other days, times and zone for a series, as in silence add."
+    )
+    until: str = flag("until", "string", None, "Another last day for a series, as 2027-06-30.")
     ids: tuple[str, ...] = words("id", "Silences to change, by their IDs or the beginnings of those.")
 
 
 def update(options: UpdateOptions, call: Call) -> None:
     """Change silences, in order, and print them. Raises AmfastError."""
-    api = call.api
+    if options.repeat and (options.start or options.end or options.duration):
+        raise AmfastError("--repeat gives the times of the silence: leave out --start, --end and --duration")
     updated = []
     for name in _given(options.ids, call):
-        with _known(name):
-            silence = api.get(f"/silence/{quote(name, safe='')}")
         with formats.expected():
-            silence.update(_changes(silence, options))
-            if series.is_window(silence):
-                silence = series.update(silence, call)
-            else:
-                silence["id"] = post(api, silence)
-        updated.append(silence)
+            updated += _update(name, options, call)
     _show(updated, call, quiet=options.quiet)
+
+
+def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
+    """Change the silence or the series that an ID names. Raises AmfastError."""
+    with _known(name):
+        try:
+            silence = call.api.get(f"/silence/{quote(name, safe='')}")
+        except ApiError as error:
+            if error.status != _NOT_FOUND or not (windows := series.coming(name, call)):
+                raise
+            return _update_series(windows, name, options, call)
+    windows = series.coming(name, call) if series.is_window(silence) else []
+    if windows and not _extends_ended(silence, windows[0], options):
+        return _update_series(windows, name, options, call)
+    if options.repeat or options.until:
+        raise AmfastError(
+            f"{name} names no series that goes on at this node: plan one with silence add --repeat"
+        )
+    silence.update(_changes(silence, options))
+    if series.is_window(silence):
+        return [series.update(silence, call)]
+    return [{**silence, "id": post(call.api, silence)}]
+
+
+def _extends_ended(named: dict[str, Any], next_window: dict[str, Any], options: UpdateOptions) -> bool:
+    """Whether a window that has ended is to last longer, up to a time before the next one."""
+    if named["status"]["state"] != "expired" or options.start or options.until:
+        return False
+    if not (options.end or options.duration):
+        return False
+    ends_ns = times.order(_changes(named, options)["endsAt"])
+    # A duration may as well be meant for the next window, which is what the ID of the series stands for.
+    is_for_series = not options.end and named["id"] == series.origin(named)
+    return not is_for_series and times.now().ns < ends_ns <= times.order(next_window["startsAt"])
+
+
+def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
+    """Times are for the named window, or else the earliest. All else is for the whole series. Raises AmfastError."""
+    timed = next((window for window in windows if window["id"] == name), windows[0])
+    without_times = replace(options, start="", end="", duration="")
+    changed = []
+    for window in windows:
+        wished = {**window, **_changes(window, options if window is timed else without_times)}
+        if options.repeat or options.until:
+            wished = series.rescheduled(wished, options.repeat, options.until, is_last=window is windows[-1])
+        if window is timed or options.comment or options.repeat or options.until:
+            changed.append(wished)
+    # The latest goes first, because another start for the running window gives its successor a new ID.
+    return [series.update(window, call) for window in reversed(changed)][::-1]
 
 
 def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from functools import partial
 from typing import Final
 
 from amfast.model.json_text import encode_for_html
@@ -38,10 +39,18 @@ class SeriesApi:
     def get_series(self, request: Request) -> Answer:
         """List each series once, with the times of its next windows."""
         params = params_of(request.target.query)
-        return self._large.answer(lambda _: read_limit(params, WINDOWS, WINDOWS_MAX, "windows"), self._series)
+        series = partial(self._series, params.last("id"))
+        return self._large.answer(lambda _: read_limit(params, WINDOWS, WINDOWS_MAX, "windows"), series)
 
-    async def _series(self, windows: int) -> Response:
-        return json_in_portions(_portions(await self._decisions.planned(windows)))
+    async def _series(self, any_id: str, windows: int) -> Response:
+        planned = await self._decisions.planned(windows)
+        if not any_id:
+            return json_in_portions(_portions(planned))
+        series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
+        # Earlier versions ignore the parameter and list all series, so a client needs to see that it was used.
+        return json_response(
+            200, [_planned(series) | {"foundBy": any_id} for series in planned if series.id == series_id]
+        )
 
     def finish(self, request: Request) -> Awaitable[Response]:
         """End the running window of a series. Raises RequestRefused."""

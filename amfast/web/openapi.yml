@@ -256,6 +256,10 @@ paths:
         in: query
         description: The number of windows to list for each series.
         schema: {type: integer, minimum: 1, maximum: 62, default: 3}
+      - name: id
+        in: query
+        description: Any ID of the only series to list.
+        schema: {type: string}
       responses:
         '200':
           description: The series.
@@ -738,6 +742,7 @@ components:
         id: *string
         repeat: *string
         until: {type: string, description: It is empty if the series has no end.}
+        foundBy: {type: string, description: The parameter `id` if it was given.}
         windows:
           type: array
           items: {type: object, required: [startsAt, endsAt], properties: {startsAt: *time, endsAt: *time}}

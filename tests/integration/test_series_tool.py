@@ -12,6 +12,7 @@ import pytest
 
 from amfast.tool.__main__ import main
 from tests.e2e.node import Node
+from tests.e2e.polling import eventually
 from tests.e2e.programs import Programs
 
 Run = Callable[..., str]
@@ -74,3 +75,23 @@ def test_a_file_restores_one_series_when_forced_and_when_its_windows_have_passed
         run("import", *flags, str(file))
         assert {window["annotations"]["amfast_origin"] for window in exported(run)} == {series_id}
         assert run("query").count(" repeats daily") == 1
+
+
+def test_an_update_reaches_the_series_when_its_first_window_is_over(run: Run) -> None:
+    series_id = add(run)
+    assert "exists already" in run("add", "job=a", *schedule_flags(exported(run)[0]), "-c", "x")
+    run("update", series_id, "--until=2198-01-01")
+    assert [window["annotations"]["amfast_until"] for window in exported(run)] == ["2198-01-01"] * 2
+    run("finish", series_id)
+    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+    run("update", series_id, "-c", "newer", "--duration=3h")
+    (window,) = exported(run)
+    length = datetime.fromisoformat(window["endsAt"]) - datetime.fromisoformat(window["startsAt"])
+    assert (window["comment"], length) == ("newer", timedelta(hours=3))
+    run("update", series_id[:8], "--repeat=2nd tue 02:00-02:01 UTC")
+    assert run("query").count(" repeats ") == 1
+    assert " repeats 2nd tue 02:00-02:01 UTC until 2198-01-01" in run("query")
+
+
+def schedule_flags(window: dict[str, Any]) -> list[str]:
+    return [f"--{name}={window['annotations'][f'amfast_{name}']}" for name in ("repeat", "until")]

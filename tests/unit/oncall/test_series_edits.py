@@ -310,3 +310,74 @@ def test_a_forecast_knows_the_later_windows_before_the_successor_is_made() -> No
     running = Silence("a", (), now_ns - NS, now_ns + 60 * NS, 0, "", "", wish()["annotations"])
     (window,) = as_of([running], now_ns + 3 * DAY_S * NS, now_ns)
     assert window.ends_at_ns == running.ends_at_ns + 3 * DAY_S * NS
+
+
+def move_next(nodes: Nodes, starts: str, ends: str) -> None:
+    post(nodes, coming(nodes)[-1] | {"startsAt": f"2027-01-{starts}:00Z", "endsAt": f"2027-01-{ends}:00Z"})
+
+
+@pytest.mark.parametrize("is_first", [True, False])
+def test_a_window_that_is_begun_early_and_finished_does_not_come_again(nodes: Nodes, is_first: bool) -> None:
+    series_id = post(nodes, wish("fri 09:00-10:00 UTC" if is_first else RUNS_NOW))
+    nodes.pass_s(100)
+    move_next(nodes, "15T08:01", "15T10:00")
+    nodes.pass_s(5)
+    nodes.request("POST", "/series/finish", {"id": series_id})
+    nodes.pass_s(20)
+    assert listed(nodes)[0][1][0] == ("22" if is_first else "17")
+
+
+@pytest.mark.parametrize(("skips", "days"), [(0, ["18", "26", "02"]), (1, ["25", "02", "09"])])
+def test_a_window_that_is_moved_earlier_leaves_its_day(nodes: Nodes, skips: int, days: list[str]) -> None:
+    series_id = post(nodes, wish("tue 02:00-04:00 UTC"))
+    for _ in range(skips):
+        nodes.request("POST", "/series/skip", {"id": series_id})
+    for day in "17", days[0]:
+        move_next(nodes, f"{day}T02:00", f"{day}T04:00")
+    post(nodes, coming(nodes)[0] | {"matchers": RESTORE, "annotations": {}})
+    assert listed(nodes) == [(series_id, days)]
+    nodes.request("POST", "/series/skip", {"id": series_id})
+    assert listed(nodes)[0][1][:2] == days[1:]
+
+
+def test_a_skip_that_is_undone_loses_no_window(nodes: Nodes) -> None:
+    series_id = post(nodes, wish("tue 02:00-04:00 UTC"))
+    nodes.request("POST", "/series/skip", {"id": series_id})
+    move_next(nodes, "19T02:00", "19T04:00")
+    assert listed(nodes) == [(series_id, ["19", "26", "02"])]
+
+
+@pytest.mark.parametrize("until", ["2027-01-15", "2027-06-30"])
+@pytest.mark.parametrize("other", [{}, {"createdBy": "bo", "comment": "mine"}])
+def test_adding_a_series_again_prolongs_it_and_never_shortens_it(
+    nodes: Nodes, until: str, other: Json
+) -> None:
+    series_id = post(nodes, wish(until=until))
+    for last_day in "2027-12-31", "2027-02-01":
+        assert post(nodes, wish("Every day 7:00-8:01 utc", last_day) | other) == series_id
+    assert listed(nodes) == [(series_id, ["15", "16", "17"])]
+    assert [window["annotations"][UNTIL] for window in coming(nodes)] == ["2027-12-31"] * 2
+
+
+@pytest.mark.parametrize("until", ["2027-06-30", "2027-12-31"])
+def test_adding_a_series_again_does_not_bring_a_finished_window_back(nodes: Nodes, until: str) -> None:
+    series_id = post(nodes, wish("daily 07:00-09:00 UTC"))
+    nodes.request("POST", "/series/finish", {"id": series_id})
+    nodes.pass_s(5)
+    assert post(nodes, wish("daily 07:00-09:00 UTC", until)) == series_id
+    assert listed(nodes) == [(series_id, ["16", "17", "18"])]
+
+
+def test_a_last_day_before_the_next_window_takes_that_window_away(nodes: Nodes) -> None:
+    series_id = post(nodes, wish())
+    post(nodes, coming(nodes)[1] | {"annotations": {UNTIL: "2027-01-15"}})
+    assert [window["id"] for window in coming(nodes)] == [series_id]
+
+
+def test_a_series_is_found_by_the_id_of_a_window(nodes: Nodes) -> None:
+    series_id = post(nodes, wish())
+    post(nodes, wish("tue 02:00-04:00 UTC"))
+    window_id = coming(nodes)[1]["id"]
+    (series,) = nodes.request("GET", f"/series?id={window_id}")[1]
+    assert (series["id"], series["foundBy"]) == (series_id, window_id)
+    assert nodes.request("GET", "/series?id=x")[1] == []
