@@ -131,6 +131,15 @@ class OnCall:
             )
         )
 
+    def is_on_call(self, labels: Labels) -> bool:
+        """See :attr:`amfast.notify.delivery_context.DeliveryContext.is_on_call`."""
+        if self._queries.mutes.silences.kinds.has_named(labels):
+            return True
+        dispatcher = self._queries.dispatcher
+        if dispatcher is None or not any(pipeline.min_age_ns for pipeline in dispatcher.pipelines()):
+            return False
+        return any(dispatcher.pipeline_of(route).min_age_ns for route in dispatcher.root.match(labels))
+
     async def planned(self, count: int) -> Sequence[Planned]:
         return await in_steps(self._series.planned(count), self._clock.pause)
 

@@ -9,7 +9,7 @@ from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast._ext.codec.silence_records import SilenceRecord
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import reminded_of
-from amfast.model.silence import ANNOTATION_PREFIX, KARMA_PREFIX, REPEAT
+from amfast.model.silence import ANNOTATION_PREFIX, KARMA_PREFIX, NAMED, REPEAT
 from amfast.mute.stored_silences import decoded
 
 _OURS: Final = ANNOTATION_PREFIX.encode()
@@ -28,6 +28,8 @@ class SilenceKinds:
         self.acknowledgements: dict[str, None] = {}
         self._named: dict[str, frozenset[int]] = {}
         """The fingerprints of each acknowledgement that names its alerts."""
+        self._ever_named: dict[str, str] = {}
+        """The same with the released ones, as the annotation has them."""
         self.on_renamed: Callable[[], None] = lambda: None
         """This is called when a silence covers other alerts than before, although its matchers are the same."""
         self.windows: dict[str, None] = {}
@@ -43,6 +45,7 @@ class SilenceKinds:
                 self.acknowledgements[record.id] = None
                 if (fingerprints := silence.named_alerts) is not None:
                     self._named[record.id] = fingerprints
+                    self._ever_named[record.id] = silence.annotations[NAMED]
             elif REPEAT in silence.annotations:
                 self.windows[record.id] = None
                 self.window_changes += 1
@@ -52,6 +55,7 @@ class SilenceKinds:
     def forget(self, silence_id: str) -> None:
         self.acknowledgements.pop(silence_id, None)
         self._named.pop(silence_id, None)
+        self._ever_named.pop(silence_id, None)
         self.window_changes += silence_id in self.windows
         self.windows.pop(silence_id, None)
 
@@ -67,6 +71,11 @@ class SilenceKinds:
             for silence_id in silence_ids
             if silence_id not in named or fingerprint in named[silence_id]
         ]
+
+    def has_named(self, labels: Labels) -> bool:
+        """Whether any stored acknowledgement was made for an alert, even if it has ended."""
+        fingerprint = f"{label_fingerprint(labels):016x}"
+        return any(fingerprint in named for named in self._ever_named.values())
 
     def are_acknowledgements(self, silence_ids: tuple[str, ...]) -> bool:
         """Whether all of some silences are acknowledgements."""

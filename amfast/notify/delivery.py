@@ -150,23 +150,26 @@ class Delivery:
             return _NOTHING
         return relapsed(self._context.nflog, self.key(flush), flush.acknowledged)
 
-    def returned(self, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> frozenset[int]:
+    def returned(self, alerts: Alerts, entry: EntryFields | None) -> frozenset[int]:
         """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
 
-        Alertmanager leaves them to the next repeat. So does an integration without ``send_resolved``, for which this is
-        an everyday case, unless an acknowledged alert keeps its entry alive.
+        Alertmanager leaves them to the next repeat. Without ``send_resolved`` that is an everyday case, so it stays
+        as it is unless somebody is on call for the alert.
         """
-        if entry is None or not (self.integration.send_resolved or flush.acknowledged is not None):
+        if entry is None or len(alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
-        if len(alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
-            return _NOTHING
-        logged = only(alerts.still_firing(), frozenset(entry.firing))
-        # A new node may not know when the incident began, so the sender has to agree.
-        began_ns = map(min, logged.incidents_ns(0, len(logged)), logged.starts_ns(0, len(logged)))
+        # A new node may not know when an incident began, so the sender's start has to agree.
+        later = only(
+            alerts.without(alerts.begun_before(entry.timestamp_ns + 1)).still_firing(),
+            frozenset(entry.firing),
+        )
         return frozenset(
             alert_hash
-            for alert_hash, at_ns in zip(logged.hashes, began_ns, strict=True)
-            if at_ns > entry.timestamp_ns
+            for alert_hash, began_ns, alert in zip(
+                later.hashes, later.incidents_ns(0, len(later)), later, strict=True
+            )
+            if began_ns > entry.timestamp_ns
+            and (self.integration.send_resolved or self._context.is_on_call(alert.labels))
         )
 
     def _has_muted_resolution(self, flush: Flush) -> bool:
@@ -225,7 +228,7 @@ class Delivery:
             resolved += flush.muted_resolved
         interval_ns = flush.repeat_interval_ns if acknowledged is None else repeat_after_ns(flush)
         age_ns = 0 if entry is None else self._listed_ago_ns(key, entry, flush.now_ns)
-        returned = self.returned(flush, alerts, entry)
+        returned = self.returned(alerts, entry)
         reason = reason_to_notify(
             entry._replace(firing=tuple(frozenset(entry.firing) - returned)) if entry and returned else entry,
             firing,

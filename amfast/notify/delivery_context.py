@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from functools import partial
 
 from amfast.events import Recording
+from amfast.model.labels import Labels
 from amfast.notify.cold_start import ColdStart
 from amfast.notify.failure_log import end_outage_by_entry
 from amfast.notify.metrics import Counts
@@ -35,6 +36,8 @@ class DeliveryContext:
     """Gives a function that waits until the cluster has settled; None if it has."""
     last_peer_wait_s: Callable[[], float] = lambda: 0.0
     """The peer wait of the last node of the cluster."""
+    is_on_call: Callable[[Labels], bool] = lambda _labels: False
+    """Whether an alert can escalate, or somebody has acknowledged it in an earlier incident."""
     tracing: Tracing = field(default_factory=Tracing)
     recording: Recording = field(default_factory=Recording)
     restored: RestoredAlerts = NOTHING_RESTORED

@@ -297,15 +297,31 @@ class Fallback:
     ) -> frozenset[int]:
         """Notify the resolution of the alerts that the fallback has got or is owed, also if the first is well again."""
         is_resolved = alerts.resolved and not delivery.notified(flush).isdisjoint(alerts.resolved)
-        if not (is_resolved or delivery.has_muted_news(flush)):
+        if not (is_resolved or delivery.has_muted_news(flush) or self._relapsed(delivery, flush, alerts)):
             return delivery.keep_pending(flush, alerts)
         renew_notified = partial(self._renew_notified, delivery, renew)
         return await delivery.deliver(
             *self._only_notified(delivery, flush, alerts), renew_notified, stagger_s
         )
 
+    def _relapsed(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        """The alerts that fire again after only the fallback has got their resolution.
+
+        To the first integration they are no news, so no failure of it would bring them here.
+        """
+        nflog, key = self._context.nflog, delivery.key(flush)
+        entry = nflog.peek(key)
+        if entry is None or not delivery.integration.send_resolved:
+            return frozenset()
+        relapsed: set[int] = set()
+        for first in filter(None, (nflog.peek(first.key(flush)) for first in self._first_deliveries)):
+            for at_ns, resolved in (*nflog.recoveries.get(key, ()), (entry.timestamp_ns, entry.resolved)):
+                if first.timestamp_ns < at_ns:
+                    relapsed.update(frozenset(resolved).intersection(first.firing))
+        return frozenset(relapsed.intersection(alerts.firing).difference(entry.firing))
+
     def _only_notified(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
-        notified = delivery.notified(flush)
+        notified = delivery.notified(flush) | self._relapsed(delivery, flush, alerts)
         others = [position for position, one in enumerate(alerts.hashes) if one not in notified]
         reason = f"Notifying {self.settings.owner} had failed when these alerts fired"
         return self._redirected(flush, reason)._replace(repeat_interval_ns=FALLBACK_KEPT_NS), alerts.without(

@@ -121,7 +121,7 @@ class Pipeline:
     def _background(self, flush: Flush, alerts: Alerts) -> Background:
         entries = [self.context.nflog.peek(one.key(flush)) for one in self.deliveries]
         logged = [
-            frozenset(() if entry is None else entry.firing) - delivery.returned(flush, alerts, entry)
+            frozenset(() if entry is None else entry.firing) - delivery.returned(alerts, entry)
             for delivery, entry in zip(self.deliveries, entries, strict=True)
         ]
         notified = frozenset[int]().union(*[one.notified(flush) for one in self._all])

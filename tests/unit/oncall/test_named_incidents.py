@@ -257,3 +257,42 @@ def test_the_resolution_is_sent_after_a_reload_has_renamed_the_group() -> None:
         assert after(nodes, 200) == []
         nodes.post(DB1, ends_in_s=0)
         assert after(nodes, 200) == [("", "1")]
+
+
+@pytest.mark.parametrize(
+    ("why", "pages"), [("acknowledged", [("12", "")]), ("escalates", [("12", "")]), ("", [])]
+)
+def test_without_resolutions_a_next_outage_pages_if_somebody_is_on_call_for_it(
+    why: str, pages: list[object]
+) -> None:
+    config, extra = QUIET, ""
+    if why == "escalates":
+        config = config.replace("12h}", "12h, routes: [{receiver: page, continue: true}, {receiver: lead}]}")
+        config, extra = (
+            config.replace("receivers: [", "receivers: [{name: lead}, "),
+            "receivers: {lead: {min_age: 1h}}",
+        )
+    with Nodes(config, extra=extra) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(60)
+        if why == "acknowledged":
+            ack(nodes, "instance=db1")
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(1800)
+        nodes.post(DB1)
+        assert after(nodes, 600) == pages
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_fallback_that_got_a_resolution_is_notified_of_the_relapse(count: int) -> None:
+    config = SELDOM.replace(
+        "receivers: [", "receivers: [{name: sms, webhook_configs: [{url: 'http://sms/'}]}, "
+    )
+    with Nodes(config, count, "page sms", "receivers: {page: {fallback: sms, fallback_after: 30s}}") as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(60)
+        nodes.receivers["page"].mode = "fails"
+        nodes.post(DB2, ends_in_s=0)
+        assert after(nodes, 200) == [("1", "2")]
+        nodes.post(DB2)
+        assert after(nodes, 600) == [("12", "")]
