@@ -10,9 +10,11 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Flush
 from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
+from amfast.model.incident import QUIET_S
 from amfast.model.news import only
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
+from amfast.model.timestamp import NS
 from amfast.notify.acknowledged import note_recoveries, relapsed, repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
@@ -158,7 +160,8 @@ class Delivery:
         """
         if entry is None or len(alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
-        # A new node may not know when an incident began, so the sender's start has to agree.
+        # A process that has just started takes the alerts which it has not saved for new, and has seen no gap.
+        since_ns = max(entry.timestamp_ns, self._context.started_ns + QUIET_S * NS)
         later = only(
             alerts.without(alerts.begun_before(entry.timestamp_ns + 1)).still_firing(),
             frozenset(entry.firing),
@@ -168,7 +171,7 @@ class Delivery:
             for alert_hash, began_ns, alert in zip(
                 later.hashes, later.incidents_ns(0, len(later)), later, strict=True
             )
-            if began_ns > entry.timestamp_ns
+            if began_ns > since_ns
             and (self.integration.send_resolved or self._context.is_on_call(alert.labels))
         )
 
