@@ -34,8 +34,10 @@ from amfast.oncall.windows import (
     StoredSeries,
     day_of,
     following,
+    has_first_times,
     is_past_last_day,
     is_scheduled,
+    last_day_covered,
     mute_alike,
     place_of,
     window_id,
@@ -124,7 +126,9 @@ class SeriesEdits:
         is_window = old is not None and old.id in self._silences.kinds.windows
         if not is_window and (REPEAT not in posted.annotations or posted.is_acknowledgement):
             return self._silences.set(posted, user)
-        if old is None or (is_window and old.state(self._clock.now_ns()) == "expired"):
+        if old is not None and is_window and self._asks_for_schedule(old, posted):
+            silence_id = self._reschedule(self._advanced(old.id), posted, user)
+        elif old is None or (is_window and old.state(self._clock.now_ns()) == "expired"):
             silence_id = self._bring(_dated(posted), user)
         elif is_window:
             silence_id = self._edit(self._advanced(old.id), old, _as_edit_of(old, posted), user)
@@ -133,6 +137,27 @@ class SeriesEdits:
         if silence_id in self._silences.kinds.windows:
             self._advanced(silence_id)
         return silence_id
+
+    def _asks_for_schedule(self, old: Silence, posted: Silence) -> bool:
+        """Whether a series that goes on is given another schedule, with no times that a person chose."""
+        now_ns = self._clock.now_ns()
+        return (
+            posted.annotations.get(REPEAT) != old.annotations.get(REPEAT)
+            and has_first_times(posted, now_ns)
+            and bool(self._advanced(old.id).coming(now_ns))
+        )
+
+    def _reschedule(self, series: StoredSeries, posted: Silence, user: str) -> str:
+        """Give the schedule to the latest window, which passes it on. Raises SilenceRefused."""
+        now_ns = self._clock.now_ns()
+        latest = series.coming(now_ns)[-1]
+        starts_at_ns, ends_at_ns = latest.starts_at_ns, latest.ends_at_ns
+        if latest.state(now_ns) == "pending" and posted.annotations[REPEAT] != latest.annotations[REPEAT]:
+            if (first := series.first_free(latest, posted, now_ns)) is None:
+                raise SilenceRefused(f"invalid silence: no window is left until {posted.annotations[UNTIL]}")
+            _, starts_at_ns, ends_at_ns = first
+        timed = replace(posted, starts_at_ns=starts_at_ns, ends_at_ns=ends_at_ns)
+        return self._edit(series, latest, _as_edit_of(latest, timed), user)
 
     def _edit(self, series: StoredSeries, old: Silence, posted: Silence, user: str) -> str:
         """Change a window that has not ended. It stays in its series, whatever annotations were posted."""
@@ -153,6 +178,9 @@ class SeriesEdits:
             silence_id = self._silences.set(_placed(replace(edited, id=""), {ORIGIN: series.id}), user)
             self._silences.expire(old.id, user)
             return silence_id
+        if edited.annotations[REPEAT] != old.annotations[REPEAT]:
+            # Otherwise the successor could be a window of the new schedule that runs beside this one.
+            edited = _on_day(edited, last_day_covered(edited, now_ns))
         pending = [window for window in series.coming(now_ns) if window.state(now_ns) == "pending"]
         silence_id = self._silences.set(_placed(edited, {**place, ORIGIN: series.id}), user)
         if silence_id != old.id and old.state(now_ns) == "active" and pending:

@@ -20,6 +20,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from datetime import date
 from functools import lru_cache
+from itertools import takewhile
 from typing import Final
 
 from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
@@ -103,14 +104,39 @@ def is_past_last_day(silence: Silence) -> bool:
 
 def following(silence: Silence) -> Iterator[Window]:
     """The windows after that of a silence, even if somebody has moved it. An unreadable schedule has none."""
-    try:
-        schedule = schedule_of(silence.annotations)
-    except ScheduleError:
-        return
     day = _noted_day(silence)
-    for window in schedule.windows(silence.starts_at_ns):
+    for window in _windows_after(silence, silence.starts_at_ns):
         if window.starts_at_ns > silence.starts_at_ns and window.day.isoformat() > day:
             yield window
+
+
+def _windows_after(silence: Silence, after_ns: int) -> Iterator[Window]:
+    """The windows of the schedule of a silence that end after a time. An unreadable schedule has none."""
+    try:
+        return schedule_of(silence.annotations).windows(after_ns)
+    except ScheduleError:
+        return iter(())
+
+
+def has_first_times(silence: Silence, now_ns: int) -> bool:
+    """Whether a silence has the times that it gets when nobody chooses any: the first of its schedule."""
+    first = next(_windows_after(silence, now_ns), None)
+    return first is not None and first[1:] == (silence.starts_at_ns, silence.ends_at_ns)
+
+
+def last_day_covered(silence: Silence, now_ns: int) -> str:
+    """The last day whose window begins before the silence ends. It is empty if all such windows are over."""
+    covered = takewhile(
+        lambda window: window.starts_at_ns < silence.ends_at_ns, _windows_after(silence, now_ns)
+    )
+    return max((window.day.isoformat() for window in covered), default="")
+
+
+def _planned_end_ns(silence: Silence, now_ns: int) -> int:
+    """When a window ends, or would if nobody had finished it."""
+    day = day_of(silence)
+    planned = takewhile(lambda window: window.day.isoformat() <= day, _windows_after(silence, now_ns))
+    return max([silence.ends_at_ns, *(window.ends_at_ns for window in planned)])
 
 
 @dataclass(slots=True)
@@ -154,6 +180,25 @@ class StoredSeries:
         windows = [window for window in self.current.windows if window.state(now_ns) != "expired"]
         windows += [window for window in others if window.state(now_ns) == "active"]
         return sorted(windows, key=lambda window: window.starts_at_ns)
+
+    def first_free(self, pending: Silence, rescheduled: Silence, now_ns: int) -> Window | None:
+        """The first window of another schedule that begins after all that run, were finished or were skipped."""
+        begun = (
+            window for window in self.windows() if window.starts_at_ns <= now_ns and not was_expired(window)
+        )
+        free_ns = max([now_ns + 1, *(_planned_end_ns(window, now_ns) for window in begun)])
+        # A skip leaves no record but that the pending window stands for a later day.
+        pending_day = day_of(pending)
+        earlier = takewhile(
+            lambda window: window.day.isoformat() < pending_day, _windows_after(pending, free_ns)
+        )
+        skipped_day = date.min
+        if skipped := [window for window in earlier if window.starts_at_ns >= free_ns]:
+            skipped_day, _, free_ns = skipped[-1]
+        later = _windows_after(rescheduled, free_ns)
+        return next(
+            (window for window in later if window.starts_at_ns >= free_ns and window.day > skipped_day), None
+        )
 
 
 def series_of(origin: str, chains: Iterable[Chain]) -> list[StoredSeries]:

@@ -80,6 +80,7 @@ def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: boo
         schedule[REPEAT] = old[REPEAT]
     changed = {**window, "annotations": {**old, **schedule}}
     if schedule[REPEAT] != old[REPEAT] and window["status"]["state"] == "pending":
+        # The node moves these times on, past the windows that run, were finished or were skipped.
         changed.update(startsAt=times.written(start), endsAt=times.written(end))
     return changed
 

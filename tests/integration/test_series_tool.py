@@ -93,5 +93,18 @@ def test_an_update_reaches_the_series_when_its_first_window_is_over(run: Run) ->
     assert " repeats 2nd tue 02:00-02:01 UTC until 2198-01-01" in run("query")
 
 
+def test_another_schedule_leaves_the_running_window_alone_and_the_next_one_skipped(run: Run) -> None:
+    series_id = add(run)
+    run("skip", series_id)
+    before = exported(run)
+    start, end = (datetime.fromisoformat(before[1][name]) for name in ("startsAt", "endsAt"))
+    end += timedelta(minutes=5)
+    run("update", series_id, f"--repeat=daily {start:%H:%M}-{end:%H:%M} UTC")
+    assert [datetime.fromisoformat(window["endsAt"]) for window in exported(run)] == [
+        datetime.fromisoformat(before[0]["endsAt"]),
+        end,
+    ]
+
+
 def schedule_flags(window: dict[str, Any]) -> list[str]:
     return [f"--{name}={window['annotations'][f'amfast_{name}']}" for name in ("repeat", "until")]

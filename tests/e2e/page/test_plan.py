@@ -171,7 +171,10 @@ def test_a_weekend_is_planned_and_skipped_and_stays_one_series_when_its_end_chan
     page.get_by_label("Day on which a window ends").select_option(f"on {day(4):%a}")
     send(page, "The series is planned")
     (edited,) = coming(node)
-    assert (times_of(edited), edited["annotations"]["amfast_origin"]) == ((day(2, 2), day(4, 4)), first["id"])
+    assert (times_of(edited), edited["annotations"]["amfast_origin"]) == (
+        (day(9, 2), day(11, 4)),
+        first["id"],
+    )
 
 
 def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(node: Node, page: Page) -> None:

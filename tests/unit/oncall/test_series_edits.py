@@ -381,3 +381,54 @@ def test_a_series_is_found_by_the_id_of_a_window(nodes: Nodes) -> None:
     (series,) = nodes.request("GET", f"/series?id={window_id}")[1]
     assert (series["id"], series["foundBy"]) == (series_id, window_id)
     assert nodes.request("GET", "/series?id=x")[1] == []
+
+
+def spans(nodes: Nodes) -> list[str]:
+    """The running and the pending windows, each as its state, its day of January and its end."""
+    return [
+        f"{window['status']['state']} {window['startsAt'][8:10]} to {window['endsAt'][11:16]}"
+        for window in coming(nodes)
+    ]
+
+
+@pytest.mark.parametrize("by_series_id", [False, True])
+@pytest.mark.parametrize(
+    ("actions", "repeat", "expected"),
+    [
+        ([], "daily 07:30-10:00 UTC", ["active 15 to 09:00", "pending 16 to 10:00"]),
+        ([], "daily 08:30-10:00 UTC", ["active 15 to 09:00", "pending 16 to 10:00"]),
+        ([], "daily 22:00-23:00 UTC", ["active 15 to 09:00", "pending 15 to 23:00"]),
+        (["finish"], "daily 07:30-10:00 UTC", ["pending 16 to 10:00"]),
+        (["finish"], "daily 08:30-10:00 UTC", ["pending 16 to 10:00"]),
+        (["finish", "skip"], "daily 07:30-10:00 UTC", ["pending 17 to 10:00"]),
+        (["finish", "skip", "skip"], "daily 22:00-23:00 UTC", ["pending 18 to 23:00"]),
+    ],
+)
+def test_another_schedule_begins_no_mute_and_brings_no_finished_or_skipped_window_back(
+    nodes: Nodes, actions: list[str], repeat: str, expected: list[str], by_series_id: bool
+) -> None:
+    series_id = post(nodes, wish("daily 07:00-09:00 UTC"))
+    for action in actions:
+        nodes.request("POST", f"/series/{action}", {"id": series_id})
+    nodes.pass_s(5)
+    for schedule in "daily 07:45-11:00 UTC", repeat, repeat:
+        if by_series_id or schedule != coming(nodes)[-1]["annotations"][REPEAT]:
+            post(nodes, wish(schedule) | {"id": series_id if by_series_id else coming(nodes)[-1]["id"]})
+        nodes.pass_s(20)
+    assert spans(nodes) == expected
+    assert [listed_id for listed_id, _ in listed(nodes)] == [series_id]
+
+
+def test_another_schedule_for_the_last_window_begins_after_it(nodes: Nodes) -> None:
+    post(nodes, wish("daily 07:00-09:00 UTC", "2027-01-15"))
+    nodes.pass_s(120)
+    post(nodes, coming(nodes)[0] | wish("daily 08:01-10:00 UTC"))
+    nodes.pass_s(20)
+    assert spans(nodes) == ["active 15 to 09:00", "pending 16 to 10:00"]
+
+
+def test_another_schedule_of_which_only_a_running_window_is_left_is_refused(nodes: Nodes) -> None:
+    series_id = post(nodes, wish("tue 02:00-04:00 UTC"))
+    status, answer = nodes.request("POST", "/silences", wish(until="2027-01-15") | {"id": series_id})
+    assert (status, "no window is left" in answer) == (400, True)
+    assert spans(nodes) == ["pending 19 to 04:00"]
