@@ -214,9 +214,7 @@ class Fallback:
         if earlier is None or not earlier.is_unanswered or waited_us < unanswered_us:
             return None
         entry = nflog.peek(key)
-        logged = frozenset(() if entry is None else entry.firing) - delivery.returned(
-            flush, watched.alerts, entry
-        )
+        logged = frozenset(() if entry is None else entry.firing) - delivery.returned(watched.alerts, entry)
         new = frozenset(watched.alerts.firing).difference(logged, flush.maybe_inhibited)
         if entry is not watched.entry or not (undelivered := new | delivery.relapsed(flush)):
             return None
