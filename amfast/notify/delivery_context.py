@@ -43,16 +43,12 @@ class DeliveryContext:
     restored: RestoredAlerts = NOTHING_RESTORED
     cold_start: ColdStart | None = None
     """None if the node has started with saved alerts."""
+    started_ns: int = 0
+    """The wall time since which this process has received alerts; by default that of now."""
     outbox: Outbox = field(init=False)
     """Every context has its own, so that a dry run takes no turn from the node."""
 
-    @property
-    def started_ns(self) -> int:
-        """The wall time since which this process has received alerts; 0 in a replay."""
-        if self.cold_start is not None:
-            return self.cold_start.began_ns
-        return self.restored.downtimes[-1][1] if self.restored.downtimes else 0
-
     def __post_init__(self) -> None:
+        object.__setattr__(self, "started_ns", self.started_ns or self.clock.now_ns())
         object.__setattr__(self, "outbox", Outbox(self.clock, self.nflog, self.random, self.cluster_wait_s))
         self.nflog.peer_watchers.append(partial(end_outage_by_entry, self.nflog))

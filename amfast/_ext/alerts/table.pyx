@@ -7,7 +7,7 @@ from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memset
 
-from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, end_micros, follow_report
+from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, end_micros, follow_report, micros
 from amfast._ext.codec.instant cimport Instant, instant_of, is_before, is_unset, later, total_ns
 from amfast._ext.containers.numbers cimport (
     is_roomy, numbers_empty, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take,
@@ -537,6 +537,8 @@ cdef class Table:
             if not self.states[id] & STORED or not has_ended(row, &at):
                 continue
             if not only_idle or (row.groups == 0 and is_before(&row.updated, &at)):
+                if max(row.incident.until_us, micros(&row.ends)) + self.quiet_us <= micros(&at):
+                    row.incident.began_us = 0  # It has ended, and need not be set aside.
                 self._forget(id)
                 gone += 1
         if end < self.rows_size:

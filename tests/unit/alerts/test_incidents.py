@@ -47,8 +47,9 @@ def test_the_earlier_start_wins_unless_its_incident_had_ended() -> None:
     async def main(clock: VirtualClock) -> None:
         first, soon, late = (make_store(clock) for _ in range(3))
         report(first, clock, 100)
+        await clock.sleep(100)
         _, records = first.incidents.dump(0)
-        await clock.sleep(350)
+        await clock.sleep(250)
         report(soon, clock, 900)
         await clock.sleep(100)
         report(late, clock, 900)

@@ -475,7 +475,7 @@ def test_a_disk_that_fails_costs_entries_and_one_line_and_is_tried_again(
 def test_a_disk_that_is_full_costs_what_came_then_and_nothing_that_was_kept(tmp_path: Path) -> None:
     async def main(node: Node) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="A", instance="a"))
-        await node.clock.sleep(60)
+        await node.clock.sleep(60.5)  # At a whole second the history might look before the flush.
         history = node.app._history
         assert history is not None
         assert history._store is not None

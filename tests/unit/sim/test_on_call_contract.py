@@ -28,10 +28,17 @@ def _all_notified(_self, _flush, alerts):
     return Background(alerts, frozenset(alerts.hashes), frozenset())
 
 
+def _resolutions_pass(self, flush, alerts):
+    """Neither the stage nor the deliveries hold back the resolution of an alert that was too young."""
+    for lead in self.deliveries:
+        lead._choose_alerts = lambda _key, _flush, chosen, _entry: chosen
+    return _all_notified(self, flush, alerts)
+
+
 BROKEN = {
     "escalates .* before": (1, Reading, "advanced", _twice_the_age),
     "has not escalated": (1, Group, "flush_by", lambda *_: None),
-    "of which the lead was not notified": (2, Pipeline, "_background", _all_notified),
+    "of which the lead was not notified": (4, Pipeline, "_background", _resolutions_pass),
     "has not paged for": (1, delivery, "repeat_after_ns", lambda flush: flush.repeat_interval_ns),
     "has not ended": (8, incident_ends, "LINGER_S", 3000),
     "was ended while": (1, incident_ends.IncidentEnds, "_is_quiet", lambda *_: True),
