@@ -3,6 +3,7 @@
 No test depends on how long something takes, as the machine may be busy.
 """
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -22,3 +23,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     unit = Path(__file__).parent / "unit"
     slow = {item.path for item in items if item.get_closest_marker("slow")}
     items.sort(key=lambda item: item.path.is_relative_to(unit) and item.path not in slow)
+
+
+@pytest.fixture
+def without_sharing(monkeypatch):
+    """The nodes of the simulator keep their alerts to themselves."""
+    from amfast.sim.contract.node import Node
+
+    usual = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=False))

@@ -52,7 +52,7 @@ class Background(NamedTuple):
     logged: frozenset[int]
     """The alerts that the last notification of some integration had as firing."""
     have_all_logged: bool = True
-    """Whether that of every integration had one."""
+    """Whether the last notification of every integration had a firing alert."""
 
 
 class FlushedGroup(Protocol):

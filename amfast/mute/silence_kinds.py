@@ -30,7 +30,7 @@ class SilenceKinds:
         """The fingerprints of each acknowledgement that names its alerts."""
         self._ever_named: dict[str, str] = {}
         """The same with the released ones, as the annotation has them."""
-        self.on_renamed: Callable[[], None] = lambda: None
+        self.on_coverage_changed: Callable[[], None] = lambda: None
         """This is called when a silence covers other alerts than before, although its matchers are the same."""
         self.windows: dict[str, None] = {}
         self.window_changes = 0
@@ -50,7 +50,7 @@ class SilenceKinds:
                 self.windows[record.id] = None
                 self.window_changes += 1
         if not is_new and named != self._named.get(record.id):
-            self.on_renamed()
+            self.on_coverage_changed()
 
     def forget(self, silence_id: str) -> None:
         self.acknowledgements.pop(silence_id, None)

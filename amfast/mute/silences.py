@@ -95,7 +95,7 @@ class Silences:
             lambda silence_ids: in_order(silence_ids, self._by_id),
             self.kinds.covering,
         )
-        self.kinds.on_renamed = self._verdicts.forget_verdicts
+        self.kinds.on_coverage_changed = self._verdicts.forget_verdicts
         self.large = LargeSilences(self.find, self._take_large)
         """Reads the silences that take long to read."""
         self._slices = slices or Slices(clock)

@@ -158,14 +158,11 @@ class Delivery:
         Alertmanager leaves them to the next repeat. Without ``send_resolved`` that is an everyday case, so it stays
         as it is unless somebody is on call for the alert.
         """
-        if entry is None or len(alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
+        if entry is None or len(earlier := alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
-        # A process that has just started takes the alerts which it has not saved for new, and has seen no gap.
+        # A process that has just started may lack alerts that fired all along, and would take them for new incidents.
         since_ns = max(entry.timestamp_ns, self._context.started_ns + QUIET_S * NS)
-        later = only(
-            alerts.without(alerts.begun_before(entry.timestamp_ns + 1)).still_firing(),
-            frozenset(entry.firing),
-        )
+        later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
         return frozenset(
             alert_hash
             for alert_hash, began_ns, alert in zip(

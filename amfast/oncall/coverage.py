@@ -16,9 +16,9 @@ ALERTS_MAX: Final = 200
 CHARS_MAX: Final = 12_000
 """A silence for several alerts lists at most this many characters."""
 _SEPARATE: Final = ("alertname", "severity")
-"""Alerts that differ in these labels never share a silence, or a worse severity on a known host would be covered."""
+"""Alerts that differ in these labels never share a silence, or Go members would mute a worse severity too."""
 _ALWAYS_NAMED: Final = (*_SEPARATE, "instance")
-"""If the alerts lack one of these labels, the matchers say so, and an alert that has it is not covered."""
+"""If the alerts lack one of these labels, the matchers say so, so that Go members mute none that has it."""
 _SPECIAL: Final = re.compile(r"[\\.+*?()|\[\]{}^$]")
 
 

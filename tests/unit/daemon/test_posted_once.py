@@ -1,11 +1,8 @@
 """An alert that nobody repeats is notified, repeated, escalated and shared after restarts and crashes."""
 
-from dataclasses import replace
-
 import pytest
 
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 
 CONFIG = """
@@ -28,12 +25,6 @@ MAINTENANCE, HOST_DOWN = {"alertname": "Maintenance"}, {"alertname": "HostDown"}
 
 def cluster(size=1):
     return Nodes(CONFIG, size, "page lead", EXTRA, peer_timeout_s=2.0, settle_timeout_s=3.0)
-
-
-@pytest.fixture
-def without_sharing(monkeypatch):
-    usual = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=False))
 
 
 def news(nodes, receiver="page"):

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import pytest
 
-from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 from tests.unit.oncall.test_acknowledgements import CONFIG, DB1, DB2, DB3, SELDOM, ack, after, path, states
 
@@ -26,12 +23,6 @@ def post_silence(nodes: Nodes, **fields: object) -> None:
     times = {"startsAt": "2027-01-15T08:00:00Z", "endsAt": "2027-01-15T12:00:00Z"}
     silence = {"matchers": matchers, **ADA, "comment": "x", **times, **fields}
     assert nodes.request("POST", "/silences", silence)[0] == 200
-
-
-@pytest.fixture
-def without_sharing(monkeypatch):
-    usual = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=False))
 
 
 def test_another_combination_of_the_values_and_a_further_label_are_not_covered() -> None:
