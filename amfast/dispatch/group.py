@@ -250,8 +250,8 @@ class Group:
         self._pending = old._pending
         self._undelivered = old._undelivered
         self._watch_joins(is_over=old._is_over)
-        if old.members.on_fire_again == old._flush_for_relapse:
-            self.members.on_fire_again = self._flush_for_relapse
+        if old.members.on_fire_again == old._flush_after_group_wait:
+            self.members.on_fire_again = self._flush_after_group_wait
             if old.members.on_join is not None:
                 self.members.on_join = self._on_join
         if at_once and self.flushed_us is not None:
@@ -262,7 +262,12 @@ class Group:
         self.timer.succeed(old.timer, due_us, keeps_asked=is_unchanged)
 
     def resume(self, due_us: int) -> None:
-        """Before the start: flush at a time that the last process saved, but wait no longer than the route allows."""
+        """Before the start: flush at a time that the last process saved, but wait no longer than the route allows.
+
+        Alertmanager has no groups after a start, so an alert that is new by then waits only for ``group_wait``.
+        """
+        if not self._shared.pipeline.min_age_ns:
+            self.members.on_join, self.members.on_fire_again = self._on_join, self._flush_after_group_wait
         options = self.route.options
         longest_us = max(options.group_wait_ns, options.group_interval_ns) // 1000
         self.timer.set_phase(min(due_us, self._shared.context.clock.monotonic_us() + longest_us))
@@ -374,7 +379,7 @@ class Group:
     def _is_over(self) -> bool:
         return self.members.on_fire_again == self._wait_as_new
 
-    def _flush_for_relapse(self) -> None:
+    def _flush_after_group_wait(self) -> None:
         self.members.on_fire_again = None
         self.flush_by(self._shared.context.clock.monotonic_us() + self.route.options.group_wait_ns // 1000)
 
@@ -382,7 +387,7 @@ class Group:
         if self._is_over:
             self._wait_as_new()
         elif self.members.on_fire_again is not None:
-            self._flush_for_relapse()
+            self._flush_after_group_wait()
         if (min_age_ns := self._shared.pipeline.min_age_ns) and not self.escalation.has_begun:
             self._flush_when_old_enough(min_age_ns)
 
@@ -452,7 +457,7 @@ class Group:
             and not (self.is_halted or self.escalation.has_begun)
         ):
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
-            self.members.on_fire_again = self._flush_for_relapse
+            self.members.on_fire_again = self._flush_after_group_wait
             if not alerts.firing:
                 self.members.on_join = self._on_join
         return renewed._replace(lingering=flush.lingering), alerts

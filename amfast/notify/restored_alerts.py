@@ -4,7 +4,8 @@ Such an alert may have been resolved while the node was down, and must not be an
 have been posted only once, and nobody will ever confirm it. So it counts like any other alert, with three exceptions:
 
 * The notification log speaks against it: a later entry has it as resolved, or it was notified as firing, and a peer
-  or another program has left it out while this node was down, although nothing muted it.
+  or another program has left it out while this node was down, although nothing muted it. Likewise a saved resolution
+  does not count if a later entry has the alert as firing.
 * The end that its sender gave it has passed, so that it lives only on the time that the start has lent it.
 * It may be one that Prometheus repeats, as it ends within the lease, and a younger entry lacks it. Then it is doubted
   for the two minutes in which the repeat would come.
@@ -83,7 +84,7 @@ class RestoredAlerts:
         if not starts_ns:
             return set()
         restored = alerts.restored(starts_ns[-1], notified)
-        doubted = self._resolved_by_others(alerts, notified)
+        doubted = self._resolved_by_others(alerts, notified) | self._fired_again(alerts, entry, starts_ns[-1])
         resolved, now_ns = frozenset(entry.resolved if restored else ()), alerts.now_ns
         for position, hashed, updated_ns, ends_ns in restored:
             doubted_ns = entry.timestamp_ns if hashed in resolved else self.doubted_ns.get(hashed, 0)
@@ -93,6 +94,18 @@ class RestoredAlerts:
             ):
                 doubted.add(position)
         return doubted
+
+    def _fired_again(self, alerts: Alerts, entry: EntryFields, started_ns: int) -> set[int]:
+        """The positions of resolutions from a file that is older than a notification of their alerts as firing."""
+        if not (announced := frozenset(alerts.resolved).intersection(entry.firing)):
+            return set()
+        return {
+            position
+            for position, hashed, updated_ns, ends_ns in alerts.restored(started_ns, ())
+            if hashed in announced
+            and ends_ns <= updated_ns < entry.timestamp_ns
+            and not self._is_recent(updated_ns)
+        }
 
     def _resolved_by_others(self, alerts: Alerts, notified: frozenset[int]) -> set[int]:
         """The positions of alerts that had ended before a peer left them out, which has thus dealt with their end."""

@@ -230,6 +230,19 @@ def test_one_whose_end_has_passed_in_a_downtime_neither_delays_a_new_one_nor_com
         assert news(nodes) == [(0, 1), (0, 1)]
 
 
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_new_one_in_a_saved_group_waits_no_longer_than_in_a_new_group(size):
+    with Nodes(CONFIG.replace("interval: 10s", "interval: 5m"), size, "page lead", EXTRA) as nodes:
+        nodes.post(DB1, ends_in_s=240)
+        nodes.pass_s(5)
+        for index in range(size):
+            nodes.restart(index)
+        nodes.pass_s(20)
+        nodes.post(DB2)
+        nodes.pass_s(2)
+        assert news(nodes) == [(1, 0), (2, 0)]
+
+
 def test_a_group_is_not_said_to_be_over_while_one_whose_end_has_passed_in_a_downtime_may_fire():
     with cluster() as nodes:
         nodes.post(DB1, DB2, ends_in_s=240, began_s=1)
@@ -556,6 +569,22 @@ def test_one_that_fires_again_just_before_a_crash_is_notified_again():
         lose_power(nodes)
         nodes.start(0)
         nodes.pass_s(30)
+        assert news(nodes) == [(1, 0), (0, 1), (1, 0)]
+
+
+def test_a_saved_resolution_is_not_sent_after_a_crash_if_the_alert_was_notified_again_since():
+    with Nodes(CONFIG.replace("interval: 10s", "interval: 35s"), 1, "page lead", EXTRA) as nodes:
+        nodes.post(DB1, ends_in_s=240)
+        nodes.until(45)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.until(70)
+        nodes.post(DB1, ends_in_s=240)
+        nodes.pass_s(5)
+        nodes.crash(0)
+        nodes.start(0)
+        nodes.pass_s(60)
+        nodes.post(DB1, ends_in_s=240, began_s=66)
+        nodes.pass_s(60)
         assert news(nodes) == [(1, 0), (0, 1), (1, 0)]
 
 
