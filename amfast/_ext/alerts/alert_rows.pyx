@@ -342,6 +342,8 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     if end_micros(&loaded.ends) <= micros(&lease.saved) + lease.longest_ns // 1000:
         # Its sender repeats it, and may have resolved it at any time since the file was written.
         table.rows[id].incident.until_us = min(end_micros(&loaded.ends), max(micros(&lease.saved), micros(&loaded.updated)))
+    if end_micros(&loaded.ends) <= micros(&loaded.updated):
+        table.rows[id].incident.began_us = 0  # A resolution alone does not show that the alert has ever fired here.
     is_lent = _lend(&loaded, lease)
     table.rows[id].starts, table.rows[id].ends, table.rows[id].updated = loaded.starts, loaded.ends, loaded.updated
     table._set_timeout(id, is_lent or flags & FLAG_TIMEOUT)

@@ -112,6 +112,16 @@ def test_the_age_survives_the_replacement_of_all_nodes_one_by_one():
         assert got(nodes) == [(1100, 1, 0)]
 
 
+def test_a_restart_begins_no_incident_for_an_alert_of_which_only_the_resolution_is_known():
+    with Nodes(CONFIG, 1, "pager lead sms", EXTRA) as nodes:
+        nodes.post(B, ends_in_s=0)
+        nodes.restart(0)
+        nodes.until(BEGIN_S)
+        nodes.post(B)
+        nodes.until(1200)
+        assert got(nodes) == [(BEGIN_S + 900, 1, 0)]
+
+
 def test_a_long_stop_does_not_wake_the_lead_with_the_pager():
     with firing() as nodes:
         nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].stop, lambda: None)
