@@ -9,6 +9,7 @@ from typing import Final, NamedTuple, Protocol
 from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
+from amfast.model.notification import ESCALATION_LABEL
 
 STAGGER: Final = 0.1
 """The part of its peer wait by which a node waits longer when a notification is due.
@@ -51,8 +52,10 @@ class Background(NamedTuple):
     """The alerts that some integration or fallback has got as firing, or that wait for its destination."""
     logged: frozenset[int]
     """The alerts that the last notification of some integration had as firing."""
-    have_all_logged: bool = True
+    have_all_logged: bool
     """Whether the last notification of every integration had a firing alert."""
+    recovered_ns: Mapping[int, int]
+    """For the firing alerts that some integration has last got as resolved, when that was."""
 
 
 class FlushedGroup(Protocol):
@@ -160,6 +163,11 @@ class Flush(NamedTuple):
     acknowledged: Acknowledged | None = None
     background: Background | None = None
     """This is set only for a stage that needs it."""
+
+    @property
+    def is_escalation(self) -> bool:
+        """Whether the receiver has a ``min_age``."""
+        return ESCALATION_LABEL in self.route_labels
 
 
 RenderLabels = Callable[[Flush, Alerts], Generator[None, None, tuple[Labels, Sequence[str]]]]

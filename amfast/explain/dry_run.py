@@ -18,12 +18,12 @@ from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.events import Recording
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
-from amfast.notify.acknowledged import key_of_recoveries
 from amfast.notify.ages import key_of_readings
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.relapses import key_of_recoveries
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tracing import Tracing

@@ -15,7 +15,7 @@ from amfast.model.news import only
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
 from amfast.model.timestamp import NS
-from amfast.notify.acknowledged import note_recoveries, relapsed, repeat_after_ns, with_acknowledged
+from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
@@ -24,6 +24,7 @@ from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import ALL_LISTED_AT, all_listed_ns, texts_in, with_texts
+from amfast.notify.relapses import note_recoveries, recovered_ns, relapsed
 from amfast.notify.urgency import News, news_of
 
 _NOTHING: frozenset[int] = frozenset()
@@ -97,7 +98,7 @@ class Delivery:
         """Wait a little longer for the peers, and give what is due then."""
         context = self._context
         # An escalation that ends within the peer wait is owed to nobody.
-        if flush.background is None and (due.entry is None or due.entry.timestamp_ns < flush.now_ns):
+        if not flush.is_escalation and (due.entry is None or due.entry.timestamp_ns < flush.now_ns):
             context.outbox.note(flush, due)  # No peer has notified the group since these alerts were taken.
         had_firing_news = bool(due.newly_firing())
         await context.clock.sleep(stagger_s)
@@ -147,10 +148,16 @@ class Delivery:
         return self._has_muted_resolution(flush)
 
     def relapsed(self, flush: Flush) -> frozenset[int]:
-        """See :func:`amfast.notify.acknowledged.relapsed`."""
+        """See :func:`amfast.notify.relapses.relapsed`."""
         if flush.acknowledged is None or not self.integration.send_resolved:
             return _NOTHING
         return relapsed(self._context.nflog, self.key(flush), flush.acknowledged)
+
+    def recovered_ns(self, flush: Flush, alerts: Alerts) -> dict[int, int]:
+        """See :func:`amfast.notify.relapses.recovered_ns`."""
+        if not self.integration.send_resolved:
+            return {}
+        return recovered_ns(self._context.nflog, self.key(flush), frozenset(alerts.firing))
 
     def returned(self, alerts: Alerts, entry: EntryFields | None) -> frozenset[int]:
         """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
@@ -273,14 +280,14 @@ class Delivery:
                 *(nflog.omitted(key) if send_resolved else ()),
                 *self.relapsed(flush),
                 # A message that is sent anyway lists all, unless that would escalate them.
-                *(() if flush.background or flush.fallback_for else acknowledged.firing),
+                *(() if flush.is_escalation or flush.fallback_for else acknowledged.firing),
             )
             alerts = with_acknowledged(alerts, acknowledged, notified)
         if restored.downtimes:
             alerts = self._without_doubted(key, flush, alerts, entry)
         if flush.maybe_inhibited:
             alerts = _without_new(alerts, flush.maybe_inhibited, entry)
-        if flush.background is not None and alerts.resolved:
+        if flush.is_escalation and alerts.resolved:
             # A receiver with ``min_age`` may have escalated an alert to another integration only.
             unknown = frozenset(alerts.resolved).difference(
                 self.notified(flush), () if entry is None else entry.resolved

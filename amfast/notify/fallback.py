@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Awaitable, Sequence
+from collections.abc import Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -29,6 +29,7 @@ from amfast.notify.failure_log import (
     end_outage,
     failing_since_ns,
     forget_failure,
+    outage_since_ns,
     record_failure,
     record_outage,
 )
@@ -119,7 +120,9 @@ class Fallback:
         watched = [_Watched(delivery, flush, alerts, self._context) for delivery in self._first_deliveries]
         tasks = [asyncio.ensure_future(self._first(each, renew, stagger_s)) for each in watched]
         reason = asyncio.ensure_future(self._reason(flush, dict(zip(tasks, watched, strict=True))))
-        others = [self._resolve(delivery, flush, alerts, renew, stagger_s) for delivery in self.deliveries]
+        others = [
+            self._resolve(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
+        ]
         others += [
             self._stand_in(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
         ]
@@ -270,7 +273,7 @@ class Fallback:
         alerts: Alerts,
         renew: Renew,
         stagger_s: float,
-        due: Awaitable[str],
+        due: asyncio.Future[str],
     ) -> frozenset[int]:
         """Notify one integration of the fallback of the whole group once that is due, or of alerts that get lost."""
         unannounced, key = self._context.nflog.unannounced, delivery.key(flush)
@@ -278,7 +281,7 @@ class Fallback:
         if not (reason := await due):
             if unannounced.of(key) <= owed_before:
                 return frozenset()
-            return await self._resolve(delivery, *await renew(flush, alerts), renew, stagger_s)
+            return await self._resolve(delivery, *await renew(flush, alerts), renew, stagger_s, due)
         renew_all = partial(self._renew_all, delivery, renew, reason)
         watched = _Watched(delivery, flush, alerts, self._context)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
@@ -291,12 +294,24 @@ class Fallback:
         return pending
 
     async def _resolve(
-        self, delivery: Delivery, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float
+        self,
+        delivery: Delivery,
+        flush: Flush,
+        alerts: Alerts,
+        renew: Renew,
+        stagger_s: float,
+        due: asyncio.Future[str],
     ) -> frozenset[int]:
         """Notify the resolution of the alerts that the fallback has got or is owed, also if the first is well again."""
         is_resolved = alerts.resolved and not delivery.notified(flush).isdisjoint(alerts.resolved)
         if not (is_resolved or delivery.has_muted_news(flush) or self._relapsed(delivery, flush, alerts)):
             return delivery.keep_pending(flush, alerts)
+        if any(outage_since_ns(self._context.nflog, first.key(flush)) for first in self._first_deliveries):
+            # The first attempt will probably fail at once, and the fallback then gets the whole group in one message.
+            await asyncio.wait([due], timeout=2 * _FIRST_LOOK_S)
+            if due.done() and due.result():
+                return frozenset()
+            flush, alerts = await renew(flush, alerts)
         renew_notified = partial(self._renew_notified, delivery, renew)
         return await delivery.deliver(
             *self._only_notified(delivery, flush, alerts), renew_notified, stagger_s
@@ -307,16 +322,14 @@ class Fallback:
 
         To the first integration they are no news, so no failure of it would bring them here.
         """
-        nflog, key = self._context.nflog, delivery.key(flush)
-        entry = nflog.peek(key)
-        if entry is None or not delivery.integration.send_resolved:
-            return frozenset()
-        relapsed: set[int] = set()
-        for first in filter(None, (nflog.peek(first.key(flush)) for first in self._first_deliveries)):
-            for at_ns, resolved in (*nflog.recoveries.get(key, ()), (entry.timestamp_ns, entry.resolved)):
-                if first.timestamp_ns < at_ns:
-                    relapsed.update(frozenset(resolved).intersection(first.firing))
-        return frozenset(relapsed.intersection(alerts.firing).difference(entry.firing))
+        recovered_ns = delivery.recovered_ns(flush, alerts)
+        entries = (self._context.nflog.peek(first.key(flush)) for first in self._first_deliveries)
+        return frozenset(
+            alert_hash
+            for entry in filter(None, entries if recovered_ns else ())
+            for alert_hash in recovered_ns.keys() & entry.firing
+            if entry.timestamp_ns < recovered_ns[alert_hash]
+        )
 
     def _only_notified(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         notified = delivery.notified(flush) | self._relapsed(delivery, flush, alerts)

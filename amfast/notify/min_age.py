@@ -75,7 +75,8 @@ class MinAge(Stage):
     ) -> dict[int, int]:
         """When each unmuted alert is old enough. This also notes the mutes that have begun or ended.
 
-        What the receiver takes for firing is left out, or it could be notified that the whole group is resolved.
+        What the receiver takes for firing is left out, or it could be notified that the whole group is resolved. So is
+        a relapse, which a peer that did not know of a mute may have escalated.
         """
         nflog, downtimes, now_ns = self._context.nflog, self._context.restored.downtimes, flush.now_ns
         key = ages.key_of_readings(flush.group_key, flush.receiver)
@@ -87,7 +88,7 @@ class MinAge(Stage):
         for start in range(0, len(firing), STEP_ITEMS):
             hashes = firing.hashes[start : start + STEP_ITEMS]
             for alert_hash, began_ns in zip(hashes, firing.incidents_ns(start, STEP_ITEMS), strict=True):
-                if alert_hash in background.logged:
+                if alert_hash in background.logged or background.recovered_ns.get(alert_hash, 0) > began_ns:
                     continue
                 reading = saved.get(alert_hash)
                 if reading is None or reading.at_ns < began_ns:

@@ -125,7 +125,11 @@ class Pipeline:
             for delivery, entry in zip(self.deliveries, entries, strict=True)
         ]
         notified = frozenset[int]().union(*[one.notified(flush) for one in self._all])
-        return Background(alerts, notified, logged[0].union(*logged[1:]), all(logged))
+        recovered_ns: dict[int, int] = {}
+        for delivery in self.deliveries:
+            for alert_hash, at_ns in delivery.recovered_ns(flush, alerts).items():
+                recovered_ns[alert_hash] = max(at_ns, recovered_ns.get(alert_hash, 0))
+        return Background(alerts, notified, logged[0].union(*logged[1:]), all(logged), recovered_ns)
 
     def _step(self, stage: Stage) -> Step:
         return stage.__call__

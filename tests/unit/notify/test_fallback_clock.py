@@ -71,6 +71,19 @@ def test_an_alert_that_never_fires_as_long_as_fallback_after_reaches_the_fallbac
     run_virtual(main)
 
 
+def test_a_resolution_and_a_new_alert_of_one_flush_reach_the_fallback_in_one_message() -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock) as site:
+            site.post(A)
+            await clock.sleep(200)
+            site.post(A, is_resolved=True)
+            site.post({**A, "i": "b"})
+            await clock.sleep(200)
+            assert [round(arrival.at_s, -1) for arrival in site.sms.arrived] == [120, 300]
+
+    run_virtual(main)
+
+
 @pytest.mark.parametrize(("nodes", "at_s"), [(1, 120), (3, 135)])
 def test_the_failure_of_one_group_counts_for_the_next(nodes: int, at_s: int) -> None:
     async def main(clock: VirtualClock) -> None:
