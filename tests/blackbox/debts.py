@@ -8,7 +8,7 @@ from math import inf
 from typing import Final, Literal
 
 from tests.blackbox.destination import Destination
-from tests.blackbox.facts import NEWS_S
+from tests.blackbox.facts import NEWS_S, REPOSTED_S
 from tests.blackbox.flushes import flushes
 from tests.blackbox.plan import Alert
 from tests.blackbox.record import Request
@@ -17,8 +17,6 @@ from tests.blackbox.spans import Span, around, touches, without
 News = Literal["firing", "resolved", "repeated", "over"]
 """An alert is *over* if it has resolved before anybody was told that it fired."""
 ORDER: Final[tuple[News, ...]] = ("firing", "resolved", "repeated", "over")
-_REPOSTED_S: Final = 120.0
-"""After a start, a repeat waits at most this long for Prometheus to post the alert again."""
 GATHERING_SHARE: Final = 1 / 30
 """The first escalation of a group may wait this share of ``min_age`` for alerts that follow it."""
 
@@ -117,7 +115,10 @@ class _Account:
         if touches(incidents.long_stops(), around(incidents.possible, aged_s).begin_s, aged_s):
             gathered_s += facts.setup.turn_s
         if any(request.group == self._group and request.at_s < aged_s for request in destination.requests):
-            return max(gathered_s, facts.latest_flush_s(aged_s))
+            # The log has a message without the alert, so after a crash it may have ended since it was saved.
+            flush_s = facts.latest_flush_s(aged_s)
+            posts_s = [span.end_s for span in facts.unconfirmed[alert] if touches([span], aged_s, flush_s)]
+            return max(gathered_s, flush_s, *map(facts.latest_flush_s, posts_s))
         return max(gathered_s, facts.latest_flush_s(around(destination.unmuted(alert), aged_s).begin_s))
 
     def _is_forgotten(self, at_s: float) -> bool:
@@ -168,16 +169,18 @@ class _Account:
             posts_s = [post.at_s for post in facts.posts_by_alert[alert] if post.at_s >= stop.end_s]
             if (
                 posts_s
-                and posts_s[0] <= stop.end_s + _REPOSTED_S
+                and posts_s[0] <= stop.end_s + REPOSTED_S
                 and stop.begin_s < facts.latest_flush_s(due_s)
             ):
                 due_s = max(due_s, posts_s[0])
         return facts.latest_flush_s(due_s)
 
     def _has_left_log(self, alert: Alert, at_s: float) -> bool:
-        """Return whether the last message was forgotten during a stop. The log keeps it for two repeat intervals."""
+        """Return whether the last message is forgotten. After two repeat intervals only a running node knows it."""
         message = self._destination.last_word(alert, at_s)
         forgotten_s = message.at_s + 2 * self._facts.setup.repeat_interval_s
+        if touches(self._destination.down, forgotten_s, forgotten_s):
+            return touches(self._facts.deserted, message.at_s, at_s)
         return touches(self._facts.deserted, forgotten_s, forgotten_s)
 
     def _owed(self, news: News, alert: Alert, cause: Span, since_s: float, is_exact: bool) -> Iterator[Debt]:

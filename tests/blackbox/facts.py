@@ -18,6 +18,8 @@ UNSAVED_S: Final = 61.0
 _LENT_MAX_S: Final = 300.0
 HEALED_S: Final = 75.0
 """After a partition, nodes have dialled each other and exchanged all that they know within this time."""
+REPOSTED_S: Final = 120.0
+"""Prometheus posts an alert again within this time."""
 ALWAYS: Final = (Span(0.0),)
 
 
@@ -65,6 +67,8 @@ class Facts:
         """In these times all nodes are absent."""
         self.lent = {alert: list(self._lent(posts)) for alert, posts in posts_by_alert.items()}
         """In these times the end of an alert has passed, but it may have time left from before a stop."""
+        self.unconfirmed = {alert: list(self._unconfirmed(posts)) for alert, posts in posts_by_alert.items()}
+        """In these times the alert may have ended unseen, so that no true message can call it firing."""
         self.surely_silenced = {
             alert: joined(self._known_part(silence) for silence in record.silences if silence.matches(alert))
             for alert in posts_by_alert
@@ -105,6 +109,17 @@ class Facts:
                 until_s = min(next_s, stop.end_s + _LENT_MAX_S)
                 if last.ends_s < until_s:
                     yield Span(last.ends_s, until_s)
+
+    def _unconfirmed(self, posts: Sequence[Post]) -> Iterator[Span]:
+        """Yield the times until the next post, after a crash of all nodes or a stop that has outlasted the alert."""
+        for stop in self.deserted:
+            last = next((post for post in reversed(posts) if post.at_s < stop.begin_s), None)
+            next_s = min((post.at_s for post in posts if post.at_s >= stop.end_s), default=inf)
+            is_crash = any(
+                down.is_killed and down.span.begin_s == stop.begin_s for down in self.record.downtimes
+            )
+            if last is not None and next_s <= stop.end_s + REPOSTED_S and (is_crash or last.ends_s < next_s):
+                yield Span(stop.end_s, next_s)
 
     def _forgotten(self, posts: Sequence[Post]) -> Iterator[Span]:
         """Yield the times from a kill that may have lost a change of the alert until the next post."""

@@ -64,9 +64,14 @@ class Incidents:
         """Return the times in which an incident has reached an age."""
         mutes = [*self._facts.silenced[self._alert], *self.maybe_acknowledged]
         # A mute counts until the next flush after it.
-        counted = [Span(mute.begin_s, self._flushed_s(mute.end_s)) for mute in mutes]
+        counted = [Span(mute.begin_s, self._flushed_s(self._end_known_s(mute))) for mute in mutes]
         long_stops = self.long_stops() if self._facts.setup.nodes == 1 else []
         return list(_aged(self.sure, min_age_s, [*counted, *long_stops]))
+
+    def _end_known_s(self, mute: Span) -> float:
+        """Return when all nodes know that a mute has ended. An undo does not cross a partition."""
+        is_undone = any(answer.at_s == mute.end_s for answer in self._facts.record.answers)
+        return self._facts.known_s(mute.end_s) - NEWS_S if is_undone else mute.end_s
 
     def long_stops(self) -> list[Span]:
         """Return the stops that a node need not count towards an age. After a kill they count from its last file."""

@@ -25,7 +25,8 @@ def heard(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
         if alert.team != destination.receiver.team or facts.is_over_limit(alert.group):
             continue
         told = [*destination.told_firing(alert), *(spare.told_firing(alert) if spare else ())]
-        for span in without([*destination.wanted(alert), *destination.relapses(alert)], [*told, *excuses]):
+        owed = [*destination.wanted(alert), *destination.relapses(alert)]
+        for span in without(owed, [*told, *excuses, *facts.unconfirmed[alert]]):
             if span.length_s > (stated_s := _stated_s(destination, span)):
                 text = f"{alert.name} fired unheard from {span.begin_s:.1f} to {span.end_s:.1f}, over {stated_s:.0f} s"
                 yield Complaint(span.begin_s + stated_s, alert, text)
@@ -141,7 +142,7 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
         ]
         for (alert, fires), failed_s in _first_failures_s(destination, failures).items():
             over_s = max(failures[0].at_s + wait_s, failed_s + facts.setup.turn_s)
-            due_s = _with_a_node(destination, over_s, _round_s(facts))
+            due_s = _undisturbed_s([*facts.deserted, *facts.unconfirmed[alert]], over_s, _round_s(facts))
             mutes = [
                 *facts.silenced[alert],
                 *facts.doubtful[alert],
@@ -170,7 +171,7 @@ def _first_failures_s(
     }
 
 
-def _with_a_node(destination: Destination, begin_s: float, length_s: float) -> float:
-    """Return when a node has been ready for some time without a break."""
-    spans = without([Span(begin_s)], destination.facts.deserted)
+def _undisturbed_s(breaks: Sequence[Span], begin_s: float, length_s: float) -> float:
+    """Return when some time has passed without a break."""
+    spans = without([Span(begin_s)], breaks)
     return next((span.begin_s + length_s for span in spans if span.length_s >= length_s), inf)
