@@ -3,7 +3,8 @@
 Such an alert is never announced as firing. If it was only waiting for its turn, the receiver gets it as resolved, also
 without ``send_resolved``. If the service was down all the while, nobody wants a backlog of old alerts when it is back.
 The alert is then *lost*: the log and the history say that it never arrived, and the fallback gets it. The fallback also
-gets one that is still on its way when ``fallback_after`` is over.
+gets one that is still on its way when ``fallback_after`` is over. Nobody stands behind a fallback, so that is tried for
+a day even if it is down too.
 """
 
 from __future__ import annotations
@@ -51,9 +52,10 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
         told_key = key[0], f"{key[1]} (never arrived)", key[2], key[3]
         if (told := nflog.peek(told_key)) is not None and told.timestamp_ns >= since_ns:
             lost = ended.intersection(told.resolved)
-        cause = None if waiting is None else waiting.outage
-        if cause is None and (waited_us > DAY_US or not can_send):
-            cause = NotifyError("it waited for its turn", retry=False)
+        outage = None if waiting is None else waiting.outage
+        cause = None if flush.fallback_for else outage
+        if waited_us > DAY_US or not can_send:
+            cause = outage or NotifyError("it waited for its turn", retry=False)
         if cause is not None and lost != ended:
             _report(context, key, flush, ended - lost, cause)
             nflog.record(told_key, (), ended, _KEPT_NS)

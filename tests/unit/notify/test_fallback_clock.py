@@ -6,11 +6,12 @@ import pytest
 
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import with_texts
+from tests.support.nodes import Nodes
 from tests.support.recording_server import Reply
 from tests.support.services.base import Call, as_text
 from tests.support.small_cluster import Hook
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_fallback import CONFIG, DOWN, REFUSED, A, Site
+from tests.unit.notify.test_fallback import CONFIG, DOWN, EXTRA, REFUSED, A, Site
 
 OTHER = {"i": "b", "g": "other"}
 PAUSE = as_text(429, "", {"Retry-After": "86400"})
@@ -304,3 +305,22 @@ def test_a_new_alert_behind_a_resolution_that_hangs_reaches_the_fallback_on_time
             assert site.sms.texts == [f"{state} a b"]
 
     run_virtual(main)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("fires_s", [60, 200])
+def test_an_alert_that_ends_while_both_are_down_reaches_the_fallback_when_that_is_back(
+    fires_s: int, restarts: bool
+) -> None:
+    with Nodes(CONFIG, 1, "pager sms third", EXTRA) as nodes:
+        nodes.receivers["pager"].mode = nodes.receivers["sms"].mode = "fails"
+        nodes.post({"alertname": "Down"})
+        nodes.pass_s(fires_s)
+        nodes.post({"alertname": "Down"}, ends_in_s=0)
+        nodes.until(500)
+        if restarts:
+            nodes.restart(0)
+        nodes.until(900)
+        nodes.receivers["sms"].mode = "well"
+        nodes.until(1600)
+        assert [(message.receiver, len(message.resolved)) for message in nodes.notified] == [("sms", 1)]
