@@ -103,6 +103,8 @@ class SafetyNets:
         """Take the routes that ask for a heartbeat's name, and those that its likely labels lead to."""
         samples = [_likely_labels(expectation.matchers) for expectation in self._config.extra.expect]
         names = {*_USUAL_HEARTBEATS, *(labels["alertname"] for labels in samples if "alertname" in labels)}
+        # The usual rule gives the heartbeat labels that routes may ask for, although ``expect`` does not name them.
+        samples += [_WATCHDOG | labels for labels in samples if labels.get("alertname") in (None, "Watchdog")]
         named = [route for route in self._root.walk() if _asks_for(route.matchers, names)]
         return [*named, *(route for labels in samples for route in self._root.match(labels))]
 

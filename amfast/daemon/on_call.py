@@ -112,9 +112,12 @@ class OnCall:
         for silence in filter(
             None, map(silences.get, silences.active(tuple(silences.kinds.acknowledgements)))
         ):
-            for alert in filter(None, map(self._incidents.alert, silence.named_alerts or ())):
-                if alert.ends_at_ns <= self._clock.now_ns() and self._is_wanted(alert.labels, wanted):
-                    in_gaps.append(alert.labels)
+            for fingerprint in silence.named_alerts or ():
+                alert = self._incidents.alert(fingerprint)
+                labels = self._incident_ends.labels.get(fingerprint) if alert is None else alert.labels
+                is_firing = alert is not None and alert.ends_at_ns > self._clock.now_ns()
+                if labels is not None and not is_firing and self._is_wanted(labels, wanted):
+                    in_gaps.append(labels)
                 await self._clock.pause()
         return in_gaps
 

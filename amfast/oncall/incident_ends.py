@@ -13,6 +13,7 @@ from typing import NamedTuple, Protocol
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
 from amfast.model.incident import Incident
+from amfast.model.labels import Labels
 from amfast.model.silence import ACKNOWLEDGED, Silence
 from amfast.model.timestamp import NS
 from amfast.mute.large_silences import compile_sets
@@ -66,6 +67,8 @@ class IncidentEnds:
         self._clock = clock
         self._watched: dict[str, dict[int, Incident]] = {}
         """By the id of an acknowledgement and the fingerprint of an alert, the incident as it was last seen."""
+        self.labels: dict[int, Labels] = {}
+        """The labels of the watched alerts by fingerprint. The table may remove an alert in a gap of its incident."""
 
     async def check(self) -> None:
         """Release the alerts whose incidents have ended, and end an acknowledgement with its last one."""
@@ -86,6 +89,11 @@ class IncidentEnds:
         silences = self._silences
         active = silences.active(tuple(silences.kinds.acknowledgements))
         self._watched = {silence_id: self._watched.get(silence_id, {}) for silence_id in active}
+        self.labels = {
+            fingerprint: self.labels[fingerprint]
+            for watched in self._watched.values()
+            for fingerprint in watched.keys() & self.labels.keys()
+        }
         ended: dict[str, dict[int, Incident]] = {}
         for silence_id, watched in list(self._watched.items()):
             silence = silences.get(silence_id)
@@ -120,6 +128,8 @@ class IncidentEnds:
             return True
         if latest is not None:
             seen = watched[fingerprint] = latest
+            if fingerprint not in self.labels and (alert := self._alert(fingerprint)) is not None:
+                self.labels[fingerprint] = alert.labels
         return seen is not None and self._is_quiet(seen.fired_until_ns)
 
     def _is_quiet(self, fired_until_ns: int) -> bool:

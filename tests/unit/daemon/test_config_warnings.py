@@ -25,6 +25,7 @@ FAULTY = [
     ("receiver: nobody", "receivers: {nobody: {min_age: 5m}}", "that receiver has no integrations", False),
     ("receiver: nobody", "silences: {remind_before: 1h}", 'SilenceEndsSoon"} notifies nobody', False),
     (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
+    (f"{TO_PAGE}, routes: [{{matchers: [severity=none], {EQUAL}}}]", EXPECT, "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
     (
         f"{TO_PAGE}, routes: [{{matchers: ['alertname=~\"Watch.*\"', a=b], {EQUAL}}}]",

@@ -199,6 +199,18 @@ def test_an_alert_can_be_taken_back_in_a_gap(by_group: bool) -> None:
         assert active(nodes) == ["db1", "db2"][: 1 + by_group]
 
 
+def test_an_alert_can_be_taken_back_in_a_gap_after_the_node_has_removed_it() -> None:
+    with Nodes(SELDOM, gc_s=30.0) as nodes:
+        nodes.post(DB1, DB2)
+        ack(nodes)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(200)
+        assert len(nodes.nodes[0].app.store) == 1
+        assert nodes.request("DELETE", path("instance=db1"))[0] == 200
+        nodes.post(DB1)
+        assert active(nodes) == ["db1"]
+
+
 def test_a_new_outage_of_an_expired_alert_pages_although_a_member_is_dead() -> None:
     with Nodes(QUIET, 2) as nodes:
         nodes.post(DB1, ends_in_s=240)
