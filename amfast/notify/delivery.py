@@ -167,8 +167,10 @@ class Delivery:
         """
         if entry is None or len(earlier := alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
-        # A process that has just started may lack alerts that fired all along, and would take them for new incidents.
-        since_ns = max(entry.timestamp_ns, self._context.started_ns + QUIET_S * NS)
+        since_ns = entry.timestamp_ns
+        if not self._context.restored.continues(since_ns):
+            # The process may lack alerts that fired all along, and would take them for new incidents.
+            since_ns = max(since_ns, self._context.started_ns + QUIET_S * NS)
         later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
         return frozenset(
             alert_hash

@@ -75,8 +75,7 @@ class MinAge(Stage):
     ) -> dict[int, int]:
         """When each unmuted alert is old enough. This also notes the mutes that have begun or ended.
 
-        What the receiver takes for firing is left out, or it could be notified that the whole group is resolved. So is
-        a relapse, which a peer that did not know of a mute may have escalated.
+        What has escalated is left out, or the receiver could be notified that the whole group is resolved.
         """
         nflog, downtimes, now_ns = self._context.nflog, self._context.restored.downtimes, flush.now_ns
         key = ages.key_of_readings(flush.group_key, flush.receiver)
@@ -88,7 +87,7 @@ class MinAge(Stage):
         for start in range(0, len(firing), STEP_ITEMS):
             hashes = firing.hashes[start : start + STEP_ITEMS]
             for alert_hash, began_ns in zip(hashes, firing.incidents_ns(start, STEP_ITEMS), strict=True):
-                if alert_hash in background.logged or background.recovered_ns.get(alert_hash, 0) > began_ns:
+                if _is_escalated(background, alert_hash, began_ns):
                     continue
                 reading = saved.get(alert_hash)
                 if reading is None or reading.at_ns < began_ns:
@@ -130,6 +129,15 @@ class MinAge(Stage):
                 until_ns = (flushed_ns + now_ns) // 2 if flushed_ns >= reading.at_ns else reading.at_ns
             stopped[alert_hash] = Reading(now_ns, reading.advanced(until_ns, downtimes), is_muted=True)
         return stopped
+
+
+def _is_escalated(background: Background, alert_hash: int, began_ns: int) -> bool:
+    """Whether the receiver has got the alert's present incident, perhaps from a peer that did not know of a mute.
+
+    The resolution that one integration has got says more than the old entry of another that has failed since.
+    """
+    recovered_ns = background.recovered_ns.get(alert_hash)
+    return alert_hash in background.logged if recovered_ns is None else recovered_ns > began_ns
 
 
 def _with_followers(due_ns: Mapping[int, int], within_ns: int) -> dict[int, int]:

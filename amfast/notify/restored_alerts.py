@@ -123,6 +123,13 @@ class RestoredAlerts:
         """The time by which Prometheus has repeated all alerts that still fire."""
         return self.downtimes[-1][1] + int(REPEATED_S * NS)
 
+    def continues(self, since_ns: int) -> bool:
+        """Whether the node still follows the incidents of a time: its file is younger, and its stop was short."""
+        if not self.downtimes:
+            return False
+        saved_ns, started_ns = self.downtimes[-1]
+        return since_ns <= saved_ns and started_ns - saved_ns < REPEATED_S * NS
+
     def allows(self, reason: str, alerts: Alerts) -> bool:
         """Whether to notify. A notification is not repeated if all its alerts still wait for their senders."""
         if reason != REPEAT or not self.downtimes:

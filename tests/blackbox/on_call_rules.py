@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from math import inf
+from typing import Final
 
 from tests.blackbox.complaint import Complaint
 from tests.blackbox.debts import GATHERING_SHARE, Debt
@@ -12,6 +13,8 @@ from tests.blackbox.facts import NEWS_S, Facts
 from tests.blackbox.plan import Alert
 from tests.blackbox.record import Request
 from tests.blackbox.spans import Span, around, covers, touches, without
+
+_ANSWER_S: Final = 10.0
 
 
 def heard(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
@@ -138,7 +141,9 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
         failures = [
             request
             for request in destination.requests
-            if outage.begin_s <= request.at_s < outage.end_s and request.firing
+            if outage.begin_s <= request.at_s < outage.end_s
+            and request.firing
+            and _is_seen_to_fail(facts, request)
         ]
         for (alert, fires), failed_s in _first_failures_s(destination, failures).items():
             over_s = max(failures[0].at_s + wait_s, failed_s + facts.setup.turn_s)
@@ -157,6 +162,13 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             if not (has_arrived or spare.believes_firing(alert, failed_s)):
                 text = f"{alert.name} failed at {failed_s:.1f} in an outage that was seen at {failures[0].at_s:.1f}"
                 yield Complaint(due_s, alert, f"{text}, and had reached nobody at {due_s:.1f}")
+
+
+def _is_seen_to_fail(facts: Facts, request: Request) -> bool:
+    """Return whether a node has lived to see that a request fails. A service has ten seconds to answer."""
+    return request.outcome != "unanswered" or not touches(
+        facts.absences[request.node], request.at_s, request.at_s + _ANSWER_S
+    )
 
 
 def _first_failures_s(

@@ -337,13 +337,14 @@ def _has_failed_since(destination: Destination, message: Request, before_s: floa
 
 def _has_failed_repeat(destination: Destination, message: Request) -> bool:
     """Return whether the last attempt for a group before a message has failed, although it had firing alerts."""
-    known_s = message.at_s - PATIENCE_S
-    attempts = [
-        request
-        for request in destination.requests
-        if request.group == message.group and request.at_s < known_s
+    attempts = [request for request in destination.requests if request.group == message.group]
+    # The node may not know yet of a success in the last seconds.
+    last_attempts = [
+        attempt
+        for known_s in (message.at_s - PATIENCE_S, message.at_s)
+        for attempt in [request for request in attempts if request.at_s < known_s][-1:]
     ]
-    return bool(attempts and attempts[-1].firing) and attempts[-1].outcome != "accepted"
+    return any(attempt.firing and attempt.outcome != "accepted" for attempt in last_attempts)
 
 
 def _was_abandoned(destination: Destination, message: Request) -> bool:
@@ -383,7 +384,10 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             may_collide = touches(destination.troubled, earlier.at_s, message.at_s) or _is_out_of_step(
                 facts, group, message.at_s
             )
-            if has_crossed and may_collide:
+            # A fallback and a lead are notified out of turn, so their groups are in step only by chance.
+            if has_crossed and (
+                may_collide or destination.receiver.min_age_s or not destination.receiver.team
+            ):
                 continue
             if any(_comes_late(destination, alert, message.at_s) for alert in message.firing):
                 continue

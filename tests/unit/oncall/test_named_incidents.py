@@ -211,6 +211,20 @@ def test_an_alert_can_be_taken_back_in_a_gap_after_the_node_has_removed_it() -> 
         assert active(nodes) == ["db1"]
 
 
+def test_the_next_incident_pages_although_the_node_was_restarted_just_before() -> None:
+    with Nodes(QUIET) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(400)
+        nodes.restart(0)
+        nodes.pass_s(60)
+        nodes.post(DB1)
+        nodes.pass_s(120)
+        assert [len(message.firing) for message in nodes.notified] == [2, 2]
+
+
 def test_a_new_outage_of_an_expired_alert_pages_although_a_member_is_dead() -> None:
     with Nodes(QUIET, 2) as nodes:
         nodes.post(DB1, ends_in_s=240)
