@@ -9,6 +9,7 @@ alertmanager:
     # Prometheus repeats its alerts to a new pod in this time, before the next pod is replaced. Kubernetes before 1.34
     # does not wait for it.
     minReadySeconds: 150
+    # This list replaces one in your own values.
     additionalArgs:
     - {name: config.extra, value: /etc/alertmanager/config/amfast.yml}
     # Without this, the operator makes minReadySeconds the start delay. After a rollout that does not wait, all pods
@@ -16,7 +17,8 @@ alertmanager:
     - {name: dispatch.start-delay, value: 0s}
     # Without this, a new pod gets no alerts from the old ones if the same upgrade changes the configuration.
     - {name: cluster.share-alerts}
-  # These files go into the Secret of the configuration, whose changes the operator's sidecar reloads.
+  # These files go into the Secret of the configuration, whose changes the operator's sidecar reloads. With
+  # useExistingSecret, add amfast.yml to your own Secret instead.
   templateFiles:
     amfast.yml: |
       # For example: receivers: {pager: {fallback: chat, fallback_after: 2m}}
