@@ -15,7 +15,7 @@ from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S, DestinationQueue, Ticket
 from amfast.notify.outbox import DeferredError, Retrying
-from amfast.notify.urgency import place_in_line, ranking
+from amfast.notify.urgency import place_in_line, ranking, reserves_at_most
 from amfast.runtime.slices import in_steps
 
 FIRST_BACKOFF_S: Final = 0.5
@@ -71,7 +71,7 @@ class Outgoing:
         self._report = AttemptReport(self._integration, attempts, context, flush)
         self._error: NotifyError | None = None
         """The error of the last attempt that has ended."""
-        self._ticket = Ticket(self._destination.pace)
+        self._ticket = Ticket(self._destination.pace, reserves=reserves_at_most(due))
         self._began_us = self._looked_us = context.clock.monotonic_us()
         self._not_before_us = self._failed_us = 0
         self._limit: asyncio.Timeout | None = None
@@ -349,6 +349,8 @@ class Outgoing:
         asked_us = now_us + int(min(error.after_s, PAUSE_MAX_S) * 1e6)
         if error.reason == "serverError" and error.after_s:
             self._not_before_us = now_us + int(wait_s * 1e6)
+            # A maintenance page names its whole window, and the service is often back long before.
+            asked_us = min(asked_us, now_us + int(BACKOFF_MAX_S * 1e6))
             context.outbox.note(self.flush, self.due).estimate_us = asked_us
         elif not error.is_too_many:
             self._not_before_us = max(now_us + int(wait_s * 1e6), asked_us)

@@ -17,8 +17,8 @@ from tests.blackbox.spans import Span, around, crowded, joined, touches, within,
 PATIENCE_S: Final = 5.0
 """A service that has room may go without a message for this long. Those with short rates take one a second."""
 _BACKOFF_MAX_S: Final = 90.0
-_PAUSE_MAX_S: Final = 600.0
-"""The manual promises an attempt after this time, whatever ``Retry-After`` says."""
+_PAUSE_MAX_S: Final = 60.0
+"""The manual promises an attempt after this time, whatever ``Retry-After`` on a 503 says."""
 _WINDOW_MARGIN_S: Final = 2.0
 
 

@@ -124,7 +124,7 @@ def _urgent_count(destination: Destination, window_s: float, moment: tuple[float
 def flows(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
     """While anything is owed, a service that is up and has room gets messages. So nothing is lost or left waiting."""
     for debt in debts:
-        reserves = 0 if debt.is_urgent else 2 if debt.news == "over" else 1
+        reserves = 0 if debt.is_urgent else 1 if debt.news == "firing" else 2
         if debt.span.length_s > PATIENCE_S and (gap := destination.idle(debt.span, reserves)):
             text = f"{debt} {_fate(debt)}; the service had room from {gap.begin_s:.1f} to {gap.end_s:.1f}"
             yield Complaint(gap.begin_s, debt.alert, text)

@@ -169,9 +169,9 @@ def test_the_fallback_is_not_told_of_what_has_arrived() -> None:
 def test_a_reload_ends_the_pause_after_a_maintenance_page() -> None:
     story = Story()
     story.is_down(105, 115, retry_after_s=3600)
-    story.gets(FLUSH_S + 600, story.fires())
+    story.gets(FLUSH_S + 60, story.fires())
     assert story.broken() == set()
-    story.record.reloads_s.append(200)
+    story.record.reloads_s.append(140)
     assert story.broken() == {"flows"}
 
 

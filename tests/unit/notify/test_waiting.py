@@ -272,8 +272,26 @@ def test_retry_after_on_a_503_is_an_estimate(reason: str) -> None:
                 await cluster.nodes[0].coordinator.reload()
             await clock.sleep(2)
             assert groups(hook) == {"a new alert": [1, 0], "a reload": [0], "nothing": []}[reason]
-            await clock.sleep(270)
+            await clock.sleep(30)
             assert groups(hook).count(0) == 1
+
+    run_virtual(main)
+
+
+def test_resolutions_leave_room_for_a_new_alert_that_is_not_critical() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        extra = "receivers: {one: {pace: 25/5m}}"
+        async with Cluster(clock, config(WEBHOOK, "10s"), {"chat": hook}, 1, extra) as cluster:
+            cluster.post(*alerts(10))
+            await clock.sleep(5)
+            cluster.post(*alerts(10), is_resolved=True)
+            await clock.sleep(25)
+            cluster.post(*alerts(1, 10))
+            await clock.sleep(1)
+            assert groups(hook)[-1] == 10
+            await clock.sleep(300)
+            assert len(hook.arrived) == 21
 
     run_virtual(main)
 
