@@ -118,10 +118,12 @@ class MinAge(Stage):
 
         A silence says when it began. Of any other mute the node knows only that it began between the two flushes.
         """
-        flushed_ns, now_ns = flush.group.escalation.flushed_ns, flush.now_ns
+        downtimes, now_ns = self._context.restored.downtimes, flush.now_ns
+        # The last process would have noted an earlier mute.
+        flushed_ns = flush.group.escalation.flushed_ns or (downtimes[-1][0] if downtimes else 0)
         since_ns = max(flushed_ns, min(reading.at_ns for reading in readings.values()))
         muted_ns = await self._muters.silences.next_change_ns(alerts, since_ns)
-        downtimes, stopped = self._context.restored.downtimes, {}
+        stopped = {}
         for alert_hash, reading in readings.items():
             if muted_ns is not None and muted_ns <= now_ns:
                 until_ns = muted_ns

@@ -23,6 +23,8 @@ RANK_S: Final = 60.0
 """Waiting for this long raises a notification by one rank."""
 _ANSWER_GRACE_S: Final = 1.0
 """A reload waits this long for answers. Alertmanager waits for none."""
+_TIMER_S: Final = 0.002
+"""A timer may fire this much before its time."""
 _SEVERITIES: Final = ("critical", "error", "warning", "info", "none")
 _URGENT_MAX: Final = 10
 """A service that takes one message a second has room for this many critical alerts in their time."""
@@ -297,7 +299,7 @@ def spared(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
         primaries = [Destination(facts, receiver, outlet) for outlet in receiver.outlets]
         for message in (messages[0] for messages in destination.by_group.values() if messages):
             known_s = message.at_s - PATIENCE_S
-            is_early = message.at_s < facts.posts[message.group][0].at_s + receiver.fallback_after_s
+            is_early = message.at_s + _TIMER_S < facts.posts[message.group][0].at_s + receiver.fallback_after_s
             is_early &= not any(
                 _has_failed_since(primary, message, receiver.fallback_after_s) for primary in primaries
             )
