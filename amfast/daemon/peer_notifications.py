@@ -13,6 +13,7 @@ from amfast.daemon.coordinator import Coordinator
 from amfast.dispatch.route import Route
 from amfast.events import Delivered, GroupInfo, Recording
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
+from amfast.notify.attempts import ANY_GROUP
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.writer import Writer, writer_of
@@ -72,6 +73,8 @@ class PeerNotifications:
 
     def has_notified_since(self, group_key: str, integration: IntegrationName, since_ns: int) -> bool:
         """Return whether some node has notified a group since a time."""
+        if group_key == ANY_GROUP:
+            return integration in self._latest and self._latest[integration].at_ns > since_ns
         entry = self._nflog.peek((group_key.encode(), *integration))
         return entry is not None and writer_of(entry).at_ns > since_ns
 

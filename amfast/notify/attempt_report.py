@@ -56,6 +56,7 @@ class AttemptReport:
     def delivered(self, notification: Notification) -> None:
         """Report a success."""
         self.attempt.error = ""
+        self._attempts.succeed()
         log = self._context.log
         if notification.trouble:
             attrs = {**self._log_fields(), "err": notification.trouble}

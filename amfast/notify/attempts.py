@@ -1,7 +1,8 @@
 """The state of an integration as the API shows it: its last attempt, or a failure that goes on.
 
 Many groups notify through one integration. One of them may fail for ever while the others succeed, for example when
-a template does not fit its alerts. So a failure is shown until its own group has delivered or has nothing left to send.
+a template does not fit its alerts. So a failure is shown until its own group has delivered. If that has nothing
+left to send, the success of any group ends it.
 """
 
 from __future__ import annotations
@@ -17,6 +18,8 @@ FAILING_MAX: Final = 16
 """An integration remembers the failures of this many groups, those that failed last."""
 OVERDUE_US: Final = 120_000_000
 """If the next attempt of a group is overdue by this much, the group is gone or muted, and its failure is not shown."""
+ANY_GROUP: Final = ""
+"""This stands for a group key where the success of any group ends a failure."""
 
 
 @dataclass(slots=True, eq=False)
@@ -42,6 +45,8 @@ class Attempts:
         self._failing: dict[str, Attempt] = {}
         """The group that has failed last comes last."""
         self._under_way: dict[str, tuple[Attempt, Alerts | None]] = {}
+        self._abandoned: Attempt | None = None
+        """The last failure whose alerts were muted or resolved before they arrived."""
 
     @property
     def failing_count(self) -> int:
@@ -71,9 +76,14 @@ class Attempts:
             del self._failing[next(iter(self._failing))]
 
     def settle(self, group_key: str) -> None:
-        """Note that a group has nothing left to send."""
+        """Note that a group has nothing left to send. A failure that no success has ended stays on show."""
         self._under_way.pop(group_key, None)
-        self._failing.pop(group_key, None)
+        if (attempt := self._failing.pop(group_key, None)) is not None and attempt.error:
+            attempt.next_us, self._abandoned = None, attempt
+
+    def succeed(self) -> None:
+        """Note that the integration has taken a notification."""
+        self._abandoned = None
 
     def of(self, group_key: str) -> Attempt | None:
         """The attempt of a group that is under way or has failed; None if there is none, or it is forgotten."""
@@ -89,9 +99,10 @@ class Attempts:
         self, now_us: int, is_made_good: Callable[[str, Attempt], bool] | None = None
     ) -> Attempt | None:
         """The latest attempt of the groups that keep failing, except those that another node has notified since."""
+        abandoned = [] if self._abandoned is None else [(ANY_GROUP, self._abandoned)]
         failing = [
             one
-            for group_key, one in self._failing.items()
+            for group_key, one in (*self._failing.items(), *abandoned)
             if (one.next_us is None or one.next_us > now_us - OVERDUE_US)
             and not (is_made_good and is_made_good(group_key, one))
         ]

@@ -186,7 +186,7 @@ def test_what_works_for_another_group_hides_no_failure_that_goes_on() -> None:
 
 
 @pytest.mark.parametrize("is_muted", [False, True])
-def test_a_failure_is_over_when_there_is_nothing_left_to_send_for_its_group(*, is_muted: bool) -> None:
+def test_any_success_ends_a_failure_whose_group_has_nothing_left_to_send(*, is_muted: bool) -> None:
     async def main(shown: Shown) -> None:
         shown.fire("x", *[400] * 9, s="warning")
         await shown.clock.sleep(10)
@@ -198,6 +198,9 @@ def test_a_failure_is_over_when_there_is_nothing_left_to_send_for_its_group(*, i
         else:
             post(shown.node.store, alert(ends=0, a="x", s="warning"))
         await shown.clock.sleep(300 if is_muted else 60)
+        assert (bool(shown.one().error), shown.one().next_at_ns) == (True, None)
+        shown.fire("w")
+        await shown.clock.sleep(10)
         assert shown.times()[1:] == (0.25, "", None)
 
     run(main, CONFIG + "inhibit_rules: [{source_match: {s: critical}, target_match: {s: warning}}]")
