@@ -36,6 +36,7 @@ class SafetyNets:
             *self._unheard_heartbeats(),
             *self._unheard_reminders(),
             *self._idle_receivers(),
+            *self._unreached_escalations(),
             *self._halved_repeats(),
         ]
 
@@ -83,6 +84,21 @@ class SafetyNets:
                     yield f"{key} of the receiver {receiver.name!r} has no effect, as no route names that receiver"
                 elif value and not receiver.integrations:
                     yield f"{key} of the receiver {receiver.name!r} has no effect, as that receiver has no integrations"
+
+    def _unreached_escalations(self) -> Iterator[str]:
+        """An escalation needs two routes for the same alerts, and the first has to let them go on."""
+        leads = {receiver.name for receiver in self._config.receivers if receiver.extra.min_age_ns}
+        for parent in self._root.walk() if leads else ():
+            for position, route in enumerate(parent.children):
+                if leads.isdisjoint(below.options.receiver for below in route.walk()):
+                    continue
+                for earlier in parent.children[:position]:
+                    if not earlier.goes_on and all(matcher in route.matchers for matcher in earlier.matchers):
+                        yield (
+                            f"the route {route.name} escalates nothing, as the route to "
+                            f"{earlier.options.receiver!r} before it takes all its alerts: add continue: true there"
+                        )
+                        break
 
     def _halved_repeats(self) -> Iterator[str]:
         """A repeat is due a moment after the next flush, so it has to wait for the one after that."""

@@ -24,6 +24,12 @@ FAULTY = [
     ("receiver: nobody", "receivers: {page: {min_age: 5m}}", "no route names that receiver", False),
     ("receiver: nobody", "receivers: {nobody: {min_age: 5m}}", "that receiver has no integrations", False),
     ("receiver: nobody", "silences: {remind_before: 1h}", 'SilenceEndsSoon"} notifies nobody', False),
+    (
+        "receiver: nobody, routes: [{matchers: [a=b]}, {matchers: [c=d, a=b], receiver: page}]",
+        "receivers: {page: {min_age: 5m}}",
+        "add continue: true",
+        False,
+    ),
     (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [severity=none], {EQUAL}}}]", EXPECT, "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
@@ -37,6 +43,8 @@ FAULTY = [
 SOUND = [
     ("receiver: nobody, routes: [{matchers: [severity=page], receiver: page}]", EXPECT),
     ("receiver: nobody, routes: [{continue: true}, {receiver: page}]", EXPECT),
+    ("receiver: nobody, routes: [{continue: true}, {receiver: page}]", "receivers: {page: {min_age: 5m}}"),
+    ("receiver: nobody, routes: [{matchers: [a=b]}, {receiver: page}]", "receivers: {page: {min_age: 5m}}"),
     (
         "receiver: nobody, routes: [{matchers: [created_by=ada], receiver: page}]",
         "silences: {remind_before: 1h}",
