@@ -364,8 +364,15 @@ class Group:
             self._begin_flush(self._shared.context.clock.monotonic_us())
             return
         self.state = GroupState.DELIVERING
-        if latest.snapshot is not None and not latest.snapshot.alerts().still_firing():
+        if latest.snapshot is not None and not (
+            latest.snapshot.alerts().still_firing() or self._has_firing()
+        ):
             self._watch_joins(is_over=True)
+
+    def _has_firing(self) -> bool:
+        """Whether an alert fires now. It may have begun to since the snapshot of a flush."""
+        now_ns = self._shared.context.clock.now_ns()
+        return any(alert.ends_at_ns > now_ns for alert in self.members.stored())
 
     def _watch_joins(self, *, is_over: bool) -> None:
         """Have a call for each alert that joins, but only while that matters: there may be very many.
@@ -385,7 +392,9 @@ class Group:
 
     def _on_join(self) -> None:
         if self._is_over:
-            self._wait_as_new()
+            # Prometheus repeats resolutions too, and those must not put off the ones that wait.
+            if self.members.latest().ends_at_ns > self._shared.context.clock.now_ns():
+                self._wait_as_new()
         elif self.members.on_fire_again is not None:
             self._flush_after_group_wait()
         if (min_age_ns := self._shared.pipeline.min_age_ns) and not self.escalation.has_begun:
@@ -529,7 +538,7 @@ class Group:
             pending = pending.intersection(resolved.hashes)
         self._pending, self._undelivered = pending or _NONE, _NONE
         snapshot.forget_resolved(pending)
-        if pending and len(pending) == len(self.members):
+        if pending and len(pending) == len(self.members) and not self._has_firing():
             self._watch_joins(is_over=True)
 
     async def _run_flush(self, due_us: int) -> None:

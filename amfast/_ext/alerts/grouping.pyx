@@ -225,6 +225,9 @@ cdef class Places(Router):
         for group in <tuple>self.places[place].groups:
             if is_new or not group.has(id):
                 group.add(id)
+            elif group.on_fire_again is not None and is_before(&row.updated, &row.ends):
+                # The row's last place has ended with another of its groups, so ``fire_again`` could not find this one.
+                group.on_fire_again()
         row.placed = self.places[place].groups_size
         return 0
 
