@@ -7,6 +7,7 @@ from typing import Final
 from amfast._ext.alerts import incidents
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.model.incident import QUIET_S, Incident
+from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import portions
 
@@ -29,6 +30,19 @@ class Incidents:
     def alert(self, fingerprint: int) -> StoredAlert | None:
         """The alert of an incident, unless it was removed after its resolution."""
         return incidents.stored_alert(self._table, fingerprint)
+
+    async def in_gaps(self) -> list[StoredAlert]:
+        """The stored alerts that do not fire at the moment, and whose incidents go on."""
+        in_gaps = []
+        for alerts in portions(self._table):
+            now_ns = self._clock.now_ns()
+            in_gaps += [
+                alert
+                for alert in alerts
+                if now_ns - QUIET_S * NS < alert.ends_at_ns <= now_ns and alert.incident_began_ns
+            ]
+            await self._clock.pause()
+        return in_gaps
 
     def dump(self, start: int) -> tuple[int, bytes]:
         """Write one slice. Returns the next ``start``, which is 0 at the end, and the bytes."""

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import replace
 from typing import Final
 
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
 from amfast.config.extra import Extra
@@ -15,8 +16,9 @@ from amfast.daemon.peer_incidents import PeerIncidents
 from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
-from amfast.model.labels import Labels
+from amfast.model.labels import Labels, label_key
 from amfast.model.silence import Silence, SilenceRefused
+from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
     AT_MOST_NS,
@@ -167,11 +169,35 @@ class OnCall:
         with_silenced = await self._queries.count_of(replace(narrow, silenced=True))
         with_all = await self._queries.count_of(replace(narrow, silenced=True, inhibited=True))
         audible = alerts if "muted" in also else await self._outside_intervals(alerts, wanted)
+        flapping = await self._outside_intervals(await self._announced_in_gaps(wanted), wanted)
         counts = with_silenced - len(alerts), with_all - with_silenced, len(alerts) - len(audible)
-        return audible, {
+        return [*audible, *flapping], {
             state: max(count, 0)
             for state, count in zip(("silenced", "inhibited", "muted"), counts, strict=True)
         }
+
+    async def _announced_in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
+        """The wanted alerts that do not fire at the moment, although the last page says so."""
+        silences, announced = self._queries.mutes.silences, []
+        for alert in await self._incidents.in_gaps():
+            if self._is_wanted(labels := alert.labels, wanted) and self._is_announced(labels):
+                matching, _ = await silences.search(labels, label_key(labels))
+                if not silences.active(matching):
+                    announced.append(labels)
+            await self._clock.pause()
+        return announced[:ALERTS_MAX]
+
+    def _is_announced(self, labels: Labels) -> bool:
+        dispatcher = self._queries.dispatcher
+        return dispatcher is not None and any(
+            isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline)
+            and pipeline.has_announced(
+                route.group_key(route.group_labels(route.group_values(labels))),
+                route.options.receiver,
+                alert_hash(labels),
+            )
+            for route in dispatcher.root.match(labels)
+        )
 
     async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:
         """The alerts of which time intervals do not mute every wanted route now."""

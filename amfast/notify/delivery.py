@@ -212,6 +212,14 @@ class Delivery:
         entry = nflog.peek(key)
         return nflog.omitted(key).union(() if entry is None else entry.firing, nflog.unannounced.of(key))
 
+    def has_announced(self, group_key: str, receiver: str, alert_hash: int) -> bool:
+        """Whether the integration's last message says that an alert fires, and no flush has seen it muted since."""
+        nflog, integration = self._context.nflog, self.integration
+        key = group_key.encode(), self.logged_as or receiver, integration.kind, integration.index
+        entry = nflog.peek(key)
+        is_logged = entry is not None and alert_hash in entry.firing
+        return is_logged and alert_hash not in nflog.pending_resolved.of(key)
+
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""
         sending = next(iter(self._context.outbox.sending.get(key, {}).values()), None)
@@ -310,7 +318,9 @@ class Delivery:
         """Leave out the alerts from disk that may have resolved, and have the group look again for their repeats."""
         context = self._context
         pending = context.nflog.pending_resolved
-        trusted, has_lapsed = context.restored.trusted(alerts, entry, pending.of(key))
+        trusted, has_lapsed = context.restored.trusted(
+            alerts, entry, pending.of(key), lists_all=not (self.logged_as or flush.is_escalation)
+        )
         if len(trusted) < len(alerts) and entry is not None and self.integration.send_resolved:
             # The next entry will lack the notified ones among them, whose resolution is still owed.
             left_out = frozenset(alerts.firing).difference(trusted.firing).intersection(entry.firing)

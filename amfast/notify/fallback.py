@@ -332,6 +332,12 @@ class Fallback:
         )
 
     def _only_notified(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
+        nflog, key = self._context.nflog, delivery.key(flush)
+        if key in nflog.unannounced:
+            # An alert that never arrived is owed no longer once it fires again, and the first integrations have that.
+            entries = [nflog.peek(first.key(flush)) for first in self._first_deliveries]
+            logged = [() if entry is None else entry.firing for entry in entries]
+            nflog.unannounced.settle(key, frozenset(alerts.firing).intersection(*logged))
         notified = delivery.notified(flush) | self._relapsed(delivery, flush, alerts)
         others = [position for position, one in enumerate(alerts.hashes) if one not in notified]
         reason = f"Notifying {self.settings.owner} had failed when these alerts fired"

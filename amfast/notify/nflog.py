@@ -233,8 +233,9 @@ class NotificationLog:
         return part
 
     def pending_rows(self) -> Iterator[list[object]]:
-        """What the file of alerts keeps of the log: the pending resolutions and the unannounced alerts."""
+        """What the file of alerts keeps of the log: pending resolutions, recoveries and unannounced alerts."""
         yield from self.pending_resolved.rows()
+        yield from self.recoveries.rows()
         for group_key, receiver, *rest in self.unannounced.rows():
             yield [group_key, f"{receiver}{_UNANNOUNCED}", *rest]
 
@@ -249,6 +250,8 @@ class NotificationLog:
             for key in list(self.pending_resolved):
                 if key[1].endswith(_UNANNOUNCED):
                     self._restore_unannounced(key)
+                elif self.recoveries.restore(key, self.pending_resolved.of(key)):
+                    self.pending_resolved.keep(key, _NOTHING, None)
                 elif (entry := self.peek(key)) is not None:
                     self.pending_resolved.settle(key, (*entry.firing, *entry.resolved))
 

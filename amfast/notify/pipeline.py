@@ -83,6 +83,10 @@ class Pipeline:
                     (one.destination, integration.send_resolved),
                 )
 
+    def has_announced(self, group_key: str, receiver: str, alert_hash: int) -> bool:
+        """Whether the last message of an integration or of the fallback says that an alert fires."""
+        return any(delivery.has_announced(group_key, receiver, alert_hash) for delivery in self._all)
+
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         """The first time after a flush at which another one may notify although no alert has changed; None for never.
 

@@ -12,6 +12,8 @@ from amfast.runtime.slices import portions
 KEPT_NS: Final = 900 * 10**9
 """This covers the longest gap of an incident, and the wait for the flush after it."""
 _ENTRIES_MAX: Final = 30
+_AT: Final = " (recovered at "
+_DIGITS_MAX: Final = 20
 
 
 class Recoveries(dict[Key, list[tuple[int, tuple[int, ...]]]]):
@@ -21,6 +23,21 @@ class Recoveries(dict[Key, list[tuple[int, tuple[int, ...]]]]):
         """Take an entry with resolved alerts that another is replacing."""
         if replaced.timestamp_ns > now_ns - KEPT_NS:
             self[key] = [*self.get(key, ()), (replaced.timestamp_ns, replaced.resolved)][-_ENTRIES_MAX:]
+
+    def rows(self) -> Iterator[list[object]]:
+        """For the file of alerts, in the form of pending resolutions. The time stands behind the receiver's name."""
+        for (group_key, receiver, *integration), replaced in list(self.items()):
+            for at_ns, resolved in replaced:
+                yield [group_key.decode(), f"{receiver}{_AT}{at_ns})", *integration, list(resolved)]
+
+    def restore(self, saved_key: Key, hashes: frozenset[int]) -> bool:
+        """Take back one of :meth:`rows`. Returns False for a row that is something else."""
+        receiver, is_recovery, at_ns = saved_key[1].removesuffix(")").rpartition(_AT)
+        if not (is_recovery and at_ns.isdecimal() and len(at_ns) <= _DIGITS_MAX):
+            return False
+        key = saved_key[0], receiver, saved_key[2], saved_key[3]
+        self[key] = sorted([*self.get(key, ()), (int(at_ns), tuple(hashes))])[-_ENTRIES_MAX:]
+        return True
 
     def collecting(self, now_ns: int) -> Iterator[None]:
         """Forget the keys whose entries are all old, in steps."""

@@ -3,7 +3,7 @@
 Deduplication notifies a relapse like any alert that the log lacks. But an acknowledgement, a ``min_age`` or the rule of
 a fallback would hold it back, and leave "resolved" as the last word. So these three ask when it was sent as resolved.
 
-The next message replaces a group's entry in the notification log, so each node remembers the replaced ones
+The next message replaces a group's entry in the notification log, so each node saves the replaced ones
 (``recoveries.py``). An acknowledgement may outlast all nodes, so the recoveries of its alerts are also in a second
 entry, which Alertmanager carries along.
 """

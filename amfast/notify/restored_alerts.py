@@ -54,13 +54,19 @@ class RestoredAlerts:
     """See :attr:`MissedNews.left_out_ns`."""
 
     def trusted(
-        self, alerts: Alerts, entry: EntryFields | None, pending: frozenset[int] = frozenset()
+        self,
+        alerts: Alerts,
+        entry: EntryFields | None,
+        pending: frozenset[int] = frozenset(),
+        *,
+        lists_all: bool = True,
     ) -> tuple[Alerts, bool]:
         """The alerts that a notification may have, and whether those that fire have all outlived their given ends.
 
         An entry that is older than the file, or than an alert's last report, says nothing against the alert. Alerts
         that the entry has as firing count, and so do those whose resolution is pending. Once its end has passed,
         one in the entry counts only while nothing else fires, so that no message says that all is over.
+        Without ``lists_all``, as for an escalation, an entry also lacks alerts that fire.
         """
         logged = frozenset(() if entry is None else entry.firing)
         lapsed = {
@@ -71,14 +77,16 @@ class RestoredAlerts:
             # One that began when it was received came without times, from a sender that will not report it again.
             and alerts.starts_ns(position, 1) != [updated_ns]
         }
-        doubted = set() if entry is None else self._contradicted(alerts, entry, logged | pending)
+        doubted = set() if entry is None else self._contradicted(alerts, entry, logged | pending, lists_all)
         are_alone = bool(lapsed) and not alerts.without(sorted(doubted.union(lapsed))).firing
         doubted.update(
             position for position, hashed in lapsed.items() if not (are_alone and hashed in logged)
         )
         return alerts.without(sorted(doubted)) if doubted else alerts, are_alone
 
-    def _contradicted(self, alerts: Alerts, entry: EntryFields, notified: frozenset[int]) -> set[int]:
+    def _contradicted(
+        self, alerts: Alerts, entry: EntryFields, notified: frozenset[int], lists_all: bool
+    ) -> set[int]:
         """The positions of the alerts against which the notification log speaks."""
         starts_ns = [ended_ns for began_ns, ended_ns in self.downtimes if began_ns < entry.timestamp_ns]
         if not starts_ns:
@@ -89,7 +97,8 @@ class RestoredAlerts:
         for position, hashed, updated_ns, ends_ns in restored:
             doubted_ns = entry.timestamp_ns if hashed in resolved else self.doubted_ns.get(hashed, 0)
             if doubted_ns > updated_ns or (
-                entry.timestamp_ns > updated_ns
+                lists_all
+                and entry.timestamp_ns > updated_ns
                 and not self._fires_without_repeat(updated_ns, ends_ns, now_ns)
             ):
                 doubted.add(position)

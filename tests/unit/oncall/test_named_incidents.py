@@ -211,6 +211,41 @@ def test_an_alert_can_be_taken_back_in_a_gap_after_the_node_has_removed_it() -> 
         assert active(nodes) == ["db1"]
 
 
+@pytest.mark.parametrize("named", ["alertname=HostDown", "instance=db1"])
+def test_an_alert_in_a_gap_is_acknowledged_while_the_last_page_says_that_it_fires(named: str) -> None:
+    with Nodes(CONFIG.replace("group_interval: 1m", "group_interval: 5m")) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(40)
+        nodes.post(DB1, ends_in_s=0)
+        ack(nodes, named)
+        nodes.post(DB1)
+        assert "db1" not in active(nodes)
+
+
+def test_an_alert_in_a_gap_is_not_acknowledged_if_nobody_has_heard_of_it() -> None:
+    with Nodes(CONFIG) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(40)
+        ack(nodes)
+        nodes.post(DB1)
+        assert active(nodes) == ["db1"]
+
+
+def test_a_pager_that_has_taken_nothing_still_fails_after_an_acknowledgement() -> None:
+    with Nodes(CONFIG) as nodes:
+        nodes.receivers["page"].mode = "fails"
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.pass_s(900)
+        assert nodes.get("cluster")["health"] == "failing"
+        nodes.receivers["page"].mode = "well"
+        nodes.post({"alertname": "Other"})
+        nodes.pass_s(60)
+        assert nodes.get("cluster")["health"] == "ok"
+
+
 def test_the_next_incident_pages_although_the_node_was_restarted_just_before() -> None:
     with Nodes(QUIET) as nodes:
         nodes.post(DB1, DB2)
