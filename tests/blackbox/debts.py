@@ -84,7 +84,7 @@ class _Account:
                 for span in self._facts.quiet(alert):
                     at_s = span.begin_s + NEWS_S
                     if self._destination.believes_firing(alert, at_s) and not self._has_left_log(alert, at_s):
-                        yield from self._owed("resolved", alert, span, *self._due(span.begin_s))
+                        yield from self._owed("resolved", alert, span, *self._resolved_s(alert, span.begin_s))
 
     def _firing(self, alert: Alert, span: Span) -> Iterator[Debt]:
         destination = self._destination
@@ -106,6 +106,15 @@ class _Account:
             if debt.payment is None:
                 yield from self._over(debt)
 
+    def _resolved_s(self, alert: Alert, quiet_s: float) -> tuple[float, bool]:
+        """Return when a resolution is flushed. If a mute has held it back, a node with a new disk does not know it."""
+        facts = self._facts
+        mute = around(facts.silenced[alert], quiet_s - NEWS_S)
+        replacements = [down.span for down in facts.record.downtimes if down.is_replaced]
+        if mute.length_s and touches(replacements, *mute):
+            return facts.latest_flush_s(quiet_s) + facts.setup.turn_s, False
+        return self._due(quiet_s)
+
     def _escalated_s(self, alert: Alert, aged_s: float) -> float:
         """Return by when an alert is escalated. Only the first of a group does not wait for a flush."""
         facts, destination = self._facts, self._destination
@@ -115,10 +124,7 @@ class _Account:
         if touches(incidents.long_stops(), around(incidents.possible, aged_s).begin_s, aged_s):
             gathered_s += facts.setup.turn_s
         if any(request.group == self._group and request.at_s < aged_s for request in destination.requests):
-            # The log has a message without the alert, so after a crash it may have ended since it was saved.
-            flush_s = facts.latest_flush_s(aged_s)
-            posts_s = [span.end_s for span in facts.unconfirmed[alert] if touches([span], aged_s, flush_s)]
-            return max(gathered_s, flush_s, *map(facts.latest_flush_s, posts_s))
+            return max(gathered_s, facts.latest_flush_s(aged_s))
         return max(gathered_s, facts.latest_flush_s(around(destination.unmuted(alert), aged_s).begin_s))
 
     def _is_forgotten(self, at_s: float) -> bool:
@@ -179,8 +185,11 @@ class _Account:
         """Return whether the last message is forgotten. After two repeat intervals only a running node knows it."""
         message = self._destination.last_word(alert, at_s)
         forgotten_s = message.at_s + 2 * self._facts.setup.repeat_interval_s
+        kills_s = (down.span.begin_s for down in self._facts.record.downtimes if down.is_killed)
+        if any(0 <= killed_s - message.at_s < NEWS_S for killed_s in kills_s):
+            return True  # The node may have died before its entry was on disk.
         if touches(self._destination.down, forgotten_s, forgotten_s):
-            return touches(self._facts.deserted, message.at_s, at_s)
+            return touches(self._facts.deserted, message.at_s, max(at_s, forgotten_s))
         return touches(self._facts.deserted, forgotten_s, forgotten_s)
 
     def _owed(self, news: News, alert: Alert, cause: Span, since_s: float, is_exact: bool) -> Iterator[Debt]:
@@ -205,6 +214,14 @@ class _Account:
             return latest_s, False
         # A reload flushes each group out of turn, which may end it early.
         if any(self._flushes[0].at_s <= reload_s <= flush.at_s for reload_s in facts.record.reloads_s):
+            return latest_s, False
+        # A relapse during an outage is flushed out of turn too.
+        if any(
+            touches(destination.troubled, span.end_s, span.end_s)
+            and span.end_s < flush.at_s - facts.setup.group_interval_s
+            for alert in facts.members[self._group]
+            for span in facts.firing[alert][:-1]
+        ):
             return latest_s, False
         # A resolution that is held back keeps its group alive, and so changes the times of later flushes.
         server = destination.outlet.server

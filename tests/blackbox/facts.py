@@ -111,14 +111,11 @@ class Facts:
                     yield Span(last.ends_s, until_s)
 
     def _unconfirmed(self, posts: Sequence[Post]) -> Iterator[Span]:
-        """Yield the times until the next post, after a crash of all nodes or a stop that has outlasted the alert."""
+        """Yield the times until the next post, after a stop of all nodes that has outlasted the alert."""
         for stop in self.deserted:
             last = next((post for post in reversed(posts) if post.at_s < stop.begin_s), None)
             next_s = min((post.at_s for post in posts if post.at_s >= stop.end_s), default=inf)
-            is_crash = any(
-                down.is_killed and down.span.begin_s == stop.begin_s for down in self.record.downtimes
-            )
-            if last is not None and next_s <= stop.end_s + REPOSTED_S and (is_crash or last.ends_s < next_s):
+            if last is not None and last.ends_s < next_s <= stop.end_s + REPOSTED_S:
                 yield Span(stop.end_s, next_s)
 
     def _forgotten(self, posts: Sequence[Post]) -> Iterator[Span]:

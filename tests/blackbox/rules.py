@@ -25,6 +25,7 @@ _ANSWER_GRACE_S: Final = 1.0
 """A reload waits this long for answers. Alertmanager waits for none."""
 _TIMER_S: Final = 0.002
 """A timer may fire this much before its time."""
+_CROSSED_S: Final = 2.0
 _SEVERITIES: Final = ("critical", "error", "warning", "info", "none")
 _URGENT_MAX: Final = 10
 """A service that takes one message a second has room for this many critical alerts in their time."""
@@ -299,7 +300,9 @@ def spared(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
         primaries = [Destination(facts, receiver, outlet) for outlet in receiver.outlets]
         for message in (messages[0] for messages in destination.by_group.values() if messages):
             known_s = message.at_s - PATIENCE_S
-            is_early = message.at_s + _TIMER_S < facts.posts[message.group][0].at_s + receiver.fallback_after_s
+            is_early = (
+                message.at_s + _TIMER_S < facts.posts[message.group][0].at_s + receiver.fallback_after_s
+            )
             is_early &= not any(
                 _has_failed_since(primary, message, receiver.fallback_after_s) for primary in primaries
             )
@@ -379,7 +382,7 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
                 continue
             if touches(facts.unsteady, earlier.at_s, message.at_s):
                 continue
-            if _was_abandoned(destination, earlier):
+            if _was_abandoned(destination, earlier) or _has_crossed_another(messages, earlier):
                 continue
             # All nodes retry during an outage, and two may succeed before either hears of the other.
             has_crossed = message.node != earlier.node and message.at_s < earlier.ended_s + NEWS_S
@@ -403,6 +406,16 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             if not (has_changed or set(message.resolved) - set(earlier.resolved)):
                 text = f"node {message.node} sent {group} again, although nothing has changed since {earlier.at_s:.1f}"
                 yield Complaint(message.at_s, (message.firing or message.resolved)[0], text)
+
+
+def _has_crossed_another(messages: Sequence[Request], message: Request) -> bool:
+    """Return whether two nodes have contradicted each other so closely that none knows which came last."""
+    return any(
+        other.node != message.node
+        and 0 <= message.at_s - other.at_s < _CROSSED_S
+        and (set(other.firing) & set(message.resolved) or set(other.resolved) & set(message.firing))
+        for other in messages
+    )
 
 
 def _comes_late(destination: Destination, alert: Alert, at_s: float) -> bool:

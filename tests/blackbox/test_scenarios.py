@@ -23,7 +23,10 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
         ("outages", 228),
         ("outages", 303),
         *[("oncall", seed) for seed in (6, 13, 14, 43, 117, 118, 211, 251, 507, 522, 532, 539)],
-        *[("oncall", seed) for seed in (2084, 2126, 2225, 2409, 2828, 3116, 3859)],
+        *[
+            ("oncall", seed)
+            for seed in (688, 793, 1626, 1893, 1976, 2322, 2084, 2126, 2225, 2409, 2828, 3116, 3859)
+        ],
     ],
 )
 def test_a_run_that_once_showed_a_fault_breaks_no_rule(scenario: str, seed: int) -> None:
