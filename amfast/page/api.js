@@ -360,6 +360,7 @@ export function expire(id) {
  * @typedef {object} Series of maintenance windows
  * @property {string} id
  * @property {string} silenceID of its running or next window
+ * @property {string} [foundBy] the id that was asked for
  * @property {string[]} matchers
  * @property {string} createdBy
  * @property {string} comment
@@ -374,6 +375,18 @@ export function expire(id) {
  */
 export function series(windows) {
   return ask(`series?windows=${windows}`);
+}
+
+/**
+ * The series that has or had a window with this id, if it goes on.
+ *
+ * @param {string} id
+ */
+export async function seriesWith(id) {
+  /** @type {Series[]} */
+  const listed = await ask(`series?id=${encodeURIComponent(id)}`);
+  // A node of an earlier version lists all series.
+  return listed.find((series) => series.id === id || series.foundBy === id);
 }
 
 /**

@@ -72,6 +72,18 @@ def coming(any_id: str, call: Call) -> list[Any]:
     return sorted(windows, key=lambda window: times.order(window["startsAt"]))
 
 
+def current_id(any_id: str, silences: Sequence[Any], call: Call) -> str:
+    """The ID of a past window gives that of the running or next one. Any other stays. Raises AmfastError."""
+    coming_ids = {
+        window["id"] for window in filter(is_window, silences) if window["status"]["state"] != "expired"
+    }
+    if not coming_ids or any_id in coming_ids:
+        return any_id
+    if any(silence["id"] == any_id and not is_window(silence) for silence in silences):
+        return any_id
+    return next((str(series["silenceID"]) for series in planned(call, any_id)), any_id)
+
+
 def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: bool) -> dict[str, Any]:
     """A window with another repetition or last day. Only the last one passes a repetition on. Raises AmfastError."""
     old = window["annotations"]
@@ -152,12 +164,18 @@ def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
         return series is not None and silence["id"] not in by_window and series["silenceID"] in ids
 
     kept = [one for one in silences if not is_later_window(one)]
-    lines = [line for one in kept if one["id"] in by_window for line in _lines(by_window[one["id"]], call)]
+    described = {
+        series["id"]: series
+        for window in filter(is_window, kept)
+        if (series := by_window.get(window["id"]) or by_id.get(origin(window)))
+    }
+    lines = [line for series in described.values() for line in _lines(series, call)]
     return kept, "".join(f"{formats.printable(line)}\n" for line in lines)
 
 
 def _lines(series: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
     yield ""
-    yield f"{series['silenceID']} repeats {series['repeat']} until {series['until']}:"
+    of_series = "" if series["silenceID"] == series["id"] else f" of the series {series['id']}"
+    yield f"{series['silenceID']}{of_series} repeats {series['repeat']} until {series['until']}:"
     for window in series["windows"]:
         yield f"  {_span(window, call)}"

@@ -58,7 +58,7 @@ class QueryOptions:
     expired: bool = flag("expired", "switch", None, "List silences that have ended instead.")
     quiet: bool = flag("quiet", "switch", None, "Print IDs only.", short="q")
     created_by: str = flag("created-by", "string", None, "List silences of this author.")
-    id: str = flag("id", "string", None, "List the silence with this ID.")
+    id: str = flag("id", "string", None, "List the silence or the series with this ID.")
     within: str = flag(
         "within", "string", "0", "List silences that end this soon, or with --expired ended this lately."
     )
@@ -72,7 +72,9 @@ def query(options: QueryOptions, call: Call) -> None:
     now_ns = times.now().ns
     with formats.expected():
         if options.id and _is_prefix(options.id, call):
-            options = replace(options, id=_completed(options.id, found))
+            options = replace(options, id=_completed(options.id, _with_series_ids(found)))
+        if options.id and not options.expired and call.program != AMTOOL:
+            options = replace(options, id=series.current_id(options.id, found, call))
         shown = [silence for silence in found if _is_asked_for(silence, options, now_ns, within_ns)]
         notes = ""
         if not (options.quiet or options.expired or call.is_for_scripts):
@@ -263,14 +265,18 @@ def _given(ids: Sequence[str], call: Call) -> Sequence[str]:
         return ids
     silences = call.api.get("/silences")
     with formats.expected():
-        # The ID of a series outlives its first window.
-        silences += [{"id": series.origin(window)} for window in filter(series.is_window, silences)]
+        silences = _with_series_ids(silences)
         whole = [_completed(name, silences) if _is_prefix(name, call) else name for name in ids]
         known = {silence["id"] for silence in silences}
     for name in whole:
         if name not in known and _is_prefix(name, call):
             raise AmfastError(f"there is no silence whose ID begins with {name}")
     return whole
+
+
+def _with_series_ids(silences: Sequence[Any]) -> list[Any]:
+    """The ID of a series outlives its first window."""
+    return [*silences, *({"id": series.origin(window)} for window in filter(series.is_window, silences))]
 
 
 def _is_prefix(name: str, call: Call) -> bool:

@@ -108,3 +108,38 @@ def test_another_schedule_leaves_the_running_window_alone_and_the_next_one_skipp
 
 def schedule_flags(window: dict[str, Any]) -> list[str]:
     return [f"--{name}={window['annotations'][f'amfast_{name}']}" for name in ("repeat", "until")]
+
+
+def test_a_query_by_any_id_shows_the_series_until_it_has_ended(run: Run) -> None:
+    series_id = add(run)
+    next_id = exported(run)[1]["id"]
+    assert " repeats daily" in run("query", f"--id={next_id}")
+    assert run("query", "-q", f"--id={next_id}").split() == [next_id]
+    run("finish", series_id)
+    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+    for name in series_id, series_id[:8]:
+        assert f"{next_id} of the series {series_id} repeats daily" in run("query", f"--id={name}")
+    assert json.loads(run("query", "--output=json", f"--id={series_id}")) == exported(run)
+    assert run("query", "-q", "--expired", f"--id={series_id}").split() == [series_id]
+    assert run("query", "-q", "job=b", f"--id={series_id}") == ""
+    run("expire", series_id)
+    assert run("query", "-q", f"--id={series_id}") == ""
+
+
+def test_a_query_finds_a_series_whose_first_window_is_no_longer_stored(run: Run, tmp_path: Path) -> None:
+    run("expire", add(run))
+    window = json.loads(run("query", "--expired", "--output=json"))[0]
+    series_id, window_id = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
+    window["annotations"] = {
+        "amfast_repeat": "daily 00:00-24:00 UTC",
+        "amfast_until": "2199-01-01",
+        "amfast_origin": series_id,
+    }
+    file = tmp_path / "silences.json"
+    file.write_text(
+        json.dumps([window | {"id": window_id, "endsAt": f"{datetime.now(UTC) + timedelta(hours=1):%FT%TZ}"}])
+    )
+    run("import", str(file))
+    assert series_id not in run("query", "-q") + run("query", "-q", "--expired")
+    for name in series_id, series_id[:8]:
+        assert f"of the series {series_id} repeats daily" in run("query", f"--id={name}")

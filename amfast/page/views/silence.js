@@ -1,5 +1,5 @@
 /**
- * One silence, and what it covers.
+ * One silence, and what it covers. The id of a past window shows its series, as long as that goes on.
  */
 
 import { alertsAddress } from "../address.js";
@@ -17,6 +17,7 @@ import { actions, leftOf, listedOnce } from "./silences.js";
 
 const MOST = 50;
 const WINDOWS = 5;
+const NOT_FOUND = 404;
 const ALL = { active: true, silenced: true, inhibited: true, muted: true };
 
 /**
@@ -28,22 +29,25 @@ export async function open(place, address) {
   const covered = h("h2");
   const groups = h("ul", { class: "groups" });
   const more = h("p", { hidden: true }, h("a", {}, "Show all"));
+  let shownId = address.id;
   place.append(h("h1", {}, "Silence"), head, covered, groups, more);
   await refresh();
   return { title: "Silence", refresh: (/** @type {string} */ what) => what !== "cluster" && refresh() };
 
   async function refresh() {
-    const silence = await api.silence(address.id);
+    const { silence, note } = await silenceFor(address.id, shownId);
+    shownId = silence.id ?? address.id;
     const [start, end] = [new Date(silence.startsAt), new Date(silence.endsAt)];
     const { windows, next } = await seriesOf(silence);
     show(
       head,
-      [{ silence, left: leftOf(silence), windows, next }],
+      [{ silence, left: leftOf(silence), windows, next, note }],
       () => "head",
       ({ left }) =>
         h(
           "div",
           {},
+          note && h("p", { class: "facts" }, note),
           h(
             "p",
             { class: "chips" },
@@ -77,13 +81,39 @@ export async function open(place, address) {
     const count = named ?? Object.values(found.total.alerts).reduce((sum, one) => sum + one, 0);
     if (named !== undefined) {
       const opened = await api.openGroups({ matchers }, { limit: MOST, alerts: 1 });
-      found.groups = opened.groups.filter(({ silencedBy }) => silencedBy[address.id]);
+      found.groups = opened.groups.filter(({ silencedBy }) => silencedBy[silence.id ?? ""]);
     }
     covered.textContent = `${silence.status?.state === "active" ? "Covers" : "Would cover"} ${alertCount(count)} now`;
     more.hidden = found.next === null;
     more.firstElementChild?.setAttribute("href", alertsAddress({ matchers, shown: ALL }));
     show(groups, rowsOf(found.groups), ({ group }) => group.id, row);
   }
+}
+
+/**
+ * The silence with an id. For a past window it is the running or next one of its series, with a note that says so.
+ *
+ * @param {string} id
+ * @param {string} shownId of the window on the page, which stays there if its series ends and the id names nothing
+ * @returns {Promise<{ silence: import("../api.js").Silence, note?: string }>}
+ */
+async function silenceFor(id, shownId) {
+  const named = await api.silence(id).catch((error) => {
+    if (error.status !== NOT_FOUND) {
+      throw error;
+    }
+  });
+  if (named && !(named.annotations?.amfast_repeat && named.status?.state === "expired")) {
+    return { silence: named };
+  }
+  const series = await api.seriesWith(id);
+  if (!series) {
+    return { silence: named ?? (await api.silence(shownId)) };
+  }
+  const silence = await api.silence(series.silenceID);
+  const which = silence.status?.state === "pending" ? "next" : "running";
+  const note = `The window of this link ${named ? leftOf(named) : "is over"}. The series goes on, and this is its ${which} window.`;
+  return { silence, note };
 }
 
 /**

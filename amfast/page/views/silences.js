@@ -185,8 +185,10 @@ export async function listedOnce() {
 }
 
 /** @param {Silence} silence */
-function textOf({ createdBy, comment, matchers, id }) {
-  return [createdBy, comment, id, ...matchers.map((one) => writeMatcher(fromSilence(one)))].join(" ").toLowerCase();
+function textOf(silence) {
+  const { createdBy, comment, matchers, id } = silence;
+  const written = matchers.map((matcher) => writeMatcher(fromSilence(matcher)));
+  return [createdBy, comment, id, seriesId(silence), ...written].join(" ").toLowerCase();
 }
 
 /** @param {Silence} silence */

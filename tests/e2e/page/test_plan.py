@@ -192,3 +192,37 @@ def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(no
     expect(page.locator("#notices")).to_contain_text("The window is finished. The next begins")
     eventually(lambda: len(coming(node)) == 1, "only the next window is left")
     assert coming(node)[0]["annotations"]["amfast_origin"] == first
+
+
+def test_the_link_of_a_series_shows_it_when_its_first_window_is_over(node: Node, page: Page) -> None:
+    notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
+    first = node.api.add_silence(silence(matcher("job", "ticket")) | {"annotations": notes})
+    page.goto(f"{node.api.base_url}/#/silences/{first}")
+    page.get_by_role("button", name="Finish now").click()
+    expect(page.locator("#view")).to_contain_text("The series goes on")
+    page.reload()
+    expect(page.locator(".windows li")).to_have_count(5)
+    page.get_by_role("button", name="End series").click()
+    expect(page.get_by_role("link", name="Silence again")).to_be_visible()
+    assert coming(node) == []
+
+
+def test_a_series_whose_first_window_is_no_longer_stored_is_found_and_ended_by_its_id(
+    node: Node, visitor: Visitor
+) -> None:
+    series_id, window_id = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
+    notes = {
+        "amfast_repeat": "daily 00:00-24:00 UTC",
+        "amfast_until": f"{day(30):%Y-%m-%d}",
+        "amfast_origin": series_id,
+    }
+    node.api.add_silence(silence(matcher("job", "old")) | {"id": window_id, "annotations": notes})
+    assert series_id not in node.api.silences()
+    page = visitor.open(f"{node.api.base_url}/#/silences")
+    page.get_by_label("Search silences").fill(series_id)
+    expect(page.locator(".tabs button").first).to_have_text("active 1")
+    page.goto(f"{node.api.base_url}/#/silences/{series_id}")
+    expect(page.locator(".windows li")).to_have_count(5)
+    page.get_by_role("button", name="End series").click()
+    expect(page.get_by_role("link", name="Silence again")).to_be_visible()
+    assert coming(node) == []
