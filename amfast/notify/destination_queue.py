@@ -80,6 +80,7 @@ class Ticket:
     """How many reserves of a rate it has to leave; 0 for a new critical alert."""
     since_us: int = 0
     """When the notification first came to this queue."""
+    has_new_alerts: bool = False
     awaits_estimate: bool = False
     """Whether it waits only because a 5xx has named a time. Any success ends that wait."""
     has_outlasted_outage: bool = False
@@ -109,7 +110,9 @@ class DestinationQueue:
         self.in_line = 0
         """How many of the tickets wait for nothing but their turn."""
         self._urgent: _Line = []
-        self._ordinary: _Line = []
+        self._new: _Line = []
+        self._others: _Line = []
+        self._is_turn_of_new = True
         self._numbers = count()
         self._urgent_run = 0
         self._timer: Timer | None = None
@@ -234,7 +237,9 @@ class DestinationQueue:
             self._tolerated = 0.0
 
     def _line_up(self, ticket: Ticket) -> None:
-        line = self._urgent if ticket.is_urgent else self._ordinary
+        line = self._new if ticket.has_new_alerts else self._others
+        if ticket.is_urgent:
+            line = self._urgent
         if len(line) > 2 * self.in_line:
             line[:] = [place for place in line if place[-1] in self.tickets]
             heapify(line)
@@ -260,10 +265,20 @@ class DestinationQueue:
             heappop(line)
         return line[0][-1] if line else None
 
+    def _next_ordinary(self) -> Ticket | None:
+        """The first ticket that is not urgent.
+
+        New alerts get every second turn at least. The resolutions of a storm rise above them all at the same time.
+        """
+        new, other = self._head(self._new), self._head(self._others)
+        if new is None or other is None:
+            return new or other
+        return new if self._is_turn_of_new or new.order_us <= other.order_us else other
+
     def _give_turns(self) -> None:
         now_us, left_us = self._clock.monotonic_us(), 0
         for _ in range(MANY):
-            ordinary = self._head(self._ordinary)
+            ordinary = self._next_ordinary()
             is_starving = bool(ordinary and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us)
             ticket = ordinary if is_starving else self._head(self._urgent) or ordinary
             if ticket is None:
@@ -271,6 +286,8 @@ class DestinationQueue:
             left_us = self._ready_us(ticket.pace, now_us, 0 if is_starving else ticket.reserves) - now_us
             if left_us > 0:
                 break
+            if ticket is ordinary:
+                self._is_turn_of_new = not ticket.has_new_alerts
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
         if self.service is not None or self._traffic.peer_wait_s():

@@ -7,7 +7,7 @@ from enum import IntEnum
 from typing import Final
 
 from amfast.model.severity import URGENCIES, urgency_of
-from amfast.notify.dedup import FIRST, MORE_FIRING, REPEAT, Due
+from amfast.notify.dedup import REPEAT, Due
 from amfast.runtime.slices import STEP_ITEMS
 
 NEW_AND_CRITICAL: Final = 0
@@ -31,20 +31,17 @@ class News(IntEnum):
 def place_in_line(rank: int, since_us: int) -> tuple[int, int]:
     """The order of a notification that has waited since a time, and how many reserves of a rate it has to leave.
 
-    One reserve is for new critical alerts. A second is for all new alerts, or the end of one storm would fill the
-    windows in which the next begins.
+    One reserve is for new critical alerts. Alerts that are over leave another, or their backlog would fill all windows.
     """
     order_us = since_us + rank * AGEING_US
     if rank >= News.MISSED * URGENCIES:
-        order_us += _LAST_US
-    if rank >= News.RESOLVED * URGENCIES:
-        return order_us, 2
+        return order_us + _LAST_US, 2
     return order_us, 0 if rank == NEW_AND_CRITICAL else 1
 
 
-def reserves_at_most(due: Due) -> int:
-    """The reserves beside which a notification may be sent without being ranked, which costs a look at each alert."""
-    return 1 if due.reason in (FIRST, MORE_FIRING) else 2
+def is_firing_news(rank: int) -> bool:
+    """Whether a rank is that of alerts which have begun to fire."""
+    return rank < News.RESOLVED * URGENCIES
 
 
 def ranking(due: Due) -> Generator[None, None, int]:

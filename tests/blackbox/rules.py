@@ -127,14 +127,14 @@ def _urgent_count(destination: Destination, window_s: float, moment: tuple[float
 def flows(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
     """While anything is owed, a service that is up and has room gets messages. So nothing is lost or left waiting."""
     for debt in debts:
-        reserves = 0 if debt.is_urgent else 1 if debt.news == "firing" else 2
+        reserves = 0 if debt.is_urgent else 2 if debt.news == "over" else 1
         if debt.span.length_s > PATIENCE_S and (gap := destination.idle(debt.span, reserves)):
             text = f"{debt} {_fate(debt)}; the service had room from {gap.begin_s:.1f} to {gap.end_s:.1f}"
             yield Complaint(gap.begin_s, debt.alert, text)
 
 
 def order(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """Newly firing goes before resolved, repeated and over, each by severity. Long waiting raises the rank."""
+    """Newly firing goes before resolved, repeated and over, each by severity. Waiting wins every second turn."""
     facts = destination.facts
     ranks = [
         (message, _rank(destination, message), _waited_s(destination, message))
@@ -155,12 +155,22 @@ def order(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint
             # What is over already comes last, however long it has waited.
             if (is_over := ORDER[rank // len(_SEVERITIES)] == "over") != (debt.news == "over"):
                 is_passed = is_over
+            if debt.news != "firing" and rank < len(_SEVERITIES) and _follows_other_news(ranks, message):
+                continue
             if is_passed and not _is_under_way(destination, debt, message.at_s):
                 other = (message.firing or message.resolved)[0]
                 verb = "was overtaken" if own_rank < rank else "starves: it was passed"
                 text = f"{debt} {verb} by {other.name} ({other.severity}, {ORDER[rank // len(_SEVERITIES)]})"
                 yield Complaint(message.at_s, debt.alert, text)
                 break
+
+
+def _follows_other_news(ranks: Sequence[tuple[Request, int, float]], message: Request) -> bool:
+    """Return whether the turn before a message, or one beside it, went to something other than a new alert."""
+    ordinary = [(other.at_s, rank) for other, rank, _ in ranks if rank and other is not message]
+    before = [rank for at_s, rank in ordinary if at_s < message.at_s - PROMPT_S][-2:]
+    beside = [rank for at_s, rank in ordinary if abs(at_s - message.at_s) <= PROMPT_S]
+    return any(rank >= len(_SEVERITIES) for rank in (*before, *beside))
 
 
 def _replaces_abandoned(destination: Destination, message: Request) -> bool:

@@ -269,7 +269,7 @@ def test_a_recovery_that_waits_in_line_pages_no_fallback_for_what_has_arrived() 
             cluster.post(*ending, *[{**labels, "i": "stays"} for labels in ending])
             await clock.sleep(10)
             cluster.post(*ending, is_resolved=True)
-            await clock.sleep(700)
+            await clock.sleep(400)
             assert (len(chat.arrived), sms.texts) == (36, [])
 
     run_virtual(main)

@@ -278,20 +278,20 @@ def test_retry_after_on_a_503_is_an_estimate(reason: str) -> None:
     run_virtual(main)
 
 
-def test_resolutions_leave_room_for_a_new_alert_that_is_not_critical() -> None:
+def test_a_new_warning_waits_for_one_window_at_most_behind_the_resolutions_of_a_storm() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 25/5m}}"
-        async with Cluster(clock, config(WEBHOOK, "10s"), {"chat": hook}, 1, extra) as cluster:
-            cluster.post(*alerts(10))
-            await clock.sleep(5)
-            cluster.post(*alerts(10), is_resolved=True)
-            await clock.sleep(25)
-            cluster.post(*alerts(1, 10))
-            await clock.sleep(1)
-            assert groups(hook)[-1] == 10
-            await clock.sleep(300)
-            assert len(hook.arrived) == 21
+        async with Cluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, 1, extra) as cluster:
+            cluster.post(*alerts(80))
+            await clock.sleep(1300)
+            cluster.post(*alerts(80), is_resolved=True)
+            await clock.sleep(400)
+            cluster.post(*alerts(1, 80))
+            await clock.sleep(301)
+            assert 80 in groups(hook)
+            await clock.sleep(900)
+            assert len(hook.arrived) == 161
 
     run_virtual(main)
 
