@@ -274,6 +274,8 @@ class NotificationLog:
             self.unannounced.settle(key, (*new.firing, *new.resolved))
         if old is not None and old.entry.resolved and old.entry.resolved != new.resolved:
             self.recoveries.note(key, old.entry, self._clock.now_ns())
+        if new.firing and key in self.recoveries:
+            self.recoveries.forget(key, new.firing)
         was_firing = () if old is None else old.entry.firing
         if not self._omitted and (not was_firing or was_firing == new.firing):
             return

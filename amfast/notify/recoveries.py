@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
@@ -24,11 +24,16 @@ class Recoveries(dict[Key, list[tuple[int, tuple[int, ...]]]]):
         if replaced.timestamp_ns > now_ns - KEPT_NS:
             self[key] = [*self.get(key, ()), (replaced.timestamp_ns, replaced.resolved)][-_ENTRIES_MAX:]
 
+    def forget(self, key: Key, firing: Collection[int]) -> None:
+        """Note that these alerts were notified as firing since."""
+        again = frozenset(firing)
+        self[key] = [(at_ns, tuple(frozenset(resolved) - again)) for at_ns, resolved in self[key]]
+
     def rows(self) -> Iterator[list[object]]:
         """For the file of alerts, in the form of pending resolutions. The time stands behind the receiver's name."""
         for (group_key, receiver, *integration), replaced in list(self.items()):
             for at_ns, resolved in replaced:
-                yield [group_key.decode(), f"{receiver}{_AT}{at_ns})", *integration, list(resolved)]
+                yield [group_key.decode(), f"{receiver}{_AT}{at_ns})", *integration, sorted(set(resolved))]
 
     def restore(self, saved_key: Key, hashes: frozenset[int]) -> bool:
         """Take back one of :meth:`rows`. Returns False for a row that is something else."""

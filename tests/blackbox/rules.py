@@ -295,6 +295,9 @@ def fallback(destination: Destination, debts: Sequence[Debt]) -> Iterator[Compla
         elif debt in missed:
             due_s = max(due_s, _after(debt.until_s, facts.setup.group_interval_s + slack_s, facts.unsteady))
             stays_quiet = covers(facts.quiet(debt.alert), debt.until_s, due_s) and due_s < facts.record.end_s
+            stays_quiet &= not touches(
+                destination.incidents[debt.alert].maybe_acknowledged, debt.until_s, due_s
+            )
             if stays_quiet and not any(told.last_word(debt.alert, due_s) for told in (spare, destination)):
                 yield Complaint(
                     due_s, debt.alert, f"{debt} was over within an outage, and has reached nobody"
