@@ -38,6 +38,8 @@ class Escalation(NamedTuple):
     """Whether an alert was old enough. Others then wait for the regular flushes."""
     has_young: bool = False
     """Whether an alert was held back."""
+    passed_ns: int = 0
+    """The time of the last flush at which an alert was old enough."""
 
 
 NO_ESCALATION: Final = Escalation()

@@ -65,6 +65,18 @@ class GroupState(Enum):
     """It was halted while it was overdue, so its successor has to flush at once."""
 
 
+class _Awaited(Enum):
+    """Which alerts are flushed after ``group_wait``, although the group exists."""
+
+    NONE = auto()
+    RELAPSE = auto()
+    """An alert has ended while its notification waited, and may fire again."""
+    ANY = auto()
+    """Alertmanager may not have this group, or would have sent all that it has."""
+    NEW_LIFE = auto()
+    """The group would have ended, if it had not resolutions to deliver. The next alert gives it a new phase."""
+
+
 _STOPPED: Final = GroupState.HALTED, GroupState.INTERRUPTED
 _BEFORE_DELIVERING: Final = GroupState.PREPARING, GroupState.OVERDUE
 
@@ -132,6 +144,7 @@ class Group:
     __slots__ = (
         "__dict__",
         "__weakref__",
+        "_awaited",
         "_cut_off_began_us",
         "_first_starts_ns",
         "_flushes",
@@ -173,7 +186,7 @@ class Group:
         self._undelivered = _NONE
         """The hashes of the resolved alerts of a flush that has begun to deliver and has not succeeded."""
         self.escalation = NO_ESCALATION
-        self._watch_joins(is_over=False)
+        self._await(_Awaited.NONE)
 
     @property
     def route(self) -> Route:
@@ -249,11 +262,7 @@ class Group:
         self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
         self._pending = old._pending
         self._undelivered = old._undelivered
-        self._watch_joins(is_over=old._is_over)
-        if old.members.on_fire_again == old._flush_after_group_wait:
-            self.members.on_fire_again = self._flush_after_group_wait
-            if old.members.on_join is not None:
-                self.members.on_join = self._on_join
+        self._await(old._awaited)
         if at_once and self.flushed_us is not None:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
@@ -267,7 +276,7 @@ class Group:
         Alertmanager has no groups after a start, so an alert that is new by then waits only for ``group_wait``.
         """
         if not self._shared.pipeline.min_age_ns:
-            self.members.on_join, self.members.on_fire_again = self._on_join, self._flush_after_group_wait
+            self._await(_Awaited.ANY)
         options = self.route.options
         longest_us = max(options.group_wait_ns, options.group_interval_ns) // 1000
         self.timer.set_phase(min(due_us, self._shared.context.clock.monotonic_us() + longest_us))
@@ -327,7 +336,7 @@ class Group:
 
     async def let_go(self) -> None:
         """Release all alerts."""
-        self.members.on_join = self.members.on_fire_again = None
+        self.members.on_alert = None
         while not self.members.close(STEP_ITEMS):
             await self._shared.context.clock.pause()
 
@@ -367,55 +376,44 @@ class Group:
         if latest.snapshot is not None and not (
             latest.snapshot.alerts().still_firing() or self._has_firing()
         ):
-            self._watch_joins(is_over=True)
+            self._await(_Awaited.NEW_LIFE)
 
     def _has_firing(self) -> bool:
         """Whether an alert fires now. It may have begun to since the snapshot of a flush."""
         now_ns = self._shared.context.clock.now_ns()
         return any(alert.ends_at_ns > now_ns for alert in self.members.stored())
 
-    def _watch_joins(self, *, is_over: bool) -> None:
-        """Have a call for each alert that joins, but only while that matters: there may be very many.
+    def _await(self, awaited: _Awaited) -> None:
+        """Have a call for each alert that joins or fires again, but only while that matters: there may be very many."""
+        self._awaited = awaited
+        is_watching = awaited is not _Awaited.NONE or self._shared.pipeline.min_age_ns
+        self.members.on_alert = self._on_alert if is_watching else None
 
-        ``is_over`` says that the group would have ended, if it had not resolutions to deliver.
-        """
-        self.members.on_fire_again = self._wait_as_new if is_over else None
-        self.members.on_join = self._on_join if is_over or self._shared.pipeline.min_age_ns else None
-
-    @property
-    def _is_over(self) -> bool:
-        return self.members.on_fire_again == self._wait_as_new
-
-    def _flush_after_group_wait(self) -> None:
-        self.members.on_fire_again = None
-        self.flush_by(self._shared.context.clock.monotonic_us() + self.route.options.group_wait_ns // 1000)
-
-    def _on_join(self) -> None:
-        if self._is_over:
-            # Prometheus repeats resolutions too, and those must not put off the ones that wait.
-            if self.members.latest().ends_at_ns > self._shared.context.clock.now_ns():
-                self._wait_as_new()
-        elif self.members.on_fire_again is not None:
-            self._flush_after_group_wait()
-        if (min_age_ns := self._shared.pipeline.min_age_ns) and not self.escalation.has_begun:
-            self._flush_when_old_enough(min_age_ns)
-
-    def _flush_when_old_enough(self, min_age_ns: int) -> None:
-        """Flush when the alert that has joined reaches ``min_age``, as no flush may see it before."""
-        clock, alert = self._shared.context.clock, self.members.latest()
+    def _on_alert(self, alert: StoredAlert, has_joined: bool) -> None:
+        clock, awaited = self._shared.context.clock, self._awaited
         now_ns = clock.now_ns()
-        # A resolved alert may fire again at once, and does not join a second time then.
-        wait_ns = min_age_ns + (min(alert.incident_began_ns - now_ns, 0) if alert.ends_at_ns > now_ns else 0)
-        if wait_ns < 0:  # More of them may follow.
-            wait_ns = min(self.route.options.group_wait_ns, spacing_ns(min_age_ns))
-        self.flush_by(clock.monotonic_us() + wait_ns // 1000 + MARGIN_US)
+        if alert.ends_at_ns <= now_ns:
+            return  # Prometheus repeats resolutions too, and those must not put off the ones that wait.
+        waited_us = clock.monotonic_us() + self.route.options.group_wait_ns // 1000
+        if awaited is _Awaited.NEW_LIFE:
+            self._await(_Awaited.NONE)
+            if self.due_us is not None and not self.is_halted:
+                self.timer.set_phase(waited_us)
+        elif awaited is _Awaited.ANY or (awaited is _Awaited.RELAPSE and not has_joined):
+            self._await(_Awaited.NONE)
+            self.flush_by(waited_us)
+        if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
+            self._flush_when_old_enough(now_ns - alert.incident_began_ns, now_ns)
 
-    def _wait_as_new(self) -> None:
-        """Give ``group_wait`` to an alert that fires in a group which has nothing but resolutions to deliver."""
-        self._watch_joins(is_over=False)
-        if self.due_us is not None and not self.is_halted:
-            now_us = self._shared.context.clock.monotonic_us()
-            self.timer.set_phase(now_us + self.route.options.group_wait_ns // 1000)
+    def _flush_when_old_enough(self, age_ns: int, now_ns: int) -> None:
+        """Flush when an alert reaches ``min_age``, as no regular flush may see it firing."""
+        min_age_ns = self._shared.pipeline.min_age_ns
+        wait_ns = min_age_ns - max(age_ns, 0)
+        if wait_ns < 0:
+            if now_ns < self.escalation.passed_ns + min_age_ns:
+                return  # A flapping alert must not call the lead more often than the pager.
+            wait_ns = min(self.route.options.group_wait_ns, spacing_ns(min_age_ns))  # More may follow.
+        self.flush_by(self._shared.context.clock.monotonic_us() + wait_ns // 1000 + MARGIN_US)
 
     # The flush
 
@@ -424,7 +422,7 @@ class Group:
         self.state = GroupState.PREPARING
         self._flushes += 1
         self.timer.forget_asked()
-        self._watch_joins(is_over=False)
+        self._await(_Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us)
@@ -460,15 +458,9 @@ class Group:
         )
         alerts = snapshot.alerts()
         has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
-        if (
-            has_ended
-            and self.members.on_fire_again is None
-            and not (self.is_halted or self.escalation.has_begun)
-        ):
+        if has_ended and self._awaited is _Awaited.NONE and not (self.is_halted or self.escalation.has_begun):
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
-            self.members.on_fire_again = self._flush_after_group_wait
-            if not alerts.firing:
-                self.members.on_join = self._on_join
+            self._await(_Awaited.RELAPSE if alerts.firing else _Awaited.ANY)
         return renewed._replace(lingering=flush.lingering), alerts
 
     def mark_muted(self, intervals: tuple[str, ...]) -> None:
@@ -539,7 +531,7 @@ class Group:
         self._pending, self._undelivered = pending or _NONE, _NONE
         snapshot.forget_resolved(pending)
         if pending and len(pending) == len(self.members) and not self._has_firing():
-            self._watch_joins(is_over=True)
+            self._await(_Awaited.NEW_LIFE)
 
     async def _run_flush(self, due_us: int) -> None:
         """Flush, log what goes wrong, and go on with the next flush or end the group."""
@@ -575,7 +567,7 @@ class Group:
         if not self.members and not self._running:
             self.state = GroupState.HALTED
             self.timer.stop()
-            self.timer.due_us = self.members.on_join = self.members.on_fire_again = None
+            self.timer.due_us = self.members.on_alert = None
             self.members.close()
             self._shared.context.on_empty(self)
         elif is_latest and self.state is GroupState.OVERDUE:

@@ -56,7 +56,7 @@ def supposed_group(labels: Labels, route: Route, pipeline: Pipeline, clock: Stan
         # Each of these is part of a cycle of references, which Python might not collect for a long time.
         group.halt()
         timers.clear()
-        group.members.on_join = None
+        group.members.on_alert = None
         group.members.close()
         store.close()
 

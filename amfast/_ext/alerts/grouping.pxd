@@ -67,8 +67,7 @@ cdef class Members:
     cdef public tuple muted_by
     cdef object make_tail
     cdef bytes tail  # made when it is first needed
-    cdef public object on_fire_again  # called when a resolved member fires again, unless it is None
-    cdef public object on_join  # called when the next alert joins, unless it is None
+    cdef public object on_alert  # called when an alert joins or a resolved member fires again, unless it is None
     cdef uint32_t* rows
     cdef uint32_t size, room, sorted_size
     cdef uint32_t epoch

@@ -65,10 +65,8 @@ class Members:
     is_closed: bool
     keeps_tail: bool
     """Whether the tail of the group's JSON never changes. Otherwise every listing makes it anew."""
-    on_join: Callable[[], None] | None
-    """This function is called when the next alerts join."""
-    on_fire_again: Callable[[], None] | None
-    """This function is called when a resolved member fires again."""
+    on_alert: Callable[[StoredAlert, bool], None] | None
+    """This is called with each alert that joins, and True, and with each resolved member that fires again."""
 
     def __new__(
         cls,
@@ -95,9 +93,6 @@ class Members:
 
         See docs/alertmanager/notify.md, Order within a group.
         """
-
-    def latest(self) -> StoredAlert:
-        """Return the alert that has just joined. This is valid only within :attr:`on_join`."""
 
     def stored(self) -> list[StoredAlert]:
         """Return the members as stored alerts."""

@@ -172,8 +172,8 @@ cdef class Places(Router):
         if place == NOTHING or not self.places[place].is_alive:
             return 0
         for group in <tuple>self.places[place].groups:
-            if group.on_fire_again is not None:
-                group.on_fire_again()
+            if group.on_alert is not None:
+                group.on_alert(self.table.look_at(id), False)
         return 0
 
     cdef bint _join(self, uint32_t id, bint may_ask) except -1:
@@ -225,9 +225,9 @@ cdef class Places(Router):
         for group in <tuple>self.places[place].groups:
             if is_new or not group.has(id):
                 group.add(id)
-            elif group.on_fire_again is not None and is_before(&row.updated, &row.ends):
+            elif group.on_alert is not None and is_before(&row.updated, &row.ends):
                 # The row's last place has ended with another of its groups, so ``fire_again`` could not find this one.
-                group.on_fire_again()
+                group.on_alert(self.table.look_at(id), False)
         row.placed = self.places[place].groups_size
         return 0
 
@@ -446,8 +446,8 @@ cdef class Members:
         self.rows[self.size] = row
         self.size += 1
         self.table.rows[row].groups += 1
-        if self.on_join is not None:
-            self.on_join()
+        if self.on_alert is not None:
+            self.on_alert(self.table.look_at(row), True)
         return 0
 
     cdef int _resize(self, uint32_t room) except -1:
@@ -564,11 +564,6 @@ cdef class Members:
         if self.epoch == self.places.epoch and row.placed > 0:
             row.placed -= 1
         self.table.let_go(id)
-
-    def latest(self):
-        if not self.size:
-            raise IndexError("the group is empty")
-        return self.table.look_at(self.rows[self.size - 1])
 
     def stored(self):
         return [self.table.look_at(self.rows[i]) for i in range(self.size)]

@@ -122,6 +122,35 @@ def test_a_restart_begins_no_incident_for_an_alert_of_which_only_the_resolution_
         assert got(nodes) == [(BEGIN_S + 900, 1, 0)]
 
 
+def flap(nodes: Nodes, labels: dict[str, str], firing_s: int, period_s: int, times: int) -> None:
+    """Have an alert fire and rest, and repeat its resolution in each gap as Prometheus does."""
+    for _ in range(times):
+        nodes.post(labels)
+        nodes.pass_s(firing_s)
+        nodes.post(labels, ends_in_s=0)
+        nodes.pass_s(period_s - firing_s - 10)
+        nodes.post(labels, ends_in_s=firing_s + 10 - period_s)
+        nodes.pass_s(10)
+
+
+@pytest.mark.parametrize("send_resolved", ["true", "false"])
+def test_a_flapping_alert_beside_an_acknowledged_one_escalates_once_although_no_flush_sees_it(send_resolved):
+    config = CONFIG.replace("7m", "5m").replace('lead/"', f'lead/", send_resolved: {send_resolved}')
+    with firing(config) as nodes:
+        nodes.until(250)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        flap(nodes, B, 120, 300, 6)
+        assert [second for second, count, _ in got(nodes) if count] == [1180]
+
+
+def test_a_flapping_alert_that_comes_of_age_in_a_gap_escalates_when_it_fires_again():
+    with firing(CONFIG.replace("7m", "5m"), extra=EXTRA.replace("15m", "13m")) as nodes:
+        nodes.until(250)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        flap(nodes, B, 120, 300, 4)
+        assert got(nodes)[0] == (1176, 1, 0)
+
+
 def test_a_long_stop_does_not_wake_the_lead_with_the_pager():
     with firing() as nodes:
         nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].stop, lambda: None)
