@@ -89,14 +89,17 @@ class SafetyNets:
         """An escalation needs two routes for the same alerts, and the first has to let them go on."""
         leads = {receiver.name for receiver in self._config.receivers if receiver.extra.min_age_ns}
         for parent in self._root.walk() if leads else ():
-            for position, route in enumerate(parent.children):
-                if leads.isdisjoint(below.options.receiver for below in route.walk()):
-                    continue
+            escalating = {
+                route
+                for route in parent.children
+                if any(below.options.receiver in leads for below in route.walk())
+            }
+            for position, route in enumerate(parent.children if escalating else ()):
                 for earlier in parent.children[:position]:
-                    if not earlier.goes_on and all(matcher in route.matchers for matcher in earlier.matchers):
+                    if (route in escalating or earlier in escalating) and _takes_all(earlier, route):
                         yield (
-                            f"the route {route.name} escalates nothing, as the route to "
-                            f"{earlier.options.receiver!r} before it takes all its alerts: add continue: true there"
+                            f"the route {route.name} to {route.options.receiver!r} gets no alerts, as the route to "
+                            f"{earlier.options.receiver!r} before it takes them all: add continue: true there"
                         )
                         break
 
@@ -123,6 +126,10 @@ class SafetyNets:
         samples += [_WATCHDOG | labels for labels in samples if labels.get("alertname") in (None, "Watchdog")]
         named = [route for route in self._root.walk() if _asks_for(route.matchers, names)]
         return [*named, *(route for labels in samples for route in self._root.match(labels))]
+
+
+def _takes_all(earlier: Route, later: Route) -> bool:
+    return not earlier.goes_on and all(matcher in later.matchers for matcher in earlier.matchers)
 
 
 def _likely_labels(matchers: Sequence[Matcher]) -> dict[str, str]:

@@ -30,6 +30,12 @@ FAULTY = [
         "add continue: true",
         False,
     ),
+    (
+        "receiver: nobody, routes: [{matchers: [a=b], receiver: page}, {matchers: [a=b]}]",
+        "receivers: {page: {min_age: 5m}}",
+        "add continue: true",
+        False,
+    ),
     (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [severity=none], {EQUAL}}}]", EXPECT, "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
