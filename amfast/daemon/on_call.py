@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -18,6 +18,7 @@ from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, label_key
 from amfast.model.silence import Silence, SilenceRefused
+from amfast.notify.delivery import LastWord
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
@@ -169,35 +170,45 @@ class OnCall:
         with_silenced = await self._queries.count_of(replace(narrow, silenced=True))
         with_all = await self._queries.count_of(replace(narrow, silenced=True, inhibited=True))
         audible = alerts if "muted" in also else await self._outside_intervals(alerts, wanted)
-        flapping = await self._outside_intervals(await self._announced_in_gaps(wanted), wanted)
+        paged = await self._paged_in_gaps(wanted, is_alone=not with_all, with_acknowledged=acknowledged)
+        flapping = await self._outside_intervals(paged, wanted)
         counts = with_silenced - len(alerts), with_all - with_silenced, len(alerts) - len(audible)
         return [*audible, *flapping], {
             state: max(count, 0)
             for state, count in zip(("silenced", "inhibited", "muted"), counts, strict=True)
         }
 
-    async def _announced_in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
-        """The wanted alerts that do not fire at the moment, although the last page says so."""
-        silences, announced = self._queries.mutes.silences, []
-        for alert in await self._incidents.in_gaps():
-            if self._is_wanted(labels := alert.labels, wanted) and self._is_announced(labels):
-                matching, _ = await silences.search(labels, label_key(labels))
-                if not silences.active(matching):
-                    announced.append(labels)
-            await self._clock.pause()
-        return announced[:ALERTS_MAX]
+    async def _paged_in_gaps(
+        self, wanted: AlertFilter, *, is_alone: bool, with_acknowledged: bool
+    ) -> Sequence[Labels]:
+        """The wanted alerts that people have heard of and that do not fire at the moment.
 
-    def _is_announced(self, labels: Labels) -> bool:
+        One whose recovery was notified is meant only if no wanted alert fires, or if it is acknowledged already.
+        """
+        silences, paged = self._queries.mutes.silences, []
+        for alert in await self._incidents.in_gaps():
+            if self._is_wanted(labels := alert.labels, wanted):
+                matching, _ = await silences.search(labels, label_key(labels))
+                if muting := silences.active(matching):
+                    is_meant = with_acknowledged and all(
+                        map(silences.kinds.acknowledgements.__contains__, muting)
+                    )
+                else:
+                    words = set(self._last_words(labels))
+                    is_meant = bool(words) and (is_alone or "resolved" not in words)
+                if is_meant:
+                    paged.append(labels)
+            await self._clock.pause()
+        return paged[:ALERTS_MAX]
+
+    def _last_words(self, labels: Labels) -> Iterator[LastWord]:
         dispatcher = self._queries.dispatcher
-        return dispatcher is not None and any(
-            isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline)
-            and pipeline.has_announced(
-                route.group_key(route.group_labels(route.group_values(labels))),
-                route.options.receiver,
-                alert_hash(labels),
-            )
-            for route in dispatcher.root.match(labels)
-        )
+        if dispatcher is None:
+            return
+        for route in dispatcher.root.match(labels):
+            if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline):
+                group_key = route.group_key(route.group_labels(route.group_values(labels)))
+                yield from pipeline.last_words(group_key, route.options.receiver, alert_hash(labels))
 
     async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:
         """The alerts of which time intervals do not mute every wanted route now."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
 from functools import partial
-from typing import Final, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Flush
@@ -36,6 +36,7 @@ Watch = Callable[[Outgoing], None]
 """Is called with each notification before its attempts begin."""
 OnLost = Callable[[Flush, Missed], None]
 """Is called with alerts that never arrived, and that have resolved meanwhile."""
+LastWord = Literal["firing", "resolved", "ended unsent"]
 FALLBACK_KEPT_NS: Final = 15 * 86_400 * 10**9
 """A fallback's entries are kept as if this were the repeat interval, as no repeat renews them until the resolution."""
 
@@ -212,13 +213,18 @@ class Delivery:
         entry = nflog.peek(key)
         return nflog.omitted(key).union(() if entry is None else entry.firing, nflog.unannounced.of(key))
 
-    def has_announced(self, group_key: str, receiver: str, alert_hash: int) -> bool:
-        """Whether the integration's last message says that an alert fires, and no flush has seen it muted since."""
+    def last_word(self, group_key: str, receiver: str, alert_hash: int) -> LastWord | None:
+        """What the integration has last got of an alert; None if nothing, or if a flush has seen it muted since."""
         nflog, integration = self._context.nflog, self.integration
         key = group_key.encode(), self.logged_as or receiver, integration.kind, integration.index
         entry = nflog.peek(key)
-        is_logged = entry is not None and alert_hash in entry.firing
-        return is_logged and alert_hash not in nflog.pending_resolved.of(key)
+        if entry is None or alert_hash in nflog.pending_resolved.of(key):
+            return None
+        if alert_hash in entry.firing:
+            return "firing"
+        if recovered_ns(nflog, key, frozenset([alert_hash])):
+            return "resolved" if integration.send_resolved else "ended unsent"
+        return None
 
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""

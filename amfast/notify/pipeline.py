@@ -10,7 +10,7 @@ from amfast.dispatch.flush import STAGGER, Background, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import Destination
-from amfast.notify.delivery import Delivery, Target
+from amfast.notify.delivery import Delivery, LastWord, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback import Fallback, FallbackSettings
 from amfast.notify.outbox import IntegrationKey
@@ -83,9 +83,9 @@ class Pipeline:
                     (one.destination, integration.send_resolved),
                 )
 
-    def has_announced(self, group_key: str, receiver: str, alert_hash: int) -> bool:
-        """Whether the last message of an integration or of the fallback says that an alert fires."""
-        return any(delivery.has_announced(group_key, receiver, alert_hash) for delivery in self._all)
+    def last_words(self, group_key: str, receiver: str, alert_hash: int) -> Iterator[LastWord]:
+        """What the integrations and the fallback have last got of an alert, if anything."""
+        return filter(None, (delivery.last_word(group_key, receiver, alert_hash) for delivery in self._all))
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         """The first time after a flush at which another one may notify although no alert has changed; None for never.

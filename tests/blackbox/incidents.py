@@ -13,7 +13,7 @@ from math import inf
 from typing import Final
 
 from tests.blackbox.facts import NEWS_S, UNSAVED_S, Facts
-from tests.blackbox.plan import Acknowledgement, Alert, Outlet, Undo
+from tests.blackbox.plan import Acknowledgement, Alert, Undo
 from tests.blackbox.spans import Span, around, covers, joined, touches, within, without
 
 GAP_S: Final = 300.0
@@ -121,26 +121,17 @@ class Incidents:
         """Return whether an answer may concern the alert. An acknowledgement takes only active alerts."""
         moment = answer.at_s - NEWS_S, answer.at_s + NEWS_S
         is_hidden = covers(self._facts.surely_silenced[self._alert], *moment)
-        outlets = {request.outlet for request in self._facts.record.requests}
-        # An alert in a gap counts as active while the last page says that it fires.
-        is_announced = touches(self.possible, *moment) and any(
-            self._is_last_announced(outlet, moment) for outlet in outlets
+        # An alert in a gap may be taken if somebody has heard of it, or has acknowledged it before.
+        record = self._facts.record
+        is_announced = touches(self.possible, *moment) and (
+            any(
+                self._alert in request.firing and request.outcome == "accepted" and request.at_s < moment[1]
+                for request in record.requests
+            )
+            or any(earlier.at_s < answer.at_s and earlier.matches(self._alert) for earlier in record.answers)
         )
         is_active = (touches(self._maybe_firing, *moment) or is_announced) and not is_hidden
         return answer.matches(self._alert) and (is_active or isinstance(answer, Undo))
-
-    def _is_last_announced(self, outlet: Outlet, moment: tuple[float, float]) -> bool:
-        """Return whether some node may take the last message about the alert for one that says that it fires."""
-        messages = [
-            request
-            for request in self._facts.record.requests
-            if request.outlet == outlet and request.outcome == "accepted" and request.at_s < moment[1]
-        ]
-        firing_s = max((message.at_s for message in messages if self._alert in message.firing), default=inf)
-        resolved_s = (message.ended_s for message in messages if self._alert in message.resolved)
-        return firing_s < inf and not any(
-            firing_s < at_s and self._facts.known_s(at_s) < moment[0] for at_s in resolved_s
-        )
 
     def _names(self, answer: Acknowledgement | Undo) -> bool:
         """Return whether the node that got an answer had the alert as active for certain."""

@@ -232,6 +232,45 @@ def test_an_alert_in_a_gap_is_not_acknowledged_if_nobody_has_heard_of_it() -> No
         assert active(nodes) == ["db1"]
 
 
+WITH_CHAT = CONFIG.replace('/"}', '/"}, {url: "http://page/", send_resolved: false}')
+
+
+def test_a_host_whose_recovery_the_pager_has_got_is_not_acknowledged_with_the_others() -> None:
+    with Nodes(WITH_CHAT) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(40)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(70)
+        ack(nodes)
+        nodes.post(DB1)
+        assert active(nodes) == ["db1"]
+
+
+@pytest.mark.parametrize("config", [CONFIG, QUIET], ids=["with resolutions", "without"])
+def test_a_lone_alert_can_be_acknowledged_in_a_gap_that_a_flush_has_seen(config: str) -> None:
+    with Nodes(config) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(40)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(70)
+        ack(nodes)
+        nodes.post(DB1)
+        assert active(nodes) == []
+
+
+def test_a_later_acknowledgement_replaces_the_earlier_one_of_an_alert_in_a_gap() -> None:
+    with Nodes(CONFIG) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(40)
+        ack(nodes, atMost="3m")
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(70)
+        ack(nodes)
+        nodes.post(DB1)
+        nodes.pass_s(300)
+        assert active(nodes) == []
+
+
 def test_a_pager_that_has_taken_nothing_still_fails_after_an_acknowledgement() -> None:
     with Nodes(CONFIG) as nodes:
         nodes.receivers["page"].mode = "fails"
