@@ -310,15 +310,20 @@ class Delivery:
             )
             alerts = _without(alerts, unknown) if unknown else alerts
         if self._only_changes and entry is not None and alerts.resolved:
-            alerts = self._without_old_recoveries(flush, alerts, entry)
+            alerts = _without(alerts, self._old_recoveries(key, alerts, entry))
         return alerts
 
-    def _without_old_recoveries(self, flush: Flush, alerts: Alerts, entry: EntryFields) -> Alerts:
-        """Leave out the resolutions that Prometheus sends again for 15 minutes after they were notified."""
-        pending = self._context.nflog.pending_resolved.of(self.key(flush))
-        unknown = only(alerts, frozenset(alerts.resolved).difference(self.notified(flush), pending))
+    def _old_recoveries(self, key: Key, alerts: Alerts, entry: EntryFields) -> list[int]:
+        """The resolutions that Prometheus sends again for 15 minutes after they were notified."""
+        nflog = self._context.nflog
+        hashes = frozenset(alerts.resolved).difference(
+            entry.firing, nflog.omitted(key), nflog.unannounced.of(key)
+        )
+        if not hashes:
+            return []
+        unknown = only(alerts, hashes)
         ends = zip(unknown.hashes, unknown, strict=True)
-        return _without(alerts, [hashed for hashed, alert in ends if alert.ends_at_ns < entry.timestamp_ns])
+        return [hashed for hashed, alert in ends if alert.ends_at_ns < entry.timestamp_ns]
 
     def _without_doubted(self, key: Key, flush: Flush, alerts: Alerts, entry: EntryFields | None) -> Alerts:
         """Leave out the alerts from disk that may have resolved, and have the group look again for their repeats."""
@@ -376,6 +381,9 @@ class Delivery:
         data = _receiver_data(due)
         kept = texts_in(data) if data else {}
         kept.pop(ALL_LISTED_AT, None)
+        known_resolved = due.known_resolved()
+        if due.resolved and due.entry is not None:
+            known_resolved = (*known_resolved, *self._old_recoveries(due.key, due.sent_alerts, due.entry))
         return Notification(
             flush.receiver,
             flush.group_key,
@@ -387,7 +395,7 @@ class Delivery:
             flush.now_ns,
             kept,
             due.known_firing(),
-            due.known_resolved(),
+            known_resolved,
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,
         )

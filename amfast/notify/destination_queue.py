@@ -80,7 +80,8 @@ class Ticket:
     """How many reserves of a rate it has to leave; 0 for a new critical alert."""
     since_us: int = 0
     """When the notification first came to this queue."""
-    has_new_alerts: bool = False
+    rank: int = 0
+    """The rank that it has without its waiting; see ``urgency.py``."""
     awaits_estimate: bool = False
     """Whether it waits only because a 5xx has named a time. Any success ends that wait."""
     has_outlasted_outage: bool = False
@@ -96,8 +97,8 @@ class Ticket:
         return not self.reserves
 
 
-_Line = list[tuple[int, int, Ticket]]
-"""A heap of tickets by their order, and then by their arrival."""
+_Line = list[tuple[int, int, int, Ticket]]
+"""A heap of tickets by their rank or 0, their order, and their arrival."""
 
 
 class DestinationQueue:
@@ -110,9 +111,10 @@ class DestinationQueue:
         self.in_line = 0
         """How many of the tickets wait for nothing but their turn."""
         self._urgent: _Line = []
-        self._new: _Line = []
-        self._others: _Line = []
-        self._is_turn_of_new = True
+        self._by_order: _Line = []
+        self._by_rank: _Line = []
+        """These two have the same tickets, those that are not urgent."""
+        self._is_turn_of_rank = True
         self._numbers = count()
         self._urgent_run = 0
         self._timer: Timer | None = None
@@ -237,16 +239,17 @@ class DestinationQueue:
             self._tolerated = 0.0
 
     def _line_up(self, ticket: Ticket) -> None:
-        line = self._new if ticket.has_new_alerts else self._others
-        if ticket.is_urgent:
-            line = self._urgent
-        if len(line) > 2 * self.in_line:
-            line[:] = [place for place in line if place[-1] in self.tickets]
-            heapify(line)
-        heappush(line, (ticket.order_us, next(self._numbers), ticket))
+        lines = (
+            [(self._urgent, 0)] if ticket.is_urgent else [(self._by_order, 0), (self._by_rank, ticket.rank)]
+        )
+        for line, rank in lines:
+            if len(line) > 2 * self.in_line:
+                line[:] = [place for place in line if place[-1] in self.tickets]
+                heapify(line)
+            heappush(line, (rank, ticket.order_us, next(self._numbers), ticket))
         ticket.back_off = None
         self.in_line += 1
-        if self._timer is None or line[0][-1] is ticket:
+        if self._timer is None or any(self._head(line) is ticket for line, _ in lines):
             self.reconsider()
 
     def _take_out(self, ticket: Ticket, *, has_turn: bool) -> None:
@@ -266,14 +269,11 @@ class DestinationQueue:
         return line[0][-1] if line else None
 
     def _next_ordinary(self) -> Ticket | None:
-        """The first ticket that is not urgent.
+        """The first ticket that is not urgent. The best rank gets every second turn at least.
 
-        New alerts get every second turn at least. The resolutions of a storm rise above them all at the same time.
+        The notifications of a storm rise together, and would keep a later one that matters more for many windows.
         """
-        new, other = self._head(self._new), self._head(self._others)
-        if new is None or other is None:
-            return new or other
-        return new if self._is_turn_of_new or new.order_us <= other.order_us else other
+        return self._head(self._by_rank if self._is_turn_of_rank else self._by_order)
 
     def _give_turns(self) -> None:
         now_us, left_us = self._clock.monotonic_us(), 0
@@ -287,7 +287,7 @@ class DestinationQueue:
             if left_us > 0:
                 break
             if ticket is ordinary:
-                self._is_turn_of_new = not ticket.has_new_alerts
+                self._is_turn_of_rank = ticket is not self._head(self._by_rank)
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
         if self.service is not None or self._traffic.peer_wait_s():

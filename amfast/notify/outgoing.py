@@ -15,7 +15,7 @@ from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S, DestinationQueue, Ticket
 from amfast.notify.outbox import DeferredError, Retrying
-from amfast.notify.urgency import is_firing_news, place_in_line, ranking
+from amfast.notify.urgency import place_in_line, ranking
 from amfast.runtime.slices import in_steps
 
 FIRST_BACKOFF_S: Final = 0.5
@@ -251,7 +251,7 @@ class Outgoing:
             since_us = waiting.queued_us = waiting.queued_us or self._began_us
             order_us, reserves = place_in_line(rank, waiting.since_us)
             ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
-            ticket.has_new_alerts = is_firing_news(rank)
+            ticket.rank = rank
             ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
             waiting.outage = self._outage(is_down=queue.is_down_since(since_us))
             has_turn = await queue.turn(

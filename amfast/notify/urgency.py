@@ -39,11 +39,6 @@ def place_in_line(rank: int, since_us: int) -> tuple[int, int]:
     return order_us, 0 if rank == NEW_AND_CRITICAL else 1
 
 
-def is_firing_news(rank: int) -> bool:
-    """Whether a rank is that of alerts which have begun to fire."""
-    return rank < News.RESOLVED * URGENCIES
-
-
 def ranking(due: Due) -> Generator[None, None, int]:
     """Work out the rank of a notification, in steps. Only the alerts for which it is sent count."""
     news, hashes = news_of(due)

@@ -155,7 +155,7 @@ def order(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint
             # What is over already comes last, however long it has waited.
             if (is_over := ORDER[rank // len(_SEVERITIES)] == "over") != (debt.news == "over"):
                 is_passed = is_over
-            if debt.news != "firing" and rank < len(_SEVERITIES) and _follows_other_news(ranks, message):
+            if rank < own_rank and _follows_lesser_news(ranks, message, rank):
                 continue
             if is_passed and not _is_under_way(destination, debt, message.at_s):
                 other = (message.firing or message.resolved)[0]
@@ -165,12 +165,14 @@ def order(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint
                 break
 
 
-def _follows_other_news(ranks: Sequence[tuple[Request, int, float]], message: Request) -> bool:
-    """Return whether the turn before a message, or one beside it, went to something other than a new alert."""
+def _follows_lesser_news(
+    ranks: Sequence[tuple[Request, int, float]], message: Request, own_rank: int
+) -> bool:
+    """Return whether the turn before a message, or one beside it, went to something that matters less."""
     ordinary = [(other.at_s, rank) for other, rank, _ in ranks if rank and other is not message]
     before = [rank for at_s, rank in ordinary if at_s < message.at_s - PROMPT_S][-2:]
     beside = [rank for at_s, rank in ordinary if abs(at_s - message.at_s) <= PROMPT_S]
-    return any(rank >= len(_SEVERITIES) for rank in (*before, *beside))
+    return any(rank > own_rank for rank in (*before, *beside))
 
 
 def _replaces_abandoned(destination: Destination, message: Request) -> bool:

@@ -278,6 +278,40 @@ def test_retry_after_on_a_503_is_an_estimate(reason: str) -> None:
     run_virtual(main)
 
 
+def test_a_new_error_waits_for_one_window_at_most_behind_older_warnings() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        extra = "receivers: {one: {pace: 25/5m}}"
+        async with Cluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, 1, extra) as cluster:
+            cluster.post(*alerts(80))
+            await clock.sleep(70)
+            cluster.post(*alerts(1, 80, severity="high"))
+            await clock.sleep(235)
+            assert 80 in groups(hook)
+
+    run_virtual(main)
+
+
+def test_a_cut_message_keeps_the_new_recovery_and_not_those_that_prometheus_sends_again() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        text = config("webhook_configs: [{url: 'http://chat/', max_alerts: 2}]", "1m").replace("[i]", "[]")
+        async with Cluster(clock, text, {"chat": hook}) as cluster:
+            cluster.post(*alerts(6))
+            await clock.sleep(10)
+            cluster.post(*alerts(4), is_resolved=True)
+            await clock.sleep(60)
+            cluster.post(*alerts(1, 6))
+            await clock.sleep(60)
+            cluster.post(*alerts(4), is_resolved=True)
+            cluster.post(*alerts(1, 5), is_resolved=True)
+            await clock.sleep(60)
+            listed = hook.arrived[-1].message["alerts"]
+            assert [alert["labels"]["i"] for alert in listed if alert["status"] == "resolved"] == ["g5g"]
+
+    run_virtual(main)
+
+
 def test_a_new_warning_waits_for_one_window_at_most_behind_the_resolutions_of_a_storm() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
