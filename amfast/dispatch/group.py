@@ -270,12 +270,12 @@ class Group:
         is_unchanged = is_same_age and not at_once and len(old.members) == len(self.members)
         self.timer.succeed(old.timer, due_us, keeps_asked=is_unchanged)
 
-    def resume(self, due_us: int) -> None:
+    def resume(self, due_us: int, *, may_have_ended: bool = False) -> None:
         """Before the start: flush at a time that the last process saved, but wait no longer than the route allows.
 
-        Alertmanager has no groups after a start, so an alert that is new by then waits only for ``group_wait``.
+        If the saved alerts ``may_have_ended`` during the stop, a new one waits only for ``group_wait``.
         """
-        if not self._shared.pipeline.min_age_ns:
+        if may_have_ended and not self._shared.pipeline.min_age_ns:
             self._await(_Awaited.ANY)
         options = self.route.options
         longest_us = max(options.group_wait_ns, options.group_interval_ns) // 1000

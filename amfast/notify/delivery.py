@@ -168,10 +168,9 @@ class Delivery:
         """
         if entry is None or len(earlier := alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
-        since_ns = entry.timestamp_ns
-        if not self._context.restored.continues(since_ns):
-            # The process may lack alerts that fired all along, and would take them for new incidents.
-            since_ns = max(since_ns, self._context.started_ns + QUIET_S * NS)
+        # A process may lack alerts that fired all along, and would take them for new incidents at first.
+        unsure_ns = 0 if self._context.restored.continues(entry.timestamp_ns) else QUIET_S * NS
+        since_ns = max(entry.timestamp_ns, self._context.started_ns + unsure_ns)
         later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
         return frozenset(
             alert_hash

@@ -39,6 +39,7 @@ from amfast.runtime.slices import portions
 
 WATCH_S = 900.0
 """Peers may notify for this long after the start of a resolution that they received before it."""
+_RESEND_NS = 60 * NS
 _SHORT_LIVED_NS = 200 * NS
 """Prometheus gives an alert four minutes at least. One with less than this is somebody else's, and cannot wait."""
 
@@ -133,11 +134,17 @@ class RestoredAlerts:
         return self.downtimes[-1][1] + int(REPEATED_S * NS)
 
     def continues(self, since_ns: int) -> bool:
-        """Whether the node still follows the incidents of a time: its file is younger, and its stop was short."""
-        if not self.downtimes:
-            return False
-        saved_ns, started_ns = self.downtimes[-1]
-        return since_ns <= saved_ns and started_ns - saved_ns < REPEATED_S * NS
+        """Whether the node still follows the incidents of a time: its files are younger, and its stops were short."""
+        return bool(self.downtimes) and all(
+            since_ns <= saved_ns and started_ns - saved_ns < REPEATED_S * NS
+            for saved_ns, started_ns in self.downtimes
+            if since_ns < started_ns
+        )
+
+    @property
+    def has_missed_repeats(self) -> bool:
+        """Whether the last stop was so long that Prometheus has sent something meanwhile, perhaps a resolution."""
+        return bool(self.downtimes) and self.downtimes[-1][1] - self.downtimes[-1][0] >= _RESEND_NS
 
     def allows(self, reason: str, alerts: Alerts) -> bool:
         """Whether to notify. A notification is not repeated if all its alerts still wait for their senders."""

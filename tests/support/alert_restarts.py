@@ -100,6 +100,8 @@ class Life:
                 self._timers,
                 self.nflog.pending_resolved.rows,
                 self.nflog.restore_pending,
+                incidents=self.store.incidents.dump,
+                take_incidents=self.store.incidents.merge,
             ),
             clock=clock,
             log=LOG,

@@ -231,12 +231,15 @@ def test_one_whose_end_has_passed_in_a_downtime_neither_delays_a_new_one_nor_com
 
 
 @pytest.mark.parametrize("size", [1, 3])
-def test_a_new_one_in_a_saved_group_waits_no_longer_than_in_a_new_group(size):
+def test_after_a_long_stop_a_new_one_in_a_saved_group_waits_no_longer_than_in_a_new_group(size):
     with Nodes(CONFIG.replace("interval: 10s", "interval: 5m"), size, "page lead", EXTRA) as nodes:
         nodes.post(DB1, ends_in_s=240)
         nodes.pass_s(5)
         for index in range(size):
-            nodes.restart(index)
+            stop(nodes, index)
+        nodes.pass_s(70)
+        for index in range(size):
+            nodes.start(index)
         nodes.pass_s(20)
         nodes.post(DB2)
         nodes.pass_s(2)

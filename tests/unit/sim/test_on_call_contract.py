@@ -25,7 +25,7 @@ def _twice_the_age(self, now_ns, _downtimes):
 
 
 def _all_notified(_self, _flush, alerts):
-    return Background(alerts, frozenset(alerts.hashes), frozenset())
+    return Background(alerts, frozenset(alerts.hashes), frozenset(), True, {})
 
 
 def _resolutions_pass(self, flush, alerts):
