@@ -6,7 +6,7 @@ import * as api from "../api.js";
 import { completing } from "../completion.js";
 import { coverage } from "../coverage.js";
 import { h } from "../dom.js";
-import { fromSilence, readMatchers, toSilence, writeMatcher } from "../matchers.js";
+import { fromSilence, readMatchers, toSilence, writeMatcher, writeMatchers } from "../matchers.js";
 import { recall, remember } from "../memory.js";
 import { messageFor } from "../messages.js";
 import { save } from "../saving.js";
@@ -173,6 +173,10 @@ export async function open(place, address) {
     if (!all || !times) {
       return;
     }
+    const question = old?.annotations?.amfast_repeat && questionAboutSeries(old, all, Boolean(times.repeats));
+    if (question && !confirm(question)) {
+      return;
+    }
     const here = location.hash;
     send.disabled = true;
     try {
@@ -212,4 +216,22 @@ function consent(unused) {
     h("p", { class: "problem", role: "alert" }, text),
     h("p", {}, h("label", {}, h("input", { type: "checkbox", required: true }), " Go on without that")),
   );
+}
+
+/**
+ * What to ask before a change that looks as if it were for one window, and is for the whole series.
+ *
+ * @param {import("../api.js").Silence} known the window that is changed
+ * @param {Matcher[]} matchers
+ * @param {boolean} repeats whether the form still has a schedule
+ */
+function questionAboutSeries(known, matchers, repeats) {
+  if (repeats) {
+    return "";
+  }
+  if (known.status?.state === "pending") {
+    return "This ends the series, and leaves a single silence. To move one window, skip it and add a silence. End the series?";
+  }
+  const isSame = writeMatchers(matchers) === writeMatchers(known.matchers.map(fromSilence));
+  return isSame ? "" : "Other matchers hold for all coming windows too. For this one alone, add a silence. Change all?";
 }

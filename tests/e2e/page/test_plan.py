@@ -194,6 +194,26 @@ def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(no
     assert coming(node)[0]["annotations"]["amfast_origin"] == first
 
 
+def test_a_change_of_one_window_that_would_change_its_series_is_asked_about(node: Node, page: Page) -> None:
+    notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
+    node.api.add_silence(silence(matcher("job", "asked")) | {"annotations": notes})
+    eventually(lambda: len(coming(node)) == 2, "the next window is made")
+    before, questions = coming(node), []
+    page.on("dialog", lambda dialog: (questions.append(dialog.message), dialog.dismiss()))
+    running, pending = before
+    page.goto(f"{node.api.base_url}/#/silences/{running['id']}/edit")
+    page.locator("form.silence input").first.fill('job=~"asked|other"')
+    page.locator("form.silence [type=submit]").click()
+    page.goto(f"{node.api.base_url}/#/silences/{pending['id']}/edit")
+    page.get_by_label("Later").check()
+    page.locator("form.silence [type=submit]").click()
+    assert [question.partition(".")[0] for question in questions] == [
+        "Other matchers hold for all coming windows too",
+        "This ends the series, and leaves a single silence",
+    ]
+    assert coming(node) == before
+
+
 def test_the_link_of_a_series_shows_it_when_its_first_window_is_over(node: Node, page: Page) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     first = node.api.add_silence(silence(matcher("job", "ticket")) | {"annotations": notes})
