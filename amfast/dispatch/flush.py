@@ -39,7 +39,7 @@ class Escalation(NamedTuple):
     has_young: bool = False
     """Whether an alert was held back."""
     passed_ns: int = 0
-    """The time of the last flush at which an alert was old enough."""
+    """The time of the last flush at which an alert was old enough, or was acknowledged after its escalation."""
 
 
 NO_ESCALATION: Final = Escalation()

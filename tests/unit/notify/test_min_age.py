@@ -143,6 +143,16 @@ def test_a_flapping_alert_beside_an_acknowledged_one_escalates_once_although_no_
         assert [second for second, count, _ in got(nodes) if count] == [1180]
 
 
+def test_the_relapses_of_an_escalated_and_acknowledged_alert_follow_the_interval():
+    with firing(CONFIG.replace("7m", "5m")) as nodes:
+        nodes.post(B)
+        nodes.until(1200)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        flap(nodes, B, 200, 420, 8)
+        later_s = [second for second, _, _ in got(nodes) if second > 1200]
+        assert {second % 300 for second in later_s} == {230}
+
+
 def test_a_flapping_alert_that_comes_of_age_in_a_gap_escalates_when_it_fires_again():
     with firing(CONFIG.replace("7m", "5m"), extra=EXTRA.replace("15m", "13m")) as nodes:
         nodes.until(250)
