@@ -183,7 +183,8 @@ class OnCall:
     ) -> Sequence[Labels]:
         """The wanted alerts that people have heard of and that do not fire at the moment.
 
-        One whose recovery was notified is meant only if no wanted alert fires, or if it is acknowledged already.
+        Beside wanted alerts that fire, one is meant only if it is acknowledged already, or if its recovery has yet to
+        be notified. Otherwise people take it for recovered, and its next failure has to page.
         """
         silences, paged = self._queries.mutes.silences, []
         for alert in await self._incidents.in_gaps():
@@ -195,7 +196,7 @@ class OnCall:
                     )
                 else:
                     words = set(self._last_words(labels))
-                    is_meant = bool(words) and (is_alone or "resolved" not in words)
+                    is_meant = bool(words) if is_alone else words - {"fired"} == {"firing"}
                 if is_meant:
                     paged.append(labels)
             await self._clock.pause()

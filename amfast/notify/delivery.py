@@ -36,7 +36,8 @@ Watch = Callable[[Outgoing], None]
 """Is called with each notification before its attempts begin."""
 OnLost = Callable[[Flush, Missed], None]
 """Is called with alerts that never arrived, and that have resolved meanwhile."""
-LastWord = Literal["firing", "resolved", "ended unsent"]
+LastWord = Literal["firing", "resolved", "fired"]
+"""An integration without ``send_resolved`` knows only that an alert has fired."""
 FALLBACK_KEPT_NS: Final = 15 * 86_400 * 10**9
 """A fallback's entries are kept as if this were the repeat interval, as no repeat renews them until the resolution."""
 
@@ -219,11 +220,12 @@ class Delivery:
         entry = nflog.peek(key)
         if entry is None or alert_hash in nflog.pending_resolved.of(key):
             return None
-        if alert_hash in entry.firing:
-            return "firing"
-        if recovered_ns(nflog, key, frozenset([alert_hash])):
-            return "resolved" if integration.send_resolved else "ended unsent"
-        return None
+        is_logged = alert_hash in entry.firing
+        if not (is_logged or recovered_ns(nflog, key, frozenset([alert_hash]))):
+            return None
+        if not integration.send_resolved:
+            return "fired"
+        return "firing" if is_logged else "resolved"
 
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""

@@ -235,8 +235,11 @@ def test_an_alert_in_a_gap_is_not_acknowledged_if_nobody_has_heard_of_it() -> No
 WITH_CHAT = CONFIG.replace('/"}', '/"}, {url: "http://page/", send_resolved: false}')
 
 
-def test_a_host_whose_recovery_the_pager_has_got_is_not_acknowledged_with_the_others() -> None:
-    with Nodes(WITH_CHAT) as nodes:
+@pytest.mark.parametrize(
+    "config", [WITH_CHAT, QUIET, QUIET.replace("[alertname]", "[instance]")], ids=range(3)
+)
+def test_a_host_that_has_recovered_is_not_acknowledged_with_the_others(config: str) -> None:
+    with Nodes(config) as nodes:
         nodes.post(DB1, DB2)
         nodes.pass_s(40)
         nodes.post(DB1, ends_in_s=0)
