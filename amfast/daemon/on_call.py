@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -13,6 +14,7 @@ from amfast.config.extra import Extra
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.parts import logger
 from amfast.daemon.peer_incidents import PeerIncidents
+from amfast.dispatch.route import Route
 from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
@@ -186,30 +188,38 @@ class OnCall:
         Beside wanted alerts that fire, one is meant only if it is acknowledged already, or if its recovery has yet to
         be notified. Otherwise people take it for recovered, and its next failure has to page.
         """
-        silences, paged = self._queries.mutes.silences, []
+        silences, paged, unmuted = self._queries.mutes.silences, [], {}
         for alert in await self._incidents.in_gaps():
             if self._is_wanted(labels := alert.labels, wanted):
-                matching, _ = await silences.search(labels, label_key(labels))
-                if muting := silences.active(matching):
-                    is_meant = with_acknowledged and all(
-                        map(silences.kinds.acknowledgements.__contains__, muting)
-                    )
-                else:
-                    words = set(self._last_words(labels))
-                    is_meant = bool(words) if is_alone else words - {"fired"} == {"firing"}
-                if is_meant:
+                muting = silences.active((await silences.search(labels, label_key(labels)))[0])
+                if not muting:
+                    unmuted[alert_hash(labels)] = labels
+                elif with_acknowledged and all(map(silences.kinds.acknowledgements.__contains__, muting)):
                     paged.append(labels)
             await self._clock.pause()
+        for hashed, words in (await self._last_words(unmuted)).items():
+            if is_alone or words - {"fired"} == {"firing"}:
+                paged.append(unmuted[hashed])
         return paged[:ALERTS_MAX]
 
-    def _last_words(self, labels: Labels) -> Iterator[LastWord]:
+    async def _last_words(self, alerts: Mapping[int, Labels]) -> Mapping[int, set[LastWord]]:
+        """By the hash of each alert that was notified, what its receivers have last got. Each entry is read once."""
         dispatcher = self._queries.dispatcher
         if dispatcher is None:
-            return
-        for route in dispatcher.root.match(labels):
+            return {}
+        by_group: dict[tuple[Route, tuple[str, ...]], list[int]] = defaultdict(list)
+        for hashed, labels in alerts.items():
+            for route in dispatcher.root.match(labels):
+                by_group[route, route.group_values(labels)].append(hashed)
+            await self._clock.pause()
+        words: dict[int, set[LastWord]] = defaultdict(set)
+        for (route, values), hashes in by_group.items():
             if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline):
-                group_key = route.group_key(route.group_labels(route.group_values(labels)))
-                yield from pipeline.last_words(group_key, route.options.receiver, alert_hash(labels))
+                group_key = route.group_key(route.group_labels(values))
+                for hashed, word in pipeline.last_words(group_key, route.options.receiver, frozenset(hashes)):
+                    words[hashed].add(word)
+            await self._clock.pause()
+        return words
 
     async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:
         """The alerts of which time intervals do not mute every wanted route now."""

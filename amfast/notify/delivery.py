@@ -213,19 +213,19 @@ class Delivery:
         entry = nflog.peek(key)
         return nflog.omitted(key).union(() if entry is None else entry.firing, nflog.unannounced.of(key))
 
-    def last_word(self, group_key: str, receiver: str, alert_hash: int) -> LastWord | None:
-        """What the integration has last got of an alert; None if nothing, or if a flush has seen it muted since."""
+    def last_words(self, group_key: str, receiver: str, hashes: frozenset[int]) -> dict[int, LastWord]:
+        """What the integration has last got of some alerts, except those that a flush has seen muted since."""
         nflog, integration = self._context.nflog, self.integration
         key = group_key.encode(), self.logged_as or receiver, integration.kind, integration.index
-        entry = nflog.peek(key)
-        if entry is None or alert_hash in nflog.pending_resolved.of(key):
-            return None
-        is_logged = alert_hash in entry.firing
-        if not (is_logged or recovered_ns(nflog, key, frozenset([alert_hash]))):
-            return None
+        if (entry := nflog.peek(key)) is None:
+            return {}
+        hashes -= nflog.pending_resolved.of(key)
+        firing, resolved = hashes.intersection(entry.firing), recovered_ns(nflog, key, hashes)
         if not integration.send_resolved:
-            return "fired"
-        return "firing" if is_logged else "resolved"
+            return dict.fromkeys((*firing, *resolved), "fired")
+        words: dict[int, LastWord] = dict.fromkeys(firing, "firing")
+        words.update(dict.fromkeys(resolved, "resolved"))
+        return words
 
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""

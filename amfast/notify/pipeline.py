@@ -83,9 +83,12 @@ class Pipeline:
                     (one.destination, integration.send_resolved),
                 )
 
-    def last_words(self, group_key: str, receiver: str, alert_hash: int) -> Iterator[LastWord]:
-        """What the integrations and the fallback have last got of an alert, if anything."""
-        return filter(None, (delivery.last_word(group_key, receiver, alert_hash) for delivery in self._all))
+    def last_words(
+        self, group_key: str, receiver: str, hashes: frozenset[int]
+    ) -> Iterator[tuple[int, LastWord]]:
+        """What the integrations and the fallback have last got of some alerts, each with the alert's hash."""
+        for delivery in self._all:
+            yield from delivery.last_words(group_key, receiver, hashes).items()
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         """The first time after a flush at which another one may notify although no alert has changed; None for never.
