@@ -401,8 +401,10 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
                 continue
             # All nodes retry during an outage, and two may succeed before either hears of the other.
             has_crossed = message.node != earlier.node and message.at_s < earlier.ended_s + NEWS_S
-            may_collide = touches(destination.troubled, earlier.at_s, message.at_s) or _is_out_of_step(
-                facts, group, message.at_s
+            may_collide = (
+                touches(destination.troubled, earlier.at_s, message.at_s)
+                or _is_retry(destination, message)
+                or _is_out_of_step(facts, group, message.at_s)
             )
             # A fallback and a lead are notified out of turn, so their groups are in step only by chance.
             if has_crossed and (
@@ -421,6 +423,16 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             if not (has_changed or set(message.resolved) - set(earlier.resolved)):
                 text = f"node {message.node} sent {group} again, although nothing has changed since {earlier.at_s:.1f}"
                 yield Complaint(message.at_s, (message.firing or message.resolved)[0], text)
+
+
+def _is_retry(destination: Destination, message: Request) -> bool:
+    """Return whether the service has refused the last attempt of the same node for the group."""
+    attempts = [
+        request
+        for request in destination.requests
+        if (request.group, request.node) == (message.group, message.node) and request.at_s < message.at_s
+    ]
+    return bool(attempts) and attempts[-1].outcome == "too often"
 
 
 def _has_crossed_another(messages: Sequence[Request], message: Request) -> bool:
