@@ -155,6 +155,9 @@ def _as_amfast_keeps(posts: list[Post], entry: _Entry, most: int) -> list[Post]:
     new = [post for post in posts if not post.is_resolved and identity(post.labels) not in entry.firing]
     still = [post for post in posts if not post.is_resolved and post not in new]
     ended = [post for post in posts if post.is_resolved and identity(post.labels) not in entry.resolved]
+    if entry.firing or entry.resolved:
+        # The ends of the scenarios lie before every notification, as those of resolutions that are sent again do.
+        ended = [post for post in ended if identity(post.labels) in entry.firing | entry.pending]
     if still and (not new or _is_critical(still[0]) > _is_critical(new[0])):
         new.insert(1 if len(new) > most else len(new), still.pop(0))
     room = max(0, most - len(new))
