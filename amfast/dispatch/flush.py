@@ -39,7 +39,9 @@ class Escalation(NamedTuple):
     has_young: bool = False
     """Whether an alert was held back."""
     passed_ns: int = 0
-    """The time of the last flush at which an alert was old enough, or was acknowledged after its escalation."""
+    """The time of the last flush at which an alert was old enough."""
+    acknowledged: frozenset[int] = frozenset()
+    """The hashes of the alerts that were acknowledged when a flush last saw them."""
 
 
 NO_ESCALATION: Final = Escalation()

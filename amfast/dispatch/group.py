@@ -16,6 +16,7 @@ from enum import Enum, auto
 from functools import cached_property
 from typing import Final
 
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
@@ -403,14 +404,18 @@ class Group:
             self._await(_Awaited.NONE)
             self.flush_by(waited_us)
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
-            self._flush_when_old_enough(now_ns - alert.incident_began_ns, now_ns)
+            self._flush_when_old_enough(alert, now_ns)
 
-    def _flush_when_old_enough(self, age_ns: int, now_ns: int) -> None:
+    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int) -> None:
         """Flush when an alert reaches ``min_age``, as no regular flush may see it firing."""
         min_age_ns = self._shared.pipeline.min_age_ns
-        wait_ns = min_age_ns - max(age_ns, 0)
+        wait_ns = min_age_ns - max(now_ns - alert.incident_began_ns, 0)
         if wait_ns < 0:
-            if now_ns < self.escalation.passed_ns + min_age_ns:
+            escalation = self.escalation
+            if (
+                now_ns < escalation.passed_ns + min_age_ns
+                or alert_hash(alert.labels) in escalation.acknowledged
+            ):
                 return  # A flapping alert must not call the lead more often than the pager.
             wait_ns = min(self.route.options.group_wait_ns, spacing_ns(min_age_ns))  # More may follow.
         self.flush_by(self._shared.context.clock.monotonic_us() + wait_ns // 1000 + MARGIN_US)

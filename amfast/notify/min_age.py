@@ -53,10 +53,13 @@ class MinAge(Stage):
             due_ns = _with_followers(due_ns, spacing_ns(self._min_age_ns))
         young = {alert_hash: at_ns for alert_hash, at_ns in due_ns.items() if at_ns > flush.now_ns}
         has_passed = len(young) < len(alerts.firing)
-        acknowledged = frozenset[int]() if flush.acknowledged is None else flush.acknowledged.hashes
-        is_known = not acknowledged.isdisjoint((*background.notified, *background.recovered_ns))
-        passed_ns = flush.now_ns if has_passed or is_known else flush.group.escalation.passed_ns
-        flush.group.escalation = Escalation(flush.now_ns, has_passed, bool(young), passed_ns)
+        before = flush.group.escalation
+        # An acknowledged alert leaves the group in each gap, and is remembered while anything is acknowledged.
+        acknowledged = frozenset[int]()
+        if flush.acknowledged is not None and flush.acknowledged.hashes:
+            acknowledged = flush.acknowledged.hashes | before.acknowledged.difference(alerts.hashes)
+        passed_ns = flush.now_ns if has_passed else before.passed_ns
+        flush.group.escalation = Escalation(flush.now_ns, has_passed, bool(young), passed_ns, acknowledged)
         if young and not has_passed:
             self._flush_at(flush, min(young.values()))
         elif young and is_escalated and not background.have_all_logged:

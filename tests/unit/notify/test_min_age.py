@@ -153,6 +153,14 @@ def test_the_relapses_of_an_escalated_and_acknowledged_alert_follow_the_interval
         assert {second % 300 for second in later_s} == {230}
 
 
+def test_a_flapping_alert_escalates_beside_one_that_was_acknowledged_after_its_escalation():
+    with firing(CONFIG.replace("7m", "5m"), extra=EXTRA.replace("15m", "13m")) as nodes:
+        nodes.until(1150)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        flap(nodes, B, 120, 300, 5)
+        assert got(nodes)[1] == (2076, 2, 0)
+
+
 def test_a_flapping_alert_that_comes_of_age_in_a_gap_escalates_when_it_fires_again():
     with firing(CONFIG.replace("7m", "5m"), extra=EXTRA.replace("15m", "13m")) as nodes:
         nodes.until(250)
