@@ -60,6 +60,7 @@ from amfast.mute.silences import Silences
 from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
+from amfast.notify.missed import hand_over
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
 from amfast.notify.stages import Muters, Stage, build_stages
@@ -554,6 +555,8 @@ class App:
         self._slices.finish()
         if self._coordinator is not None:
             await self._coordinator.halt()
+        if self._peer is not None:
+            hand_over(self._nflog)
         has_saved, *_ = await asyncio.gather(self._save(), self._leave(), self._stop_reporting())
         if not has_saved:
             log.error("The disk hangs; what it does not take before this process is killed is lost")

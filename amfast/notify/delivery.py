@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Collection, Iterable
 from functools import partial
 from typing import Final, Literal, NamedTuple
 
@@ -19,7 +19,7 @@ from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.missed import ENDED_IN_LINE, Missed, sort_out
+from amfast.notify.missed import ENDED_IN_LINE, Missed, sort_out, take_handed_over
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
@@ -82,6 +82,7 @@ class Delivery:
             flush, alerts = await renew(flush, alerts)
         if flush.number == 1:
             context.outbox.inherit(key, flush, alerts)
+            take_handed_over(context.nflog, key, flush, alerts)
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
             flush, due = await self._stagger(flush, due, renew, stagger_s)
@@ -256,7 +257,7 @@ class Delivery:
         reason = reason_to_notify(
             entry._replace(firing=tuple(frozenset(entry.firing) - returned)) if entry and returned else entry,
             firing,
-            resolved,
+            self._without_resent(key, alerts, entry) if firing and resolved and send_resolved else resolved,
             nflog.omitted(key),
             send_resolved=send_resolved,
             acknowledged=_NOTHING if acknowledged is None else acknowledged.hashes - self.relapsed(flush),
@@ -273,6 +274,21 @@ class Delivery:
         sent_alerts = self._sent_alerts(flush, alerts, entry, missed) if resolved else alerts
         return Due(
             key, entry, alerts, firing, resolved, reason, sent_alerts, missed, age_ns > interval_ns, returned
+        )
+
+    def _without_resent(self, key: Key, alerts: Alerts, entry: EntryFields | None) -> Collection[int]:
+        """The resolved alerts, except those whose present end an earlier message than the last one has had.
+
+        Prometheus sends a resolution again for 15 minutes. Behind a load balancer that reaches some nodes only, so the
+        entry of a peer may lack it.
+        """
+        unlogged = frozenset(alerts.resolved).difference(() if entry is None else entry.resolved)
+        if not unlogged or not (sent_ns := recovered_ns(self._context.nflog, key, unlogged)):
+            return alerts.resolved
+        sent = only(alerts, frozenset(sent_ns))
+        ends = zip(sent.hashes, sent, strict=True)
+        return frozenset(alerts.resolved).difference(
+            alert_hash for alert_hash, alert in ends if alert.ends_at_ns < sent_ns[alert_hash]
         )
 
     def _sent_alerts(

@@ -9,8 +9,8 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.notify.pending_resolved import Key
 from amfast.runtime.slices import portions
 
-KEPT_NS: Final = 900 * 10**9
-"""This covers the longest gap of an incident, and the wait for the flush after it."""
+KEPT_NS: Final = 1500 * 10**9
+"""This covers the 15 minutes in which Prometheus sends a resolution again, and the wait for the flush after them."""
 _ENTRIES_MAX: Final = 30
 _AT: Final = " (recovered at "
 _DIGITS_MAX: Final = 20

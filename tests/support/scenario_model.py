@@ -1,7 +1,7 @@
 """What Alertmanager and amfast should notify in a scenario, to say exactly where they differ on purpose.
 
-Both share all of this model but the places that ask for ``is_amfast``. They concern resolved alerts that are muted or
-were never notified, and the alerts that ``max_alerts`` keeps (docs/differences.md, Notifications).
+Both share all of this model but the places that ask for ``is_amfast``. They concern resolved alerts that are muted,
+posted again or were never notified, and the alerts that ``max_alerts`` keeps (docs/differences.md, Notifications).
 """
 
 from __future__ import annotations
@@ -52,6 +52,8 @@ class _Entry:
     resolved: frozenset = frozenset()
     pending: frozenset = frozenset()
     """Alerts that were notified as firing and were muted afterwards."""
+    recovered: frozenset = frozenset()
+    """Alerts that any entry has had as resolved, and none as firing since."""
 
 
 def predicted(scenario: Scenario, *, is_amfast: bool, collects: bool) -> list[list[Attempt]]:
@@ -116,6 +118,7 @@ class _Node:
                     )
                 entry.firing, entry.resolved = firing, resolved
                 entry.pending -= firing | resolved
+                entry.recovered = (entry.recovered | resolved) - firing
             pending |= entry.pending
         if not has_failed:
             alerts -= over - pending
@@ -135,9 +138,8 @@ class _Node:
         if not firing <= entry.firing:
             return "new alerts added" if entry.firing else "first notification"
         if firing:
-            return (
-                "some alerts resolved" if webhook.send_resolved and not resolved <= entry.resolved else None
-            )
+            known = entry.recovered if self._is_amfast else entry.resolved
+            return "some alerts resolved" if webhook.send_resolved and not resolved <= known else None
         if self._is_amfast and webhook.send_resolved:
             # A group is notified as resolved only if one of its resolved alerts was notified as firing.
             return "all alerts resolved" if resolved & (entry.firing | entry.pending) else None

@@ -57,3 +57,31 @@ def test_pods_without_volumes_keep_their_alerts_in_an_upgrade_that_changes_the_c
             nodes.pass_s(READY_S)
         nodes.pass_s(400)
         assert len(nodes.notified) == 1
+
+
+PACED = "receivers: {page: {pace: 1/5m}}"
+
+
+def resolutions_after_a_backlog(monkeypatch, *rollouts_at_s: float) -> list[str]:
+    """Three alerts fire for a receiver that takes one in five minutes. They end, and all pods are replaced."""
+    usual = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=True))
+    alerts = [{"alertname": name} for name in "ABC"]
+    with Nodes(CONFIG, 3, extra=PACED) as nodes:
+        nodes.post(*alerts)
+        nodes.until(100)
+        nodes.post(*alerts, ends_in_s=0, began_s=70)
+        for rollout_s in rollouts_at_s:
+            nodes.until(rollout_s)
+            for index in (2, 1, 0):
+                nodes.replace(index)
+                nodes.pass_s(10)
+            nodes.post(*alerts, ends_in_s=100 - nodes.now_s, began_s=nodes.now_s - 30)
+        nodes.pass_s(2000)
+        return sorted(sent.group for sent in nodes.notified if sent.resolved)
+
+
+@pytest.mark.parametrize("rollouts_at_s", [(110,), (110, 200), (110, 700), (110, 2000)])
+def test_alerts_that_ended_in_line_are_reported_once_although_all_disks_are_lost(monkeypatch, rollouts_at_s):
+    resolved = resolutions_after_a_backlog(monkeypatch, *rollouts_at_s)
+    assert resolved == [f'{{}}:{{alertname="{name}"}}' for name in "ABC"]
