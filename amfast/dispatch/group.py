@@ -47,6 +47,9 @@ from amfast.runtime.slices import STEP_ITEMS, in_steps
 LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
 is repeated."""
+_UNWATCHED_NS: Final = 30 * 10**9
+"""Only a flush notices a mute, which must not count as age. So a group that has yet to escalate looks at a new alert
+this soon."""
 _NONE: Final[frozenset[int]] = frozenset()
 
 
@@ -404,9 +407,9 @@ class Group:
             self._await(_Awaited.NONE)
             self.flush_by(waited_us)
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
-            self._flush_when_old_enough(alert, now_ns)
+            self._flush_when_old_enough(alert, now_ns, has_joined=has_joined)
 
-    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int) -> None:
+    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, *, has_joined: bool) -> None:
         """Flush when an alert reaches ``min_age``, as no regular flush may see it firing."""
         min_age_ns = self._shared.pipeline.min_age_ns
         wait_ns = min_age_ns - max(now_ns - alert.incident_began_ns, 0)
@@ -418,6 +421,8 @@ class Group:
             ):
                 return  # A flapping alert must not call the lead more often than the pager.
             wait_ns = min(self.route.options.group_wait_ns, spacing_ns(min_age_ns))  # More may follow.
+        elif has_joined and not self.escalation.passed_ns:
+            wait_ns = min(wait_ns, _UNWATCHED_NS)
         self.flush_by(self._shared.context.clock.monotonic_us() + wait_ns // 1000 + MARGIN_US)
 
     # The flush

@@ -174,12 +174,14 @@ class Delivery:
         unsure_ns = 0 if self._context.restored.continues(entry.timestamp_ns) else QUIET_S * NS
         since_ns = max(entry.timestamp_ns, self._context.started_ns + unsure_ns)
         later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
+        # A start that the sender has named is believed sooner. Without one, an alert starts when it is received.
+        named_since_ns = max(entry.timestamp_ns + QUIET_S * NS, self._context.started_ns)
         return frozenset(
             alert_hash
             for alert_hash, began_ns, alert in zip(
                 later.hashes, later.incidents_ns(0, len(later)), later, strict=True
             )
-            if began_ns > since_ns
+            if (began_ns > since_ns or named_since_ns < alert.starts_at.ns < began_ns)
             and (self.integration.send_resolved or self._context.is_on_call(alert.labels))
         )
 

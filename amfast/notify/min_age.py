@@ -47,7 +47,7 @@ class MinAge(Stage):
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.background) is None:  # The receiver has no integrations.
             return alerts
-        due_ns = await self._due_times(flush, background, frozenset(alerts.firing))
+        due_ns = await self._due_times(flush, background, alerts)
         is_escalated = not background.notified.isdisjoint(alerts.firing)
         if due_ns and not is_escalated:
             due_ns = _with_followers(due_ns, spacing_ns(self._min_age_ns))
@@ -76,24 +76,24 @@ class MinAge(Stage):
         clock = self._context.clock
         flush.group.flush_by(clock.monotonic_us() + (wall_ns - clock.now_ns()) // 1000 + MARGIN_US)
 
-    async def _due_times(
-        self, flush: Flush, background: Background, audible: frozenset[int]
-    ) -> dict[int, int]:
-        """When each unmuted alert is old enough. This also notes the mutes that have begun or ended.
+    async def _due_times(self, flush: Flush, background: Background, unmuted: Alerts) -> dict[int, int]:
+        """When each unmuted firing alert is old enough. This also notes the mutes that have begun or ended.
 
+        It notes them for resolved alerts too, because an incident may be made of blips that no flush sees firing.
         What has escalated is left out, or the receiver could be notified that the whole group is resolved.
         """
         nflog, downtimes, now_ns = self._context.nflog, self._context.restored.downtimes, flush.now_ns
         key = ages.key_of_readings(flush.group_key, flush.receiver)
-        saved, firing = ages.read_readings(nflog, key), background.alerts.still_firing()
+        saved, alerts = ages.read_readings(nflog, key), background.alerts
+        audible, firing = frozenset(unmuted.hashes), frozenset(unmuted.firing)
         room = ages.READINGS_MAX - len(saved)
         due_ns: dict[int, int] = {}
         changed: dict[int, Reading] = {}
         newly_muted: dict[int, Reading] = {}
-        for start in range(0, len(firing), STEP_ITEMS):
-            hashes = firing.hashes[start : start + STEP_ITEMS]
-            for alert_hash, began_ns in zip(hashes, firing.incidents_ns(start, STEP_ITEMS), strict=True):
-                if _is_escalated(background, alert_hash, began_ns):
+        for start in range(0, len(alerts), STEP_ITEMS):
+            hashes = alerts.hashes[start : start + STEP_ITEMS]
+            for alert_hash, began_ns in zip(hashes, alerts.incidents_ns(start, STEP_ITEMS), strict=True):
+                if not began_ns or _is_escalated(background, alert_hash, began_ns):
                     continue
                 reading = saved.get(alert_hash)
                 if reading is None or reading.at_ns < began_ns:
@@ -101,14 +101,15 @@ class MinAge(Stage):
                 if alert_hash in audible:
                     if reading.is_muted:
                         reading = changed[alert_hash] = Reading(now_ns, reading.age_ns)
-                    due_ns[alert_hash] = now_ns + self._min_age_ns - reading.advanced(now_ns, downtimes)
+                    if alert_hash in firing:
+                        due_ns[alert_hash] = now_ns + self._min_age_ns - reading.advanced(now_ns, downtimes)
                 elif not reading.is_muted and (alert_hash in saved or len(newly_muted) < room):
                     newly_muted[alert_hash] = reading
             await self._context.clock.pause()
         if newly_muted:
-            changed |= await self._stopped(flush, only(firing, newly_muted), newly_muted)
+            changed |= await self._stopped(flush, only(alerts, newly_muted), newly_muted)
         if changed or (saved and ages.are_expiring(nflog, key, now_ns)):
-            present = frozenset(background.alerts.hashes)
+            present = frozenset(alerts.hashes)
             kept = {
                 alert_hash: reading
                 for alert_hash, reading in saved.items()

@@ -255,6 +255,52 @@ def test_after_a_mute_the_pager_has_the_whole_time_again(muted_by):
         assert got(nodes) == [(3230, 1, 0)]
 
 
+@pytest.mark.parametrize("muted_by", ["silence", "inhibition"])
+def test_a_mute_that_ends_before_a_long_group_wait_does_not_count(muted_by):
+    with firing(CONFIG.replace("{receiver: lead}", "{receiver: lead, group_wait: 15m}")) as nodes:
+        if muted_by == "silence":
+            nodes.silence("host=a", for_s=840)
+        else:
+            nodes.post({"alertname": "Outage"}, ends_in_s=840)
+        nodes.until(3000)
+        assert got(nodes, "pager") == [(1070, 1, 0)]
+        assert got(nodes) == [(2000, 1, 0)]
+
+
+def test_blips_within_a_silence_do_not_count_although_no_flush_sees_them_firing():
+    with Nodes(CONFIG, 1, "pager lead sms", EXTRA) as nodes:
+        nodes.silence("host=a", for_s=3600)
+        flap(nodes, A, 20, 180, 20)
+        nodes.post(A)
+        nodes.pass_s(2000)
+        assert got(nodes)[0][0] - got(nodes, "pager")[0][0] == 900
+
+
+def test_a_new_outage_right_after_a_long_stop_reaches_the_pager_without_send_resolved():
+    config = CONFIG.replace('pager/"', 'pager/", send_resolved: false')
+    with Nodes(config, 1, "pager lead sms", EXTRA) as nodes:
+        nodes.until(BEGIN_S)
+        nodes.post(A, ends_in_s=240)
+        nodes.until(300)
+        nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].stop, lambda: None)
+        nodes.until(2000)
+        nodes.start(0)
+        nodes.until(2200)
+        nodes.post(A, began_s=1)
+        nodes.until(2900)
+        assert len(got(nodes, "pager")) == 2
+
+
+def test_an_alert_that_joins_its_group_in_the_last_minutes_of_a_silence_does_not_count_them():
+    with firing() as nodes:
+        nodes.silence("alertname=Down", for_s=1250)
+        nodes.until(1100)
+        nodes.post(B)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(3000)
+        assert got(nodes)[0][0] - got(nodes, "pager")[0][0] == 900
+
+
 def acknowledge(nodes: Nodes, host: str, at_most: str) -> None:
     wish = {"createdBy": "ada", "atMost": at_most}
     assert nodes.request("POST", f"/acknowledgements?filter=host%3D{host}", wish)[0] == 200
