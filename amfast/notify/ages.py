@@ -12,7 +12,7 @@ carries the entry along without looking at it.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 
@@ -68,6 +68,16 @@ def are_expiring(nflog: NotificationLog, key: Key, now_ns: int) -> bool:
     """Whether readings have to be written again although they have not changed."""
     entry = nflog.peek(key)
     return entry is not None and now_ns > (entry.timestamp_ns + entry.expires_at_ns) // 2
+
+
+def still_needed(readings: Mapping[int, Reading], in_group: Iterable[int], now_ns: int) -> dict[int, Reading]:
+    """The readings of the alerts that are in the group, or that may yet return to it."""
+    present = frozenset(in_group)
+    return {
+        alert_hash: reading
+        for alert_hash, reading in readings.items()
+        if alert_hash in present or reading.at_ns > now_ns - KEPT_NS
+    }
 
 
 def write_readings(nflog: NotificationLog, key: Key, readings: Mapping[int, Reading]) -> None:

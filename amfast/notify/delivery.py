@@ -219,7 +219,7 @@ class Delivery:
     def last_words(self, group_key: str, receiver: str, hashes: frozenset[int]) -> dict[int, LastWord]:
         """What the integration has last got of some alerts, except those that a flush has seen muted since."""
         nflog, integration = self._context.nflog, self.integration
-        key = group_key.encode(), self.logged_as or receiver, integration.kind, integration.index
+        key = self._key_of(group_key, receiver)
         if (entry := nflog.peek(key)) is None:
             return {}
         hashes -= nflog.pending_resolved.of(key)
@@ -237,8 +237,11 @@ class Delivery:
 
     def key(self, flush: Flush) -> Key:
         """The key of a group's entry in the notification log."""
+        return self._key_of(flush.group_key, flush.receiver)
+
+    def _key_of(self, group_key: str, receiver: str) -> Key:
         integration = self.integration
-        return flush.group_key.encode(), self.logged_as or flush.receiver, integration.kind, integration.index
+        return group_key.encode(), self.logged_as or receiver, integration.kind, integration.index
 
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
         """The notification that is due, if the notification log does not have it yet."""

@@ -85,7 +85,7 @@ class MinAge(Stage):
         nflog, downtimes, now_ns = self._context.nflog, self._context.restored.downtimes, flush.now_ns
         key = ages.key_of_readings(flush.group_key, flush.receiver)
         saved, alerts = ages.read_readings(nflog, key), background.alerts
-        audible, firing = frozenset(unmuted.hashes), frozenset(unmuted.firing)
+        audible = frozenset(unmuted.hashes)
         room = ages.READINGS_MAX - len(saved)
         due_ns: dict[int, int] = {}
         changed: dict[int, Reading] = {}
@@ -101,22 +101,15 @@ class MinAge(Stage):
                 if alert_hash in audible:
                     if reading.is_muted:
                         reading = changed[alert_hash] = Reading(now_ns, reading.age_ns)
-                    if alert_hash in firing:
-                        due_ns[alert_hash] = now_ns + self._min_age_ns - reading.advanced(now_ns, downtimes)
+                    due_ns[alert_hash] = now_ns + self._min_age_ns - reading.advanced(now_ns, downtimes)
                 elif not reading.is_muted and (alert_hash in saved or len(newly_muted) < room):
                     newly_muted[alert_hash] = reading
             await self._context.clock.pause()
         if newly_muted:
             changed |= await self._stopped(flush, only(alerts, newly_muted), newly_muted)
         if changed or (saved and ages.are_expiring(nflog, key, now_ns)):
-            present = frozenset(alerts.hashes)
-            kept = {
-                alert_hash: reading
-                for alert_hash, reading in saved.items()
-                if alert_hash in present or reading.at_ns > now_ns - ages.KEPT_NS
-            }
-            ages.write_readings(nflog, key, kept | changed)
-        return due_ns
+            ages.write_readings(nflog, key, ages.still_needed(saved, alerts.hashes, now_ns) | changed)
+        return {alert_hash: due_ns[alert_hash] for alert_hash in unmuted.firing if alert_hash in due_ns}
 
     async def _stopped(
         self, flush: Flush, alerts: Alerts, readings: Mapping[int, Reading]
