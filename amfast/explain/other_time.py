@@ -75,6 +75,11 @@ class _PlannedSilences:
         ends_ns = [silence.ends_at_ns for silence in coming if silence.starts_at_ns <= since_ns]
         return max(ends_ns) if ends_ns else min((silence.starts_at_ns for silence in coming), default=None)
 
+    async def muted_since_ns(self, alerts: Alerts, now_ns: int) -> dict[int, int]:
+        starts_ns = [silence.starts_at_ns for silence in as_of(self._silences, now_ns, self._today_ns)]
+        since_ns = min(starts_ns, default=now_ns + 1)
+        return dict.fromkeys(range(len(alerts)), since_ns) if since_ns <= now_ns else {}
+
     async def acknowledged(self, _alerts: Alerts, _now_ns: int) -> tuple[list[int], dict[int, int]]:
         return [], {}
 

@@ -238,6 +238,19 @@ class RecordingSilences:
         times = (self._silences.next_change_ns(matching, since_ns) for matching in found)
         return min((time for time in times if time is not None), default=None)
 
+    async def muted_since_ns(self, alerts: Alerts, now_ns: int) -> dict[int, int]:
+        """By the position of each alert that is silenced at a time, when the oldest of those silences began."""
+        silences, since_ns = self._silences, {}
+        starts_ns: dict[tuple[str, ...], int] = {}
+        for batch in batches(await self._matching(alerts, self._searches.deadline_us())):
+            for position, _, matching, _ in batch:
+                if active := silences.active(matching, now_ns):
+                    if active not in starts_ns:
+                        starts_ns[active] = min(silence.starts_at_ns for silence in silences.stored(active))
+                    since_ns[position] = starts_ns[active]
+            await self._clock.pause()
+        return since_ns
+
     async def _matching(
         self, alerts: Alerts, deadline_us: int
     ) -> list[tuple[int, int, tuple[str, ...], bool]]:

@@ -121,16 +121,14 @@ class MinAge(Stage):
         downtimes, now_ns = self._context.restored.downtimes, flush.now_ns
         # The last process would have noted an earlier mute.
         flushed_ns = flush.group.escalation.flushed_ns or (downtimes[-1][0] if downtimes else 0)
-        since_ns = max(flushed_ns, min(reading.at_ns for reading in readings.values()))
-        muted_ns = await self._muters.silences.next_change_ns(alerts, since_ns)
+        silenced_ns = await self._muters.silences.muted_since_ns(alerts, now_ns)
         # The peers take over these readings, and for them the time has counted in which this node was down.
         not_counted = () if self._context.last_peer_wait_s() else downtimes
         stopped = {}
-        for alert_hash, reading in readings.items():
-            if muted_ns is not None and muted_ns <= now_ns:
-                until_ns = muted_ns
-            else:
-                until_ns = (flushed_ns + now_ns) // 2 if flushed_ns >= reading.at_ns else reading.at_ns
+        for position, alert_hash in enumerate(alerts.hashes):
+            reading = readings[alert_hash]
+            until_ns = (flushed_ns + now_ns) // 2 if flushed_ns >= reading.at_ns else reading.at_ns
+            until_ns = silenced_ns.get(position, until_ns)
             stopped[alert_hash] = Reading(now_ns, reading.advanced(until_ns, not_counted), is_muted=True)
         return stopped
 

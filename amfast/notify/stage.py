@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Mapping, Sequence
 from typing import ClassVar, NamedTuple, Protocol
 
 from amfast.dispatch.flush import Flush
@@ -24,6 +24,10 @@ class Silencer(Muter, Protocol):
 
     async def next_change_ns(self, alerts: Alerts, since_ns: int, /) -> int | None:
         """The first time after ``since_ns`` at which a silence of one of the alerts begins or ends."""
+        ...
+
+    async def muted_since_ns(self, alerts: Alerts, now_ns: int, /) -> Mapping[int, int]:
+        """By the position of each alert that is silenced at a time, when the oldest of those silences began."""
         ...
 
     @property

@@ -301,6 +301,17 @@ def test_an_alert_that_joins_its_group_in_the_last_minutes_of_a_silence_does_not
         assert got(nodes)[0][0] - got(nodes, "pager")[0][0] == 900
 
 
+def test_each_alert_stops_ageing_when_its_own_silence_begins():
+    with firing(HOURLY) as nodes:
+        nodes.post(B)
+        nodes.until(300)
+        nodes.silence("host=a", for_s=50_000)
+        nodes.until(1000)
+        nodes.silence("host=b", for_s=2000)
+        nodes.until(6000)
+        assert got(nodes) == [(3830 + 100, 1, 0)]
+
+
 def acknowledge(nodes: Nodes, host: str, at_most: str) -> None:
     wish = {"createdBy": "ada", "atMost": at_most}
     assert nodes.request("POST", f"/acknowledgements?filter=host%3D{host}", wish)[0] == 200
