@@ -342,7 +342,10 @@ class AlertStore:
         self._most_held = max(self._most_held, held)
 
     async def collect_garbage(self) -> int:
-        """Remove all resolved alerts, and return their number."""
+        """Remove the resolved alerts that have left their groups, and return their number.
+
+        The others have yet to be notified, and a member that joins can fetch only what is stored.
+        """
         count = await self._remove_resolved(0, only_idle=False)
         await self._free_removed()
         await self.incidents.forget_ended()

@@ -59,8 +59,8 @@ from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilence
 from amfast.mute.silences import Silences
 from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.hand_over import hand_over
 from amfast.notify.metrics import Counts
-from amfast.notify.missed import hand_over
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
 from amfast.notify.stages import Muters, Stage, build_stages

@@ -43,6 +43,10 @@ class Escalation(NamedTuple):
     acknowledged: frozenset[int] = frozenset()
     """The hashes of the alerts that were acknowledged when a flush last saw them."""
 
+    def is_quiet(self, now_ns: int, min_age_ns: int) -> bool:
+        """Whether the next escalation is a first one, because none has passed for ``min_age``."""
+        return not self.has_begun and now_ns >= self.passed_ns + min_age_ns
+
 
 NO_ESCALATION: Final = Escalation()
 

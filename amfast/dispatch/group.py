@@ -24,6 +24,7 @@ from amfast.dispatch.flush import (
     MARGIN_US,
     NO_ESCALATION,
     STAGGER,
+    Escalation,
     Flush,
     FlushedGroup,
     FlushPipeline,
@@ -47,9 +48,6 @@ from amfast.runtime.slices import STEP_ITEMS, in_steps
 LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
 is repeated."""
-_UNWATCHED_NS: Final = 30 * 10**9
-"""Only a flush notices a mute, which must not count as age. So a group that has yet to escalate looks at a new alert
-this soon."""
 _NONE: Final[frozenset[int]] = frozenset()
 
 
@@ -407,23 +405,33 @@ class Group:
             self._await(_Awaited.NONE)
             self.flush_by(waited_us)
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
-            self._flush_when_old_enough(alert, now_ns, has_joined=has_joined)
+            self._flush_when_old_enough(alert, now_ns)
 
-    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, *, has_joined: bool) -> None:
-        """Flush when an alert reaches ``min_age``, as no regular flush may see it firing."""
-        min_age_ns = self._shared.pipeline.min_age_ns
+    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int) -> None:
+        """Flush when an alert reaches ``min_age``, as no regular flush may see it firing.
+
+        Before a first escalation, also flush when the pager's group would, because only a flush notices a mute. An
+        alert that is old enough already waits as long, so that no blip calls the lead that the pager is spared.
+        """
+        min_age_ns, escalation = self._shared.pipeline.min_age_ns, self.escalation
         wait_ns = min_age_ns - max(now_ns - alert.incident_began_ns, 0)
+        paged_ns, is_quiet = self.route.paging.group_wait_ns, escalation.is_quiet(now_ns, min_age_ns)
         if wait_ns < 0:
-            escalation = self.escalation
-            if (
-                now_ns < escalation.passed_ns + min_age_ns
-                or alert_hash(alert.labels) in escalation.acknowledged
-            ):
+            if not is_quiet or alert_hash(alert.labels) in escalation.acknowledged:
                 return  # A flapping alert must not call the lead more often than the pager.
-            wait_ns = min(self.route.options.group_wait_ns, spacing_ns(min_age_ns))  # More may follow.
-        elif has_joined and not self.escalation.passed_ns:
-            wait_ns = min(wait_ns, _UNWATCHED_NS)
+            wait_ns = paged_ns
+        elif is_quiet:
+            wait_ns = min(wait_ns, max(paged_ns, spacing_ns(min_age_ns)))
         self.flush_by(self._shared.context.clock.monotonic_us() + wait_ns // 1000 + MARGIN_US)
+
+    def watch_after(self, time_us: int, escalation: Escalation) -> int | None:
+        """When the group next looks for mutes at the pager's interval; None if its regular flushes are enough."""
+        min_age_ns = self._shared.pipeline.min_age_ns
+        interval_us = self.route.paging.group_interval_ns // 1000
+        is_slower = min_age_ns and interval_us < self._shared.interval_us
+        if is_slower and escalation.is_quiet(escalation.flushed_ns, min_age_ns):
+            return self.timer.due_after(time_us, interval_us)
+        return None
 
     # The flush
 
@@ -454,6 +462,10 @@ class Group:
         if self._undelivered:
             flush = flush._replace(lingering=self._undelivered)
         pending = await self._shared.pipeline(flush, alerts)
+        if self.escalation is not NO_ESCALATION and (
+            watch_us := self.watch_after(context.clock.monotonic_us() + MARGIN_US, self.escalation)
+        ):
+            self.flush_by(watch_us)
         if context.on_flushed is not None:
             await context.on_flushed(self, flush, alerts)
         for other in self._running:

@@ -109,9 +109,10 @@ class GroupTimer:
             due_us = self.due_after(time_us - 1)
             self._put(min(due_us, self._asked_us or due_us))
 
-    def due_after(self, time_us: int) -> int:
-        """The first regular time after a time."""
-        return time_us + self._interval_us - (time_us - self._phase_us) % self._interval_us
+    def due_after(self, time_us: int, interval_us: int = 0) -> int:
+        """The first regular time after a time, or what that would be with another interval."""
+        interval_us = interval_us or self._interval_us
+        return time_us + interval_us - (time_us - self._phase_us) % interval_us
 
     def tick(self) -> None:
         """Set the time of the next flush, and call the group."""

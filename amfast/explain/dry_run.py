@@ -121,7 +121,7 @@ class DryRun:
         self._group = group
         self._alert_hash = alert_hash
         self._choose = choose
-        self._escalation = group.escalation
+        self.escalation = group.escalation
         self._context = context
         self._alerts: Alerts | None = None
         self._left: Alerts
@@ -173,11 +173,11 @@ class DryRun:
             if self._choose is not None:
                 chosen = await self._choose(chosen, self._pipeline.context.nflog)
             self._alerts = self._left = chosen
-        alerts, group = under_way() or self._left, DetachedGroup(self._escalation)
+        alerts, group = under_way() or self._left, DetachedGroup(self.escalation)
         flush = self._group.flush_at(at_ns, self._clock.monotonic_us(), group)
         pending = await self._pipeline(flush, alerts)
         if alerts is self._left:  # Those of a flush under way are only a part of the group.
-            self._escalation = group.escalation
+            self.escalation = group.escalation
         if forgotten := frozenset(alerts.resolved).intersection(self._left.resolved) - pending:
             self._left = _without(self._left, forgotten.__contains__)
         watched = self._alerts
@@ -194,7 +194,7 @@ class DryRun:
 
     def skip(self, at_ns: int) -> None:
         """Note the time of a flush that is left out, because a mute that the next one finds has begun after it."""
-        self._escalation = self._escalation._replace(flushed_ns=at_ns)
+        self.escalation = self.escalation._replace(flushed_ns=at_ns)
 
     async def inspect(self) -> None:
         """Find the alerts that were not received since the start. Call this after the first flush."""

@@ -58,7 +58,7 @@ class Forecast:
         self._is_flushing = group.is_flushing
         # Once a group has escalated, no flush is skipped while an alert is too young.
         self._flushes_max = flushes_max + min(
-            pipeline.min_age_ns // group.route.options.group_interval_ns, _YOUNG_MAX
+            pipeline.min_age_ns // group.route.paging.group_interval_ns, _YOUNG_MAX
         )
         self._flushes: list[_Flushed] = []
         self._earliest_ns: int | None = None
@@ -95,7 +95,10 @@ class Forecast:
             return False
         is_under_way = not self._flushes and self._is_flushing
         if self._flushes:
-            skipped_ns = self._flush_after(at_ns - self._group.route.options.group_interval_ns)
+            route = self._group.route
+            is_watching = self._group.watch_after(0, self.dry_run.escalation) is not None
+            interval_ns = route.paging.group_interval_ns if is_watching else route.options.group_interval_ns
+            skipped_ns = self._flush_after(at_ns - interval_ns)
             if skipped_ns is not None and self._flushes[-1].at_ns < skipped_ns < at_ns:
                 self.dry_run.skip(skipped_ns)
         result = await (
@@ -137,12 +140,13 @@ class Forecast:
         if (at_us := self._due_us) is None:
             return None
         wanted_us = -((self._shift_ns - time_ns) // 1000)
+        watch_us = self._group.watch_after(max(wanted_us, at_us) - 1, self.dry_run.escalation)
         if at_us < wanted_us:
             period_us = self._group.route.options.group_interval_ns // 1000
             # A group that has put its flush off after a collision keeps the new phase.
             at_us = self._group.timer.due_after(at_us) if at_us == self._group.due_us else at_us + period_us
             at_us += max(-((at_us - wanted_us) // period_us), 0) * period_us
-        return self._shift_ns + at_us * 1000
+        return self._shift_ns + min(at_us, watch_us or at_us) * 1000
 
 
 def due_us(group: Group, log: NotificationLog) -> int | None:

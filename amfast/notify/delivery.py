@@ -19,7 +19,7 @@ from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.missed import ENDED_IN_LINE, Missed, sort_out, take_handed_over
+from amfast.notify.missed import ENDED_IN_LINE, Missed, sort_out
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
@@ -82,7 +82,6 @@ class Delivery:
             flush, alerts = await renew(flush, alerts)
         if flush.number == 1:
             context.outbox.inherit(key, flush, alerts)
-            take_handed_over(context.nflog, key, flush, alerts)
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
             flush, due = await self._stagger(flush, due, renew, stagger_s)

@@ -21,6 +21,7 @@ from amfast.notify.receiver_data import texts_in, with_texts
 _KEPT_NS: Final = 86_400 * 10**9
 _OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
 _ALL_GROUPS: Final = b"(all groups)"
+_FAILING: Final = " (failing)"
 _DIGITS_MAX: Final = 20
 
 
@@ -99,8 +100,13 @@ def forget_failure(nflog: NotificationLog, key: Key, over: tuple[int, ...]) -> N
         nflog.record(_key_of(key), (), failure.firing, _KEPT_NS)
 
 
+def is_failure(entry: EntryFields) -> bool:
+    """Whether an entry is the note of a failure. It lists muted alerts as resolved, and says nothing of their state."""
+    return entry.receiver.endswith(_FAILING)
+
+
 def _key_of(key: Key) -> Key:
-    return key[0], f"{key[1]} (failing)", key[2], key[3]
+    return key[0], key[1] + _FAILING, key[2], key[3]
 
 
 def _outage_key(key: Key) -> Key:

@@ -48,6 +48,7 @@ UNANSWERED_S: Final = 5.0
 _FIRST_LOOK_S: Final = 0.5
 _ERROR_CHARS: Final = 200
 _OF: Final = " (fallback of "
+_NOTES: Final = ") (never arrived)", ") (recovered)", ") (owed)"
 
 Outcome = frozenset[int] | BaseException
 """What a delivery has ended with: its pending resolutions, or its error."""
@@ -66,7 +67,9 @@ class FallbackSettings(NamedTuple):
 def notified_and_owner(logged_as: str) -> tuple[str, str]:
     """Return the receiver that an entry of the log was sent to, and the receiver of its route."""
     receiver, _, owner = logged_as.partition(_OF)
-    return (receiver, owner[:-1]) if owner.endswith(")") else (logged_as, logged_as)
+    # An entry such as ``sms (fallback of pager) (never arrived)`` stands for no notification.
+    is_fallback = owner.endswith(")") and not owner.endswith(_NOTES)
+    return (receiver, owner[:-1]) if is_fallback else (logged_as, logged_as)
 
 
 class _Undelivered(NamedTuple):
@@ -303,11 +306,13 @@ class Fallback:
         due: asyncio.Future[str],
     ) -> frozenset[int]:
         """Notify the resolution of the alerts that the fallback has got or is owed, also if the first is well again."""
+        nflog = self._context.nflog
         is_resolved = alerts.resolved and not delivery.notified(flush).isdisjoint(alerts.resolved)
         if not (is_resolved or delivery.has_muted_news(flush) or self._relapsed(delivery, flush, alerts)):
             return delivery.keep_pending(flush, alerts)
-        if any(outage_since_ns(self._context.nflog, first.key(flush)) for first in self._first_deliveries):
-            # The first attempt will probably fail at once, and the fallback then gets the whole group in one message.
+        first_keys = [first.key(flush) for first in self._first_deliveries]
+        if any(outage_since_ns(nflog, key) or failing_since_ns(nflog, key) for key in first_keys):
+            # The first attempt will probably fail or wait, and the fallback then gets the whole group in one message.
             await asyncio.wait([due], timeout=2 * _FIRST_LOOK_S)
             if due.done() and due.result():
                 return frozenset()

@@ -17,7 +17,6 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.model.notification import NotifyError
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.nflog import NotificationLog
 from amfast.notify.outbox import DAY_US
 from amfast.notify.pending_resolved import Key
 
@@ -50,7 +49,7 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
         waited_us = _waited_us(context, key)
         since_ns = context.clock.now_ns() - waited_us * 1000
         # A node that was still in its peer wait cannot know that the service was down, so it is told.
-        told_key = _key_of_lost(key)
+        told_key = key_of_lost(key)
         if (told := nflog.peek(told_key)) is not None and told.timestamp_ns >= since_ns:
             lost = ended.intersection(told.resolved)
         outage = None if waiting is None else waiting.outage
@@ -72,37 +71,8 @@ def still_waiting(context: DeliveryContext, key: Key, alerts: Alerts) -> Missed:
     return Missed(key, _NOTHING, ended, since_ns, _last_end_ns(alerts, ended))
 
 
-def hand_over(nflog: NotificationLog) -> None:
-    """At a stop: tell the peers which alerts are unannounced, as a rollout may replace all nodes and their disks.
-
-    There is one entry for each integration, since a node that leaves has no time to gossip one for each group.
-    """
-    by_integration: dict[Key, set[int]] = {}
-    for key, hashes in nflog.unannounced.items():
-        by_integration.setdefault(_key_of_hand_over(key), set()).update(hashes)
-    for key, unannounced in by_integration.items():
-        nflog.record(key, (), unannounced, _KEPT_NS)
-
-
-def take_handed_over(nflog: NotificationLog, key: Key, flush: Flush, alerts: Alerts) -> None:
-    """At a group's first flush: owe the ended alerts that a node had not announced when it stopped."""
-    if not alerts.resolved or (handed_over := nflog.peek(_key_of_hand_over(key))) is None:
-        return
-    stopped_ns = handed_over.timestamp_ns
-    for entry in nflog.peek(key), nflog.peek(_key_of_lost(key)):
-        if entry is not None and entry.timestamp_ns > stopped_ns:
-            return  # Another node has dealt with the group since.
-    ended = only(alerts, frozenset(alerts.resolved).intersection(handed_over.resolved))
-    starts = zip(ended.hashes, ended, strict=True)
-    owed = [alert_hash for alert_hash, alert in starts if alert.starts_at.ns < stopped_ns]
-    nflog.unannounced.keep(key, nflog.unannounced.of(key).union(owed), flush.next_us)
-
-
-def _key_of_hand_over(key: Key) -> Key:
-    return b"{}", f"{key[1]} (unannounced)", key[2], key[3]
-
-
-def _key_of_lost(key: Key) -> Key:
+def key_of_lost(key: Key) -> Key:
+    """The key under which the log has the alerts that never arrived."""
     return key[0], f"{key[1]} (never arrived)", key[2], key[3]
 
 

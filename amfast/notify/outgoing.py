@@ -131,7 +131,10 @@ class Outgoing:
             return None
         if self._report.is_unanswered:
             return Failure(since_us, "no answer", "no answer")
-        why = self.queue.error or "it waits for the rate limit of the service"
+        is_paced = bool(self.queue.rates(self._destination.pace))
+        why = (
+            self.queue.error or f"it waits for {'the rate limit of the service' if is_paced else 'its turn'}"
+        )
         return Failure(since_us, why, "no answer" if self.queue.error else "pace")
 
     def _is_final(self, error: NotifyError) -> bool:

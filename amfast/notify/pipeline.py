@@ -13,6 +13,7 @@ from amfast.model.pace import Destination
 from amfast.notify.delivery import Delivery, LastWord, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback import Fallback, FallbackSettings
+from amfast.notify.hand_over import take_handed_over
 from amfast.notify.outbox import IntegrationKey
 from amfast.notify.stages import Stage
 
@@ -54,6 +55,8 @@ class Pipeline:
             flush, alerts = await flush.group.renew(flush, alerts)
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
         deliveries = self.deliveries
+        for delivery in self._all if flush.number == 1 else ():
+            take_handed_over(context.nflog, delivery.key(flush), flush, alerts)
         if not deliveries or not (alerts or any(one.has_muted_news(flush) for one in self._all)):
             for delivery in self._all:
                 await delivery.take_over(flush)

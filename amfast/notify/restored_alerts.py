@@ -32,6 +32,7 @@ from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.cold_start import REPEATED_S
 from amfast.notify.dedup import REPEAT
+from amfast.notify.failure_log import is_failure
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 from amfast.runtime.clock import Clock
@@ -198,6 +199,8 @@ class MissedNews:
         self._nflog.peer_watchers.append(self._note)
 
     def _note(self, entry: EntryFields) -> None:
+        if is_failure(entry):
+            return
         _note_latest(self.doubted_ns, entry.resolved, entry.timestamp_ns)
         if self._started_ns is None:
             _note_latest(self._resolved_ns, entry.resolved, entry.timestamp_ns)
@@ -212,7 +215,7 @@ class MissedNews:
         """
         lasting = {alert_hash(stored.labels) for stored in table if stored.ends_at_ns > now_ns + LEASE_NS}
         for entry in self._nflog.entries() if lasting else ():
-            if hashes := lasting.intersection(entry.firing):
+            if not is_failure(entry) and (hashes := lasting.intersection(entry.firing)):
                 yield entry[:4], sorted(hashes)
 
     async def recall(
@@ -250,7 +253,7 @@ class MissedNews:
         firing_ns: dict[int, int] = {}
         for entries in portions(self._nflog.entries()):
             for entry in entries:
-                if entry.timestamp_ns > saved_at_ns:
+                if entry.timestamp_ns > saved_at_ns and not is_failure(entry):
                     _note_latest(self._resolved_ns, entry.resolved, entry.timestamp_ns)
                     _note_latest(self.doubted_ns, entry.resolved, entry.timestamp_ns)
                     _note_latest(firing_ns, entry.firing, entry.timestamp_ns)

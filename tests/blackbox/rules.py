@@ -419,8 +419,11 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             )
             begin_s = earlier.at_s - (0 if is_same else settles_s)
             has_changed = any(begin_s <= change_s <= message.at_s for change_s in changes_s)
-            # Alertmanager too sends a resolution again that is posted again after a message without it.
-            if not (has_changed or set(message.resolved) - set(earlier.resolved)):
+            has_recovery = any(
+                (last := destination.last_word(alert, message.at_s)) is None or alert in last.firing
+                for alert in message.resolved
+            )
+            if not (has_changed or has_recovery):
                 text = f"node {message.node} sent {group} again, although nothing has changed since {earlier.at_s:.1f}"
                 yield Complaint(message.at_s, (message.firing or message.resolved)[0], text)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cmp_to_key
 
@@ -69,9 +69,11 @@ class PlainTable:
         del self.alerts[first]
         return True
 
-    def collect(self, now_ns: int) -> int:
+    def collect(self, now_ns: int, in_groups: Container[object] = ()) -> int:
         before = len(self.alerts)
-        self.alerts = {key: it for key, it in self.alerts.items() if not it.resolved_at(now_ns)}
+        self.alerts = {
+            key: it for key, it in self.alerts.items() if key in in_groups or not it.resolved_at(now_ns)
+        }
         return before - len(self.alerts)
 
     def in_order(self) -> list[Alert]:

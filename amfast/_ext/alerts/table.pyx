@@ -536,7 +536,7 @@ cdef class Table:
             row = &self.rows[id]
             if not self.states[id] & STORED or not has_ended(row, &at):
                 continue
-            if not only_idle or (row.groups == 0 and is_before(&row.updated, &at)):
+            if row.groups == 0 and (not only_idle or is_before(&row.updated, &at)):
                 if max(row.incident.until_us, micros(&row.ends)) + self.quiet_us <= micros(&at):
                     row.incident.began_us = 0  # It has ended, and need not be set aside.
                 self._forget(id)

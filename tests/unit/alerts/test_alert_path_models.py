@@ -175,11 +175,13 @@ class Side:
             self.plain_groups.setdefault((name, alert.labels.get("job", "")), set()).add(key_of(alert.labels))
 
     def collect(self) -> None:
+        while self.closing:  # The twin does not know which alerts the earlier groups still hold.
+            self.closing.pop().close()
         gone, start = 0, -1
         while start:
             start, more = self.table.collect(self.now.ns, max(start, 0), self.rng.choice((1, 7, 1000)))
             gone += more
-        assert gone == self.plain.collect(self.now.ns)
+        assert gone == self.plain.collect(self.now.ns, set().union(*self.plain_groups.values()))
 
     def flush(self, body: bytes) -> None:
         """Flush a group; alerts come in between the snapshot and its end."""

@@ -1,8 +1,11 @@
 """An alert that nobody repeats is notified, repeated, escalated and shared after restarts and crashes."""
 
+from dataclasses import replace
+
 import pytest
 
 from amfast.model.timestamp import NS, Time, format_nano
+from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 
 CONFIG = """
@@ -631,3 +634,28 @@ def test_a_request_waits_no_longer_than_a_second_for_a_disk_that_hangs(monkeypat
             confirm(nodes, labels)
             waits_s.append(round(nodes.now_s - began_s))
         assert waits_s == [1, 0]
+
+
+@pytest.mark.parametrize("is_silenced", [False, True])
+def test_an_alert_that_an_integration_never_got_still_fires_after_a_stop_of_all_nodes(
+    monkeypatch, is_silenced
+):
+    usual = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=False))
+    config = CONFIG.replace("send_resolved: true}", "send_resolved: true}, {url: 'http://chat/'}")
+    extra = "receivers: {page: {fallback: lead}}"
+    with Nodes(config, 3, "page chat lead", extra, peer_timeout_s=2.0, settle_timeout_s=3.0) as nodes:
+        nodes.receivers["chat"].mode = "fails"
+        nodes.post(DB1)
+        nodes.pass_s(30)
+        stop(nodes, 0)
+        if is_silenced:
+            nodes.silence("instance=db1", for_s=60, node=1)
+            nodes.pass_s(30)
+        for index in (1, 2):
+            stop(nodes, index)
+        for index in (2, 1, 0):
+            nodes.start(index)
+        nodes.pass_s(300)
+        assert [firing(nodes, index) for index in range(3)] == [[DB1]] * 3
+        assert news(nodes) == [(1, 0)]

@@ -62,10 +62,8 @@ def test_pods_without_volumes_keep_their_alerts_in_an_upgrade_that_changes_the_c
 PACED = "receivers: {page: {pace: 1/5m}}"
 
 
-def resolutions_after_a_backlog(monkeypatch, *rollouts_at_s: float) -> list[str]:
+def resolutions_after_a_backlog(*rollouts_at_s: float) -> list[str]:
     """Three alerts fire for a receiver that takes one in five minutes. They end, and all pods are replaced."""
-    usual = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=True))
     alerts = [{"alertname": name} for name in "ABC"]
     with Nodes(CONFIG, 3, extra=PACED) as nodes:
         nodes.post(*alerts)
@@ -82,6 +80,52 @@ def resolutions_after_a_backlog(monkeypatch, *rollouts_at_s: float) -> list[str]
 
 
 @pytest.mark.parametrize("rollouts_at_s", [(110,), (110, 200), (110, 700), (110, 2000)])
-def test_alerts_that_ended_in_line_are_reported_once_although_all_disks_are_lost(monkeypatch, rollouts_at_s):
-    resolved = resolutions_after_a_backlog(monkeypatch, *rollouts_at_s)
+def test_alerts_that_ended_in_line_are_reported_once_although_all_disks_are_lost(rollouts_at_s):
+    resolved = resolutions_after_a_backlog(*rollouts_at_s)
     assert resolved == [f'{{}}:{{alertname="{name}"}}' for name in "ABC"]
+
+
+WITH_FALLBACK = CONFIG.replace("]}]", "]}, {name: sms, webhook_configs: [{url: 'http://sms/'}]}]").replace(
+    "group_wait: 1s", "group_wait: 1s, group_interval: 20s"
+)
+
+
+def test_alerts_that_are_owed_to_the_fallback_reach_it_although_all_disks_are_lost():
+    with Nodes(
+        WITH_FALLBACK, 3, "page sms", "receivers: {page: {fallback: sms, fallback_after: 5m}}"
+    ) as nodes:
+        nodes.receivers["page"].mode = "fails"
+        nodes.post({"alertname": "A"})
+        nodes.pass_s(50)
+        nodes.post({"alertname": "A"}, ends_in_s=0, began_s=50)
+        nodes.pass_s(100)
+        for index in (2, 1, 0):
+            nodes.replace(index)
+            nodes.pass_s(10)
+        nodes.pass_s(600)
+        assert [(sent.receiver, len(sent.resolved)) for sent in nodes.notified] == [("sms", 1)]
+
+
+def test_alerts_that_wait_beyond_the_collection_of_resolved_ones_reach_the_new_pods():
+    alerts = [{"alertname": name} for name in "ABC"]
+    with Nodes(CONFIG, 3, extra="receivers: {page: {pace: 1/40m}}") as nodes:
+        nodes.post(*alerts)
+        nodes.until(100)
+        nodes.post(*alerts, ends_in_s=0, began_s=70)
+        nodes.until(2000)
+        for index in (2, 1, 0):
+            nodes.replace(index)
+            nodes.pass_s(10)
+        nodes.pass_s(7000)
+        assert sum(bool(sent.resolved) for sent in nodes.notified) == 3
+
+
+def test_the_history_takes_no_other_entry_of_a_fallback_for_a_notification(tmp_path):
+    nodes = Nodes(WITH_FALLBACK, 2, "page sms", "receivers: {page: {fallback: sms, fallback_after: 10s}}")
+    with nodes.with_histories(tmp_path):
+        nodes.receivers["page"].mode = nodes.receivers["sms"].mode = "fails"
+        nodes.post({"alertname": "A"})
+        nodes.pass_s(100)
+        nodes.restart(0)
+        nodes.pass_s(30)
+        assert nodes.get("history?event=notified", 1)["entries"] == []

@@ -251,7 +251,7 @@ def test_a_resolution_that_is_not_notified_yet_is_not_lost_in_a_reload() -> None
         await node.load()
         post(node.store, alert(team="t", i="1", ends=8), alert(team="t", i="2", ends=900))
         await clock.sleep(9)
-        assert await node.store.collect_garbage() == 1
+        assert await node.store.collect_garbage() == 0
         await node.load()
         await clock.sleep(40)
         assert node.recorder.flushes[:3] == [
@@ -261,7 +261,7 @@ def test_a_resolution_that_is_not_notified_yet_is_not_lost_in_a_reload() -> None
         ]
         await node.dispatcher.stop()
         assert list(node.dispatcher._groups) == []
-        assert len(node.store) == 1
+        assert await node.store.collect_garbage() == 1
 
     run_virtual(main)
 
@@ -272,7 +272,7 @@ def test_a_resolution_is_not_lost_if_its_notification_fails_in_the_middle_of_a_r
         await node.load()
         post(node.store, alert(team="t", i="1", ends=8), alert(team="t", i="2", ends=900))
         await clock.sleep(9)
-        assert await node.store.collect_garbage() == 1
+        assert await node.store.collect_garbage() == 0
         node.recorder.takes_s, node.recorder.error = 2, NotifyError("refused", retry=False)
         await clock.sleep(17)
         await node.load(slices_s=1.5)
@@ -405,7 +405,7 @@ def test_only_alerts_that_are_new_to_a_group_ask_for_a_flush_at_their_min_age_af
         assert [(round(at), names) for at, names, _ in node.recorder.flushes] == [
             (3, ["1"]),
             (5, ["1"]),
-            (11, ["1", "2"]),
+            (14, ["1", "2"]),
             (25, ["1", "2"]),
         ]
         await node.dispatcher.stop()

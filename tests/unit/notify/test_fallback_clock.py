@@ -324,3 +324,18 @@ def test_an_alert_that_ends_while_both_are_down_reaches_the_fallback_when_that_i
         nodes.receivers["sms"].mode = "well"
         nodes.until(1600)
         assert [(message.receiver, len(message.resolved)) for message in nodes.notified] == [("sms", 1)]
+
+
+def test_the_fallback_of_a_paced_receiver_gets_two_ends_in_one_message() -> None:
+    config = CONFIG.replace("5m", "20s")
+    extra = "receivers: {pager: {pace: 1/1h, fallback: sms, fallback_after: 20s}}"
+    with Nodes(config, 1, "pager sms", extra) as nodes:
+        nodes.post(OTHER)
+        nodes.pass_s(3)
+        nodes.post(A, {"i": "b"})
+        for alert in (A, {"i": "b"}):
+            nodes.pass_s(15)
+            nodes.post(alert, ends_in_s=0)
+        nodes.pass_s(200)
+        resolutions = [sent for sent in nodes.notified if sent.receiver == "sms" and not sent.firing]
+        assert len(resolutions) == 1

@@ -158,7 +158,7 @@ def test_a_flapping_alert_escalates_beside_one_that_was_acknowledged_after_its_e
         nodes.until(1150)
         nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
         flap(nodes, B, 120, 300, 5)
-        assert got(nodes)[1] == (2076, 2, 0)
+        assert got(nodes)[1] == (2080, 2, 0)
 
 
 def test_a_flapping_alert_that_comes_of_age_in_a_gap_escalates_when_it_fires_again():
@@ -166,7 +166,7 @@ def test_a_flapping_alert_that_comes_of_age_in_a_gap_escalates_when_it_fires_aga
         nodes.until(250)
         nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
         flap(nodes, B, 120, 300, 4)
-        assert got(nodes)[0] == (1176, 1, 0)
+        assert got(nodes)[0] == (1180, 1, 0)
 
 
 def test_a_long_stop_does_not_wake_the_lead_with_the_pager():
@@ -310,6 +310,51 @@ def test_each_alert_stops_ageing_when_its_own_silence_begins():
         nodes.silence("host=b", for_s=2000)
         nodes.until(6000)
         assert got(nodes) == [(3830 + 100, 1, 0)]
+
+
+def test_blips_that_are_too_short_for_the_pager_call_the_lead_once_at_most():
+    with Nodes(CONFIG.replace("30s", "2m"), 1, "pager lead sms", EXTRA) as nodes:
+        flap(nodes, A, 60, 240, 15)
+        assert got(nodes, "pager") == []
+        assert len([second for second, count, _ in got(nodes) if count]) <= 1
+
+
+@pytest.mark.parametrize("muted_by", ["silence", "inhibition"])
+def test_the_end_of_a_mute_is_noticed_at_the_interval_of_the_pager(muted_by):
+    with firing(CONFIG.replace("{receiver: lead}", "{receiver: lead, group_interval: 1h}")) as nodes:
+        if muted_by == "silence":
+            nodes.silence("host=a", for_s=120)
+            assert forecast_s(nodes, "a") == pytest.approx(1550, abs=0.1)
+        else:
+            nodes.post({"alertname": "Outage"}, ends_in_s=120)
+        nodes.until(5000)
+        assert (got(nodes, "pager"), got(nodes)) == ([(650, 1, 0)], [(1550, 1, 0)])
+
+
+def test_an_alert_that_returns_to_its_group_under_a_silence_does_not_count_it():
+    with firing(CONFIG.replace("{receiver: lead}", "{receiver: lead, group_wait: 15m}")) as nodes:
+        nodes.until(380)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(700)
+        nodes.post(A, ends_in_s=-320)
+        nodes.silence("host=a", for_s=720)
+        nodes.until(710)
+        nodes.post(A)
+        nodes.until(4000)
+        assert got(nodes)[0][0] - got(nodes, "pager")[-1][0] > 600
+
+
+def test_the_resolution_of_a_long_acknowledged_alert_is_notified_although_all_disks_are_lost():
+    with firing(CONFIG.replace("4h", "10m").replace("7m", "2m"), 3) as nodes:
+        nodes.until(300)
+        acknowledge(nodes, "a", "4h")
+        nodes.until(3000)
+        for index in (2, 1, 0):
+            nodes.replace(index)
+            nodes.pass_s(20)
+        nodes.post(A, ends_in_s=0, began_s=nodes.now_s - BEGIN_S)
+        nodes.pass_s(300)
+        assert [counts[1:] for counts in got(nodes, "pager")] == [(1, 0), (0, 1)]
 
 
 def acknowledge(nodes: Nodes, host: str, at_most: str) -> None:
