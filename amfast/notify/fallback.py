@@ -37,6 +37,7 @@ from amfast.notify.missed import Missed, still_waiting
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outbox import DeferredError, Waiting
 from amfast.notify.outgoing import ANSWER_MIN_S, Failure, Outgoing
+from amfast.notify.relapses import recovered_ns
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""
@@ -327,13 +328,13 @@ class Fallback:
 
         To the first integration they are no news, so no failure of it would bring them here.
         """
-        recovered_ns = delivery.recovered_ns(flush, alerts)
+        sent_ns = delivery.recovered_ns(flush, alerts)
         entries = (self._context.nflog.peek(first.key(flush)) for first in self._first_deliveries)
         return frozenset(
             alert_hash
-            for entry in filter(None, entries if recovered_ns else ())
-            for alert_hash in recovered_ns.keys() & entry.firing
-            if entry.timestamp_ns < recovered_ns[alert_hash]
+            for entry in filter(None, entries if sent_ns else ())
+            for alert_hash in sent_ns.keys() & entry.firing
+            if entry.timestamp_ns < sent_ns[alert_hash]
         )
 
     def _only_notified(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
@@ -408,9 +409,10 @@ def _owe_lost(
 def _owe(context: DeliveryContext, delivery: Delivery, flush: Flush, missed: Missed) -> bool:
     """Make lost alerts due for an integration of the fallback. False if it has heard of them all."""
     nflog, key = context.nflog, delivery.key(flush)
-    owed, entry = missed.lost - delivery.notified(flush), nflog.peek(key)
-    if entry is not None and entry.timestamp_ns >= min(missed.since_ns, missed.ended_ns):
-        owed = owed.difference(entry.resolved)
+    owed, since_ns = missed.lost - delivery.notified(flush), min(missed.since_ns, missed.ended_ns)
+    if owed:
+        sent_ns = recovered_ns(nflog, key, owed)
+        owed = owed.difference(alert_hash for alert_hash, at_ns in sent_ns.items() if at_ns >= since_ns)
     if owed:
         nflog.unannounced.keep(key, nflog.unannounced.of(key) | owed, flush.next_us)
     return bool(owed)

@@ -419,13 +419,22 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             )
             begin_s = earlier.at_s - (0 if is_same else settles_s)
             has_changed = any(begin_s <= change_s <= message.at_s for change_s in changes_s)
-            has_recovery = any(
-                (last := destination.last_word(alert, message.at_s)) is None or alert in last.firing
-                for alert in message.resolved
-            )
+            has_recovery = any(_is_new_end(destination, alert, message.at_s) for alert in message.resolved)
             if not (has_changed or has_recovery):
                 text = f"node {message.node} sent {group} again, although nothing has changed since {earlier.at_s:.1f}"
                 yield Complaint(message.at_s, (message.firing or message.resolved)[0], text)
+
+
+def _is_new_end(destination: Destination, alert: Alert, at_s: float) -> bool:
+    """Return whether no message has had the latest end of an alert. Its post may have come long after it."""
+    last_word = destination.last_word(alert, at_s)
+    if last_word is None or alert in last_word.firing:
+        return True
+    return any(
+        last_word.at_s - NEWS_S < post.ends_s <= at_s
+        for post in destination.facts.posts_by_alert[alert]
+        if not post.is_firing
+    )
 
 
 def _is_retry(destination: Destination, message: Request) -> bool:

@@ -22,6 +22,8 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
     [
         ("outages", 228),
         ("outages", 303),
+        ("restarts", 5),
+        ("oncall", 3247),
         *[("oncall", seed) for seed in (6, 13, 14, 43, 117, 118, 211, 251, 507, 522, 532, 539)],
         *[
             ("oncall", seed)
