@@ -187,6 +187,11 @@ class DestinationQueue:
         """The rates that are kept in advance."""
         return (*pace.rates, self.announced) if pace.is_announced and self.announced else pace.rates
 
+    def is_limited(self, pace: Pace) -> bool:
+        """Whether a rate or a pause may hold attempts back. Otherwise they wait for peers, or for each other."""
+        has_refused = self._tolerated or self.paused_until_us > self._clock.monotonic_us()
+        return bool(has_refused or self.rates(pace) or pace.of_service)
+
     # Waiting
 
     def begin_at_once(self, ticket: Ticket) -> bool:

@@ -131,7 +131,7 @@ class Outgoing:
             return None
         if self._report.is_unanswered:
             return Failure(since_us, "no answer", "no answer")
-        is_paced = bool(self.queue.rates(self._destination.pace))
+        is_paced = self.queue.is_limited(self._destination.pace)
         why = (
             self.queue.error or f"it waits for {'the rate limit of the service' if is_paced else 'its turn'}"
         )
