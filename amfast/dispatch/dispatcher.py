@@ -19,7 +19,7 @@ from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.group_timer import Timing
-from amfast.dispatch.route import Route
+from amfast.dispatch.route import Route, RouteOptions
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.search_thread import SearchThread
@@ -156,12 +156,24 @@ class Dispatcher:
             values = route.group_values(labels)
             group = self._groups.get(route, values)
             if group is None:
-                group = Group(self._group_route(route), values, stored.starts_at_ns)
+                pager = self.pager_of(route, to.routes)
+                group = Group(self._group_route(route), values, stored.starts_at_ns, pager)
                 self._groups.add(group)
                 if self._is_running:
                     group.start(self._clock.now_ns(), self._clock.monotonic_us())
             groups.append(group.members)
         self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
+
+    def pager_of(self, route: Route, routes: Sequence[Route]) -> RouteOptions:
+        """See :attr:`Group.pager`. ``routes`` are all that take an alert, in their order."""
+        if len(routes) == 1 or not self.pipeline_of(route).min_age_ns:
+            return route.options
+        place = routes.index(route)
+        for other in (*reversed(routes[:place]), *routes[place + 1 :]):
+            pipeline = self.pipeline_of(other)
+            if pipeline.has_receivers and not pipeline.min_age_ns:
+                return other.options
+        return route.options
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""

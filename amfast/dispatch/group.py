@@ -34,7 +34,7 @@ from amfast.dispatch.flush import (
 from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import GroupTimer, Timing
-from amfast.dispatch.route import Route
+from amfast.dispatch.route import Route, RouteOptions
 from amfast.dispatch.snapshots import snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.model.flush_alerts import Alerts
@@ -158,17 +158,26 @@ class Group:
         "flushed_us",
         "has_failed",
         "members",
+        "pager",
         "slot",
         "state",
         "timer",
     )
 
-    def __init__(self, shared: GroupRoute, values: tuple[str, ...], first_starts_ns: int) -> None:
+    def __init__(
+        self, shared: GroupRoute, values: tuple[str, ...], first_starts_ns: int, pager: RouteOptions
+    ) -> None:
         options = shared.route.options
         self._shared = shared
         self.members = Members(
             shared.places, options.receiver, shared.details, values, not options.labels_are_templates
         )
+        self.pager = pager
+        """The options of the group's own route, unless its receiver has a ``min_age``.
+
+        Then they are those of the nearest other route that notifies its first alert at once. The group takes their
+        ``group_wait``, and their ``group_interval`` until it escalates, so that it sees the same blips and mutes.
+        """
         self.state = GroupState.NEW
         self.timer = GroupTimer(shared.context.timing, shared.interval_us)
         self.slot = 0
@@ -279,14 +288,13 @@ class Group:
         """
         if may_have_ended and not self._shared.pipeline.min_age_ns:
             self._await(_Awaited.ANY)
-        options = self.route.options
-        longest_us = max(options.group_wait_ns, options.group_interval_ns) // 1000
+        longest_us = max(self.pager.group_wait_ns, self.route.options.group_interval_ns) // 1000
         self.timer.set_phase(min(due_us, self._shared.context.clock.monotonic_us() + longest_us))
 
     def start(self, now_ns: int, now_us: int) -> None:
         """Set the timer of the first flush. It is due at once if the first alert has fired for ``group_wait``."""
         if self.due_us is None:
-            wait_ns = self.route.options.group_wait_ns
+            wait_ns = self.pager.group_wait_ns
             has_waited = self._first_starts_ns + wait_ns < now_ns
             self.timer.set_phase(now_us if has_waited else now_us + wait_ns // 1000)
         if self.state is GroupState.NEW:
@@ -396,7 +404,7 @@ class Group:
         now_ns = clock.now_ns()
         if alert.ends_at_ns <= now_ns:
             return  # Prometheus repeats resolutions too, and those must not put off the ones that wait.
-        waited_us = clock.monotonic_us() + self.route.options.group_wait_ns // 1000
+        waited_us = clock.monotonic_us() + self.pager.group_wait_ns // 1000
         if awaited is _Awaited.NEW_LIFE:
             self._await(_Awaited.NONE)
             if self.due_us is not None and not self.is_halted:
@@ -415,7 +423,7 @@ class Group:
         """
         min_age_ns, escalation = self._shared.pipeline.min_age_ns, self.escalation
         wait_ns = min_age_ns - max(now_ns - alert.incident_began_ns, 0)
-        paged_ns, is_quiet = self.route.paging.group_wait_ns, escalation.is_quiet(now_ns, min_age_ns)
+        paged_ns, is_quiet = self.pager.group_wait_ns, escalation.is_quiet(now_ns, min_age_ns)
         if wait_ns < 0:
             if not is_quiet or alert_hash(alert.labels) in escalation.acknowledged:
                 return  # A flapping alert must not call the lead more often than the pager.
@@ -427,7 +435,7 @@ class Group:
     def watch_after(self, time_us: int, escalation: Escalation) -> int | None:
         """When the group next looks for mutes at the pager's interval; None if its regular flushes are enough."""
         min_age_ns = self._shared.pipeline.min_age_ns
-        interval_us = self.route.paging.group_interval_ns // 1000
+        interval_us = self.pager.group_interval_ns // 1000
         is_slower = min_age_ns and interval_us < self._shared.interval_us
         if is_slower and escalation.is_quiet(escalation.flushed_ns, min_age_ns):
             return self.timer.due_after(time_us, interval_us)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import NamedTuple
 
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_GROUP_WAIT_NS, DEFAULT_REPEAT_INTERVAL_NS
@@ -42,16 +41,6 @@ class RouteOptions:
         object.__setattr__(self, "labels_are_templates", are_templates)
 
 
-class Paging(NamedTuple):
-    """The shortest timers of a route and of those that take the same alerts, as far as the tree shows that.
-
-    The route of a receiver with ``min_age`` often has longer timers than the pager's, and has to keep up with it.
-    """
-
-    group_wait_ns: int
-    group_interval_ns: int
-
-
 _ROOT_DEFAULTS = RouteOptions(
     "", (), False, DEFAULT_GROUP_WAIT_NS, DEFAULT_GROUP_INTERVAL_NS, DEFAULT_REPEAT_INTERVAL_NS
 )
@@ -74,13 +63,10 @@ class Route:
     mute_time_intervals: tuple[str, ...] = ()
     active_time_intervals: tuple[str, ...] = ()
     name: str = ""
-    paging: Paging = field(init=False, repr=False)
     _index: MatcherIndex[int] | None = field(init=False, repr=False, default=None)
     """The places of the children, by what they need to match; None without children."""
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "paging", _shortest(self.options))
-        _note_paging(self)
         if self.children:
             index: MatcherIndex[int] = MatcherIndex()
             for place, child in enumerate(self.children):
@@ -141,22 +127,6 @@ class Route:
             half = len(values) // 2
             return dict(zip(values[:half], values[half:], strict=True))
         return {name: value for name, value in zip(self.options.group_by, values, strict=True) if value}
-
-
-def _shortest(*timers: RouteOptions | Paging) -> Paging:
-    return Paging(
-        min(timer.group_wait_ns for timer in timers), min(timer.group_interval_ns for timer in timers)
-    )
-
-
-def _note_paging(parent: Route) -> None:
-    """Give each child the timers of the siblings that ``continue`` links it with, or else those of its parent."""
-    before: tuple[Paging, ...] = ()
-    for place, child in enumerate(parent.children):
-        behind = parent.children[place + 1 : place + 2] if child.goes_on else ()
-        linked = (*before, *(_shortest(sibling.options) for sibling in behind))
-        object.__setattr__(child, "paging", _shortest(child.options, *linked or (_shortest(parent.options),)))
-        before = (_shortest(child.options, *before),) if child.goes_on else ()
 
 
 def build_routes(config: RouteConfig) -> Route:

@@ -17,7 +17,7 @@ from amfast.config.types import Intervals
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import STAGGER, FlushPipeline
 from amfast.dispatch.group import Group
-from amfast.dispatch.route import Route
+from amfast.dispatch.route import Route, RouteOptions
 from amfast.explain import explanation as ex
 from amfast.explain.dry_run import key_of
 from amfast.explain.explanation_json import as_json
@@ -211,7 +211,7 @@ class _Explainer:
             ):
                 firing_ns = alert.starts_at_ns, alert.starts_at_ns  # It has arrived resolved.
             about = about._replace(is_over=True, past=past, firing_ns=firing_ns)
-        groups = [await self._group(about, dispatcher, route) for route in routes if dispatcher]
+        groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
         return ex.Explanation(
             now_ns=self._at_ns or now_ns,
             is_other_time=self._at_ns is not None,
@@ -260,7 +260,9 @@ class _Explainer:
         first, last = ([one.name for one in muting_intervals(route, self._intervals, ns)] for ns in firing_ns)
         return tuple(name for name in last if name in first)
 
-    async def _would_notify_ns(self, about: _About, route: Route, pipeline: FlushPipeline) -> int | None:
+    async def _would_notify_ns(
+        self, about: _About, route: Route, pager: RouteOptions, pipeline: FlushPipeline
+    ) -> int | None:
         if self._at_ns is None or not isinstance(pipeline, Pipeline) or not pipeline.deliveries:
             return None
         return await first_notification_ns(
@@ -268,6 +270,7 @@ class _Explainer:
             route,
             pipeline,
             self._parts.clock,
+            pager=pager,
             silences=about.stored,
             intervals=self._intervals,
             at_ns=self._at_ns,
@@ -281,7 +284,9 @@ class _Explainer:
         fingerprint = f"{source.fingerprint:016x}"
         return ex.Inhibited(fingerprint, source.labels, rule.name, rule.source, rule.target, rule.equal)
 
-    async def _group(self, about: _About, dispatcher: Dispatcher, route: Route) -> ex.Group:
+    async def _group(
+        self, about: _About, dispatcher: Dispatcher, route: Route, routes: Sequence[Route]
+    ) -> ex.Group:
         refusals = await self._parts.thread.within_budget_or_apart(
             lambda budget: tuple(_refusals(dispatcher.root, route, about.labels, budget))
         )
@@ -319,7 +324,9 @@ class _Explainer:
             due_at_ns=None if group is None else self._wall_ns(due_us(group, self._parts.nflog)),
             intervals=tuple(muting_intervals(route, self._intervals, self._at_ns or about.now_ns)),
             muted_then=self._muted_then(route, about.firing_ns),
-            would_notify_ns=await self._would_notify_ns(about, route, pipeline),
+            would_notify_ns=await self._would_notify_ns(
+                about, route, dispatcher.pager_of(route, routes), pipeline
+            ),
             integrations=tuple(
                 self._integration(
                     about, (route.group_key(labels), options.receiver), *its, has_alert=has_alert

@@ -57,9 +57,8 @@ class Forecast:
         self._deliveries = pipeline.deliveries
         self._is_flushing = group.is_flushing
         # Once a group has escalated, no flush is skipped while an alert is too young.
-        self._flushes_max = flushes_max + min(
-            pipeline.min_age_ns // group.route.paging.group_interval_ns, _YOUNG_MAX
-        )
+        interval_ns = min(group.pager.group_interval_ns, group.route.options.group_interval_ns)
+        self._flushes_max = flushes_max + min(pipeline.min_age_ns // interval_ns, _YOUNG_MAX)
         self._flushes: list[_Flushed] = []
         self._earliest_ns: int | None = None
         self._next_ns = now_ns if group.is_flushing else self._due_ns()
@@ -95,10 +94,9 @@ class Forecast:
             return False
         is_under_way = not self._flushes and self._is_flushing
         if self._flushes:
-            route = self._group.route
             is_watching = self._group.watch_after(0, self.dry_run.escalation) is not None
-            interval_ns = route.paging.group_interval_ns if is_watching else route.options.group_interval_ns
-            skipped_ns = self._flush_after(at_ns - interval_ns)
+            options = self._group.pager if is_watching else self._group.route.options
+            skipped_ns = self._flush_after(at_ns - options.group_interval_ns)
             if skipped_ns is not None and self._flushes[-1].at_ns < skipped_ns < at_ns:
                 self.dry_run.skip(skipped_ns)
         result = await (

@@ -12,7 +12,7 @@ from dataclasses import replace
 from itertools import islice
 from typing import Final
 
-from amfast.dispatch.route import Route
+from amfast.dispatch.route import Route, RouteOptions
 from amfast.explain.dry_run import stop_watching_peers
 from amfast.explain.forecast import Forecast
 from amfast.explain.supposed_group import StandingClock, supposed_group
@@ -90,6 +90,7 @@ async def first_notification_ns(
     pipeline: Pipeline,
     clock: Clock,
     *,
+    pager: RouteOptions,
     silences: Sequence[Silence],
     intervals: NamedIntervals,
     at_ns: int,
@@ -107,7 +108,7 @@ async def first_notification_ns(
     stop_watching_peers(context)
     integrations = [delivery.integration for delivery in pipeline.deliveries]
     later_pipeline = Pipeline(build_stages(muters), integrations, context, None, pipeline.min_age_ns)
-    with supposed_group(labels, route, later_pipeline, later_clock) as group:
+    with supposed_group(labels, route, pager, later_pipeline, later_clock) as group:
         forecast = Forecast(group, later_pipeline, later_clock, at_ns, flushes_max=_FLUSHES_MAX)
         first_ns = await forecast.first_firing_ns()
     return None if first_ns is None else first_ns // NS * NS

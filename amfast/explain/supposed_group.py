@@ -12,7 +12,7 @@ from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import Timing
-from amfast.dispatch.route import Route
+from amfast.dispatch.route import Route, RouteOptions
 from amfast.events import Recording
 from amfast.explain.dry_run import NO_LOG, ShiftedClock
 from amfast.model.flush_alerts import Alerts
@@ -32,7 +32,9 @@ class StandingClock(ShiftedClock):
 
 
 @contextmanager
-def supposed_group(labels: Labels, route: Route, pipeline: Pipeline, clock: StandingClock) -> Iterator[Group]:
+def supposed_group(
+    labels: Labels, route: Route, pager: RouteOptions, pipeline: Pipeline, clock: StandingClock
+) -> Iterator[Group]:
     """A group that has just got its first alert, and has set the time of its first flush. It never flushes."""
     store = AlertStore(
         clock=clock,
@@ -43,7 +45,7 @@ def supposed_group(labels: Labels, route: Route, pipeline: Pipeline, clock: Stan
     )
     places, timers = store.places, FlushTimers(clock, 1)
     group = Group(
-        _group_route(route, pipeline, store, timers, clock), route.group_values(labels), clock.now_ns()
+        _group_route(route, pipeline, store, timers, clock), route.group_values(labels), clock.now_ns(), pager
     )
     try:
         group.start(clock.now_ns(), clock.monotonic_us())

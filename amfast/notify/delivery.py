@@ -19,7 +19,7 @@ from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.missed import ENDED_IN_LINE, Missed, sort_out
+from amfast.notify.missed import ENDED_IN_LINE, Missed, refused_for_good, sort_out
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
@@ -170,11 +170,14 @@ class Delivery:
         if entry is None or len(earlier := alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
         # A process may lack alerts that fired all along, and would take them for new incidents at first.
-        unsure_ns = 0 if self._context.restored.continues(entry.timestamp_ns) else QUIET_S * NS
-        since_ns = max(entry.timestamp_ns, self._context.started_ns + unsure_ns)
+        context = self._context
+        unsure_ns = 0 if context.restored.continues(entry.timestamp_ns) else QUIET_S * NS
+        since_ns = max(entry.timestamp_ns, context.started_ns + unsure_ns)
         later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
         # A start that the sender has named is believed sooner. Without one, an alert starts when it is received.
-        named_since_ns = max(entry.timestamp_ns + QUIET_S * NS, self._context.started_ns)
+        named_since_ns = max(
+            entry.timestamp_ns + QUIET_S * NS, context.restored.followed_from_ns(context.started_ns)
+        )
         return frozenset(
             alert_hash
             for alert_hash, began_ns, alert in zip(
@@ -252,6 +255,9 @@ class Delivery:
         send_resolved = self.integration.send_resolved
         entry = nflog.query(key)
         alerts, acknowledged = self._choose_alerts(key, flush, alerts, entry), flush.acknowledged
+        missed = self._missed(key, flush, alerts) if nflog.unannounced else _NOTHING
+        if alerts.resolved and (refused := refused_for_good(nflog, key, alerts)):
+            alerts = _without(alerts, refused - self.notified(flush))
         firing, resolved = alerts.firing, alerts.resolved
         if not firing and self._has_muted_resolution(flush):
             resolved += flush.muted_resolved
@@ -268,7 +274,6 @@ class Delivery:
             repeat_interval_ns=interval_ns,
             age_ns=age_ns,
         )
-        missed = self._missed(key, flush, alerts) if nflog.unannounced else _NOTHING
         if reason is None and missed:
             reason = SOME_RESOLVED if firing else ALL_RESOLVED
         if reason is None:

@@ -128,6 +128,8 @@ class DestinationQueue:
         self._refilled_us = 0
         self._tolerated = 0.0
         """How many attempts may be under way since the service has refused one as too many; 0 if it has not."""
+        self.refusals = 0
+        """How many attempts were refused as too many since the last success."""
         self.failures = 0
         """How many attempts have failed since the destination last worked."""
         self.error = ""
@@ -373,7 +375,7 @@ class DestinationQueue:
     def on_delivered(self, ticket: Ticket) -> None:
         """Take into account that the attempt of a ticket has succeeded."""
         now_us = self._clock.monotonic_us()
-        self._own_success_us = ticket.began_us, now_us
+        self._own_success_us, self.refusals = (ticket.began_us, now_us), 0
         if now_us - ticket.began_us < HUNG_US:
             self.doubted.clear()
         assumed_us = ticket.began_us + _ARRIVAL_US
@@ -410,6 +412,7 @@ class DestinationQueue:
             return False
         now_us = self.worked_us = self._clock.monotonic_us()
         others = len(self.under_way_us)
+        self.refusals += 1
         self._tolerated = max(min(others, self._tolerated or others), 1)
         if others and not error.after_s:
             return False

@@ -125,9 +125,13 @@ class MinAge(Stage):
         # The peers take over these readings, and for them the time has counted in which this node was down.
         not_counted = () if self._context.last_peer_wait_s() else downtimes
         stopped = {}
-        for position, alert_hash in enumerate(alerts.hashes):
-            reading = readings[alert_hash]
-            until_ns = (flushed_ns + now_ns) // 2 if flushed_ns >= reading.at_ns else reading.at_ns
+        for position, starts_ns in enumerate(alerts.starts_ns(0, len(alerts))):
+            reading = readings[alert_hash := alerts.hashes[position]]
+            if flushed_ns >= reading.at_ns:
+                until_ns = (flushed_ns + now_ns) // 2
+            else:
+                # The group is new, and earlier ones would have noted a mute before the alert began to fire again.
+                until_ns = min(max(reading.at_ns, starts_ns), now_ns)
             until_ns = silenced_ns.get(position, until_ns)
             stopped[alert_hash] = Reading(now_ns, reading.advanced(until_ns, not_counted), is_muted=True)
         return stopped

@@ -17,14 +17,17 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.model.notification import NotifyError
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.nflog import NotificationLog
 from amfast.notify.outbox import DAY_US
 from amfast.notify.pending_resolved import Key
+from amfast.notify.receiver_data import with_texts
 
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"
 ENDED_IN_LINE: Final = ", with alerts that ended while it waited in line"
 """The history has this after the reason of a notification, and explain looks for it."""
 _NOTHING: Final[frozenset[int]] = frozenset()
 _KEPT_NS: Final = 3600 * 10**9
+_REFUSED: Final = with_texts(b"", {"refused": "true"})
 
 
 class Missed(NamedTuple):
@@ -58,10 +61,25 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
             cause = outage or NotifyError("it waited for its turn", retry=False)
         if cause is not None and lost != ended:
             _report(context, key, flush, ended - lost, cause)
-            nflog.record(told_key, (), ended, _KEPT_NS)
+            if cause.retry:
+                nflog.record(told_key, (), ended, _KEPT_NS)
+            else:
+                nflog.record(told_key, (), ended | refused_for_good(nflog, key, alerts), _KEPT_NS, _REFUSED)
             lost = ended
     nflog.unannounced.keep(key, unannounced - lost, flush.next_us)
     return Missed(key, ended - lost, lost, since_ns, _last_end_ns(alerts, lost))
+
+
+def refused_for_good(nflog: NotificationLog, key: Key, alerts: Alerts) -> frozenset[int]:
+    """The resolved alerts that were lost because the service refused their message, as for its size.
+
+    Later messages leave them out, or they would be refused too. After any other failure a request may have arrived
+    without an answer, so its alerts stay in them.
+    """
+    told = nflog.peek(key_of_lost(key))
+    if told is None or told.receiver_data != _REFUSED:
+        return _NOTHING
+    return frozenset(alerts.resolved).intersection(told.resolved)
 
 
 def still_waiting(context: DeliveryContext, key: Key, alerts: Alerts) -> Missed:

@@ -28,6 +28,8 @@ ANSWER_MIN_S: Final = 10.0
 """Every server gets this long to answer, unless the configuration sets a timeout."""
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
+_PROBES_IN_A_ROW: Final = 6
+"""After so many refusals as too many, a new critical alert leaves one turn to another notification."""
 _LINED_UP_US: Final = 400_000
 _FRESH_US: Final = 100_000
 """After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
@@ -73,7 +75,7 @@ class Outgoing:
         """The error of the last attempt that has ended."""
         self._ticket = Ticket(self._destination.pace)
         self._began_us = self._looked_us = context.clock.monotonic_us()
-        self._not_before_us = self._failed_us = 0
+        self._not_before_us = self._failed_us = self._times_passed = 0
         self._limit: asyncio.Timeout | None = None
         self._ended: asyncio.Event | None = None
         """This is made when a later flush waits to take over."""
@@ -347,9 +349,7 @@ class Outgoing:
         context, number = self._context, self._report.attempt.number
         now_us, paused_until_us = context.clock.monotonic_us(), self.queue.paused_until_us
         jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * context.random.random()
-        wait_s = (
-            min(FIRST_BACKOFF_S * BACKOFF_GROWTH ** min(number - 1, _GROWTHS_MAX), BACKOFF_MAX_S) * jitter
-        )
+        wait_s = _back_off_s(number - 1) * jitter
         asked_us = now_us + int(min(error.after_s, PAUSE_MAX_S) * 1e6)
         if error.reason == "serverError" and error.after_s:
             self._not_before_us = now_us + int(wait_s * 1e6)
@@ -358,6 +358,13 @@ class Outgoing:
             context.outbox.note(self.flush, self.due).estimate_us = asked_us
         elif not error.is_too_many:
             self._not_before_us = max(now_us + int(wait_s * 1e6), asked_us)
+        elif number > 1 and self._ticket.is_urgent and not error.after_s:
+            # It probes each second when the service has room again, and must be the first then. Only a success right
+            # before its refusal suggests that the service refuses just this message.
+            self._times_passed += self.queue.refusals == 1
+            if self.queue.refusals % _PROBES_IN_A_ROW == 1:
+                wait_s = _back_off_s(self._times_passed)
+                self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
         elif number > 1:
             # The service may refuse only this message, so after the pause another one gets the first turn.
             self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
@@ -396,3 +403,7 @@ class Outgoing:
             nflog.record_partial(
                 due.key, flush, notification.alerts, notification.done, send_resolved=send_resolved
             )
+
+
+def _back_off_s(growths: int) -> float:
+    return min(FIRST_BACKOFF_S * BACKOFF_GROWTH ** min(growths, _GROWTHS_MAX), BACKOFF_MAX_S)

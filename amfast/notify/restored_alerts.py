@@ -28,6 +28,7 @@ from amfast._ext.alerts.table import Table
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import LEASE_NS
 from amfast.model.flush_alerts import Alerts
+from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.cold_start import REPEATED_S
@@ -141,6 +142,10 @@ class RestoredAlerts:
             for saved_ns, started_ns in self.downtimes
             if since_ns < started_ns
         )
+
+    def followed_from_ns(self, started_ns: int) -> int:
+        """The time after which an alert's start shows a new incident, as no saved one can have lasted until then."""
+        return min(started_ns, self.downtimes[-1][0] + QUIET_S * NS) if self.downtimes else started_ns
 
     @property
     def has_missed_repeats(self) -> bool:

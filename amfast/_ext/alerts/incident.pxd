@@ -20,6 +20,14 @@ cdef inline int64_t end_micros(Instant* ends) noexcept nogil:
     return INT64_MAX // 2 if is_unset(ends) else micros(ends)
 
 
+cdef inline bint begins_anew(
+    Incident* saved, Instant* starts, Instant* ends, Instant* now, int64_t quiet_us
+) noexcept nogil:
+    # A report may overlap the time that a start has lent an alert, although its sender says that it began much later.
+    # One that starts just now has come without times, and says nothing.
+    return saved.until_us + quiet_us <= micros(starts) < micros(now) < end_micros(ends)
+
+
 cdef inline void follow_report(
     Incident* incident, Instant* starts, Instant* ends, Instant* now, bint was_restored, int64_t quiet_us
 ) noexcept nogil:

@@ -7,7 +7,7 @@ from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memset
 
-from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, end_micros, follow_report, micros
+from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, begins_anew, end_micros, follow_report, micros
 from amfast._ext.codec.instant cimport Instant, instant_of, is_before, is_unset, later, total_ns
 from amfast._ext.containers.numbers cimport (
     is_roomy, numbers_empty, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take,
@@ -290,7 +290,7 @@ cdef class Table:
         The row takes over a form that is not remembered, which is freed if the report is dropped.
         """
         cdef Row* row = &self.rows[id]
-        cdef bint is_stored = (self.states[id] & STORED) != 0
+        cdef bint is_stored = (self.states[id] & STORED) != 0, is_restored = (self.states[id] & RESTORED) != 0
         cdef bint was_known, was_timeout = self.states[id] & TIMEOUT
         cdef Instant ended = row.ends
         cdef StoredAlert held
@@ -306,6 +306,8 @@ cdef class Table:
             self._store(id)
             row = &self.rows[id]
         if self.watcher.is_copying:
+            row.starts, row.ends = reported.starts, reported.ends
+        elif is_restored and begins_anew(&row.incident, &reported.starts, &reported.ends, now, self.quiet_us):
             row.starts, row.ends = reported.starts, reported.ends
         elif is_stored and overlap(row, reported):
             self._merge(id, reported, now)

@@ -264,7 +264,7 @@ def test_a_mute_that_ends_before_a_long_group_wait_does_not_count(muted_by):
             nodes.post({"alertname": "Outage"}, ends_in_s=840)
         nodes.until(3000)
         assert got(nodes, "pager") == [(1070, 1, 0)]
-        assert got(nodes) == [(2000, 1, 0)]
+        assert got(nodes) == [(1970, 1, 0)]
 
 
 def test_blips_within_a_silence_do_not_count_although_no_flush_sees_them_firing():
@@ -355,6 +355,47 @@ def test_the_resolution_of_a_long_acknowledged_alert_is_notified_although_all_di
         nodes.post(A, ends_in_s=0, began_s=nodes.now_s - BEGIN_S)
         nodes.pass_s(300)
         assert [counts[1:] for counts in got(nodes, "pager")] == [(1, 0), (0, 1)]
+
+
+@pytest.mark.parametrize("pager_wait", ["10s", "2m"])
+def test_blips_call_the_lead_hardly_more_often_than_the_pager_whose_route_has_another_wait(pager_wait):
+    config = CONFIG.replace("continue: true", f"continue: true, group_wait: {pager_wait}")
+    with Nodes(config, 1, "pager lead sms", EXTRA) as nodes:
+        flap(nodes, A, 40, 130, 28)
+        pages, calls = (sum(count for _, count, _ in got(nodes, name)) for name in ("pager", "lead"))
+        assert calls <= pages + 1
+
+
+def test_a_nested_route_keeps_up_with_the_pager_too():
+    nested = "{group_interval: 1h, group_wait: 15m, routes: [{receiver: lead}]}"
+    with firing(CONFIG.replace("{receiver: lead}", nested)) as nodes:
+        nodes.silence("host=a", for_s=120)
+        nodes.until(5000)
+        assert (got(nodes, "pager"), got(nodes)) == ([(650, 1, 0)], [(1550, 1, 0)])
+
+
+def test_an_alert_that_returns_inhibited_keeps_the_age_that_it_had():
+    with firing(CONFIG.replace("7m", "1m")) as nodes:
+        nodes.until(800)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(980)
+        nodes.post({"alertname": "Outage"}, ends_in_s=120)
+        nodes.post(A)
+        nodes.until(3000)
+        assert got(nodes)[0] == (1130 + 900 - 780, 1, 0)
+
+
+def test_an_acknowledgement_does_not_cover_an_outage_that_began_late_in_a_long_stop():
+    with Nodes(CONFIG, 1, "pager lead sms", EXTRA) as nodes:
+        nodes.post(A, ends_in_s=240)
+        nodes.pass_s(60)
+        acknowledge(nodes, "a", "4h")
+        nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].stop, lambda: None)
+        nodes.pass_s(420)
+        nodes.start(0)
+        nodes.post(A, began_s=10)
+        nodes.pass_s(500)
+        assert [count for _, count, _ in got(nodes, "pager")] == [1, 1]
 
 
 def acknowledge(nodes: Nodes, host: str, at_most: str) -> None:
