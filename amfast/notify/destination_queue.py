@@ -21,7 +21,11 @@ from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import MANY
 
 PAUSE_MIN_S: Final = 1.0
-"""A 429 that names no time, or a shorter one, pauses the destination for this long."""
+"""A 429 pauses the destination for at least this long."""
+GUESSED_PAUSE_MAX_S: Final = 10.0
+"""Without a named time, the pause doubles up to this with each refusal in a row. Services ban those who keep asking."""
+_GUESS_KEPT: Final = 0.9
+"""Each success shortens that pause to this part, so it settles where the service has room again."""
 PAUSE_MAX_S: Final = 600.0
 """Whatever ``Retry-After`` says, an attempt is made after this time."""
 SUCCESSES_PER_STEP: Final = 10
@@ -128,6 +132,7 @@ class DestinationQueue:
         self._refilled_us = 0
         self._tolerated = 0.0
         """How many attempts may be under way since the service has refused one as too many; 0 if it has not."""
+        self._guessed_pause_s = PAUSE_MIN_S
         self.refusals = 0
         """How many attempts were refused as too many since the last success."""
         self.failures = 0
@@ -242,8 +247,8 @@ class DestinationQueue:
 
     def _forget_refusal_if_idle(self) -> None:
         is_empty = not (self.tickets or self.under_way_us)
-        if self._tolerated and is_empty and self._clock.monotonic_us() - self._left_us > _IDLE_US:
-            self._tolerated = 0.0
+        if self.worked_us and is_empty and self._clock.monotonic_us() - self._left_us > _IDLE_US:
+            self._tolerated, self._guessed_pause_s = 0.0, PAUSE_MIN_S
 
     def _line_up(self, ticket: Ticket) -> None:
         lines = (
@@ -376,6 +381,7 @@ class DestinationQueue:
         """Take into account that the attempt of a ticket has succeeded."""
         now_us = self._clock.monotonic_us()
         self._own_success_us, self.refusals = (ticket.began_us, now_us), 0
+        self._guessed_pause_s = max(self._guessed_pause_s * _GUESS_KEPT, PAUSE_MIN_S)
         if now_us - ticket.began_us < HUNG_US:
             self.doubted.clear()
         assumed_us = ticket.began_us + _ARRIVAL_US
@@ -417,7 +423,9 @@ class DestinationQueue:
         if others and not error.after_s:
             return False
         was_paused = self.paused_until_us > now_us
-        pause_s = min(max(error.after_s, PAUSE_MIN_S), PAUSE_MAX_S)
+        if not error.after_s and self._own_success_us[1] < self.paused_until_us <= began_us:
+            self._guessed_pause_s = min(2 * self._guessed_pause_s, GUESSED_PAUSE_MAX_S)
+        pause_s = min(max(error.after_s or self._guessed_pause_s, PAUSE_MIN_S), PAUSE_MAX_S)
         self.paused_until_us = max(self.paused_until_us, now_us + int(pause_s * 1e6))
         return not was_paused
 

@@ -28,7 +28,7 @@ ANSWER_MIN_S: Final = 10.0
 """Every server gets this long to answer, unless the configuration sets a timeout."""
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
-_PROBES_IN_A_ROW: Final = 6
+_PROBES_IN_A_ROW: Final = 3
 """After so many refusals as too many, a new critical alert leaves one turn to another notification."""
 _LINED_UP_US: Final = 400_000
 _FRESH_US: Final = 100_000
@@ -359,10 +359,10 @@ class Outgoing:
         elif not error.is_too_many:
             self._not_before_us = max(now_us + int(wait_s * 1e6), asked_us)
         elif number > 1 and self._ticket.is_urgent and not error.after_s:
-            # It probes each second when the service has room again, and must be the first then. Only a success right
-            # before its refusal suggests that the service refuses just this message.
+            # It has to be the first when the service has room again. Only a success right before its
+            # refusal suggests that the service refuses just this message.
             self._times_passed += self.queue.refusals == 1
-            if self.queue.refusals % _PROBES_IN_A_ROW == 1:
+            if self.queue.refusals == 1 or number % _PROBES_IN_A_ROW == 0:
                 wait_s = _back_off_s(self._times_passed)
                 self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
         elif number > 1:
