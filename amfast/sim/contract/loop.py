@@ -6,7 +6,7 @@ import asyncio
 import contextvars
 import selectors
 from collections.abc import Callable, Coroutine, Iterable
-from typing import Any, TypeVar
+from typing import Any, TypeVar, TypeVarTuple
 from weakref import WeakSet
 
 from amfast.sim.clock import MILLION
@@ -15,6 +15,7 @@ START_NS = 1_800_000_000_000_000_000
 """The wall time at the start: an arbitrary date."""
 
 _T = TypeVar("_T")
+_Args = TypeVarTuple("_Args")
 
 
 class _Jumping(selectors.SelectSelector):
@@ -48,6 +49,16 @@ class VirtualLoop(asyncio.SelectorEventLoop):
 
     def time(self) -> float:
         return self._jumping.now_s
+
+    def run_in_executor(
+        self, _executor: object, func: Callable[[*_Args], _T], *args: *_Args
+    ) -> asyncio.Future[_T]:
+        """Do the work on the loop. Virtual time would run on while a thread works, by a span that depends on luck."""
+
+        async def work() -> _T:
+            return func(*args)
+
+        return self.create_task(work())
 
     # Time for the simulated network, in whole microseconds, and the same for all nodes
 

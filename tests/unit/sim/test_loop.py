@@ -1,0 +1,20 @@
+"""The loop of the simulator keeps virtual time apart from real time."""
+
+import time
+
+from amfast.sim.contract.loop import VirtualLoop
+
+
+def test_no_virtual_time_passes_during_work_that_is_meant_for_a_thread():
+    loop = VirtualLoop()
+
+    async def work_aside() -> float:
+        for second in range(1, 1000):
+            loop.call_later(second, int)
+        await loop.run_in_executor(None, time.sleep, 0.05)
+        return loop.time()
+
+    try:
+        assert loop.run_until_complete(work_aside()) == 0
+    finally:
+        loop.close()
