@@ -9,6 +9,7 @@ value that allows the most.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from math import inf
 from typing import Final
 
@@ -33,7 +34,15 @@ class Incidents:
         posts, doubtful = facts.posts_by_alert[alert], facts.doubtful[alert]
         unsaved = [Span(span.begin_s - UNSAVED_S, span.end_s) for span in doubtful]
         resolved_unheard = [Span(post.ends_s, post.at_s) for post in posts if not post.is_firing]
-        self._surely_firing = without(facts.firing[alert], [*unsaved, *resolved_unheard])
+        # An alert that returns with another start has ended in between. With no node there, nobody knows when.
+        overwritten = [
+            Span(stop.begin_s, later.at_s)
+            for earlier, later in pairwise(posts)
+            if earlier.starts_s != later.starts_s
+            for stop in facts.deserted
+            if earlier.at_s <= stop.begin_s < later.starts_s
+        ]
+        self._surely_firing = without(facts.firing[alert], [*unsaved, *resolved_unheard, *overwritten])
         self._maybe_firing = joined([*facts.firing[alert], *doubtful, *facts.lent[alert]])
         self.sure = _prolonged(self._surely_firing, GAP_S - NEWS_S)
         """Each of these spans lies within one incident."""

@@ -178,10 +178,11 @@ def test_an_alert_that_is_posted_twice_in_one_body_is_recorded_as_it_was_posted_
 def test_an_alert_that_was_forgotten_is_created_again() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Node(clock)
+        await node.dispatcher.run()
         node.post(alert(t="1", ends=1))
-        await clock.sleep(2)
+        await clock.sleep(6)  # An alert is kept until its group has been flushed.
         assert await node.store.collect_garbage() == 1
-        node.post(alert(t="1", starts=2, ends=100))
+        node.post(alert(t="1", starts=6, ends=100))
         assert len(node.recorded(AlertCreated)) == 2
 
     run_virtual(main)
