@@ -8,6 +8,7 @@ import logging
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import islice
+from operator import attrgetter
 
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.table import StoredAlert
@@ -165,15 +166,15 @@ class Dispatcher:
         self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
 
     def pager_of(self, route: Route, routes: Sequence[Route]) -> RouteOptions:
-        """See :attr:`Group.pager`. ``routes`` are all that take an alert, in their order."""
+        """See :attr:`Group.pager`. ``routes`` are all that take an alert."""
         if len(routes) == 1 or not self.pipeline_of(route).min_age_ns:
             return route.options
-        place = routes.index(route)
-        for other in (*reversed(routes[:place]), *routes[place + 1 :]):
-            pipeline = self.pipeline_of(other)
-            if pipeline.has_receivers and not pipeline.min_age_ns:
-                return other.options
-        return route.options
+        paging = [
+            other.options
+            for other in routes
+            if (pipeline := self.pipeline_of(other)).has_receivers and not pipeline.min_age_ns
+        ]
+        return min(paging, key=attrgetter("group_wait_ns", "group_interval_ns"), default=route.options)
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""

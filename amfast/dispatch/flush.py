@@ -127,8 +127,6 @@ class Acknowledged(NamedTuple):
     """Those of these that fire."""
     ends_ns: Mapping[int, int]
     """For each firing alert that is no longer silenced, when its last acknowledgement ended."""
-    began_ns: Mapping[int, int] = MappingProxyType({})
-    """For a receiver with ``min_age``, when their incidents began. It is owed no relapse of an earlier one."""
     owed: frozenset[int] = frozenset()
     """For a fallback, the relapses that its owner has not got."""
 

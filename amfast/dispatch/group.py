@@ -175,7 +175,7 @@ class Group:
         self.pager = pager
         """The options of the group's own route, unless its receiver has a ``min_age``.
 
-        Then they are those of the nearest other route that notifies its first alert at once. The group takes their
+        Then they are those of the quickest route that notifies its first alert without one. The group takes their
         ``group_wait``, and their ``group_interval`` until it escalates, so that it sees the same blips and mutes.
         """
         self.state = GroupState.NEW

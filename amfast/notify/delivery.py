@@ -10,11 +10,9 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Flush
 from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
-from amfast.model.incident import QUIET_S
 from amfast.model.news import only
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
-from amfast.model.timestamp import NS
 from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
@@ -153,7 +151,8 @@ class Delivery:
         """See :func:`amfast.notify.relapses.relapsed`."""
         if flush.acknowledged is None or not self.integration.send_resolved:
             return _NOTHING
-        return relapsed(self._context.nflog, self.key(flush), flush.acknowledged)
+        is_first = not (self.logged_as or flush.is_escalation)
+        return relapsed(self._context.nflog, self.key(flush), flush.acknowledged, is_first=is_first)
 
     def recovered_ns(self, flush: Flush, alerts: Alerts) -> dict[int, int]:
         """See :func:`amfast.notify.relapses.recovered_ns`."""
@@ -169,22 +168,17 @@ class Delivery:
         """
         if entry is None or len(earlier := alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
-        # A process may lack alerts that fired all along, and would take them for new incidents at first.
         context = self._context
-        unsure_ns = 0 if context.restored.continues(entry.timestamp_ns) else QUIET_S * NS
-        since_ns = max(entry.timestamp_ns, context.started_ns + unsure_ns)
         later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
-        # A start that the sender has named is believed sooner. Without one, an alert starts when it is received.
-        named_since_ns = max(
-            entry.timestamp_ns + QUIET_S * NS, context.restored.followed_from_ns(context.started_ns)
-        )
         return frozenset(
             alert_hash
             for alert_hash, began_ns, alert in zip(
                 later.hashes, later.incidents_ns(0, len(later)), later, strict=True
             )
-            if (began_ns > since_ns or named_since_ns < alert.starts_at.ns < began_ns)
-            and (self.integration.send_resolved or self._context.is_on_call(alert.labels))
+            if context.restored.is_new_incident(
+                began_ns, alert.starts_at.ns, entry.timestamp_ns, context.started_ns
+            )
+            and (self.integration.send_resolved or context.is_on_call(alert.labels))
         )
 
     def _has_muted_resolution(self, flush: Flush) -> bool:

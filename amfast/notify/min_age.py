@@ -38,11 +38,7 @@ class MinAge(Stage):
 
     async def annotate(self, flush: Flush, _alerts: Alerts) -> Flush:
         labels = {**flush.route_labels, ESCALATION_LABEL: format_duration(self._min_age_ns)}
-        if (acknowledged := flush.acknowledged) is not None and acknowledged.firing:
-            alerts = only(acknowledged.among, acknowledged.firing)
-            began_ns = dict(zip(alerts.hashes, alerts.incidents_ns(0, len(alerts)), strict=True))
-            acknowledged = acknowledged._replace(began_ns=began_ns)
-        return flush._replace(route_labels=dict(sorted(labels.items())), acknowledged=acknowledged)
+        return flush._replace(route_labels=dict(sorted(labels.items())))
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.background) is None:  # The receiver has no integrations.

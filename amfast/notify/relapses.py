@@ -13,6 +13,7 @@ from __future__ import annotations
 from itertools import islice
 
 from amfast.dispatch.flush import Acknowledged
+from amfast.model.news import only
 from amfast.notify.ages import KEPT_NS, READINGS_MAX, Reading, read_readings, write_readings
 from amfast.notify.dedup import Due
 from amfast.notify.nflog import NotificationLog
@@ -36,17 +37,24 @@ def recovered_ns(nflog: NotificationLog, key: Key, firing: frozenset[int]) -> di
     return times_ns
 
 
-def relapsed(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
-    """The acknowledged alerts that fire, although the integration's last message had them as resolved."""
+def relapsed(
+    nflog: NotificationLog, key: Key, acknowledged: Acknowledged, *, is_first: bool
+) -> frozenset[int]:
+    """The acknowledged alerts that fire, although the integration's last message had them as resolved.
+
+    Only a receiver that ``is_first`` to be notified gets every incident. A lead and a fallback are owed no relapse of
+    an earlier one.
+    """
     entry = nflog.peek(key)
     owed = (acknowledged.owed & acknowledged.firing).difference(
         () if entry is None else entry.firing, nflog.omitted(key)
     )
-    return owed.union(
-        alert_hash
-        for alert_hash, at_ns in recovered_ns(nflog, key, acknowledged.firing).items()
-        if acknowledged.began_ns.get(alert_hash, 0) <= at_ns
-    )
+    sent_ns = recovered_ns(nflog, key, acknowledged.firing)
+    if is_first or not sent_ns:
+        return owed.union(sent_ns)
+    alerts = only(acknowledged.among, frozenset(sent_ns))
+    incidents = zip(alerts.hashes, alerts.incidents_ns(0, len(alerts)), strict=True)
+    return owed.union(alert_hash for alert_hash, began_ns in incidents if began_ns <= sent_ns[alert_hash])
 
 
 def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged, now_ns: int) -> None:

@@ -143,9 +143,20 @@ class RestoredAlerts:
             if since_ns < started_ns
         )
 
-    def followed_from_ns(self, started_ns: int) -> int:
-        """The time after which an alert's start shows a new incident, as no saved one can have lasted until then."""
-        return min(started_ns, self.downtimes[-1][0] + QUIET_S * NS) if self.downtimes else started_ns
+    def is_new_incident(self, began_ns: int, starts_ns: int, notified_ns: int, started_ns: int) -> bool:
+        """Whether an incident surely began after a notification. ``starts_ns`` is the start that its sender names.
+
+        A process may lack alerts that fired all along, and would take them for new incidents in its first minutes.
+        """
+        quiet_ns = QUIET_S * NS
+        if began_ns < started_ns:  # The last process or a peer has seen it begin.
+            return began_ns > notified_ns + quiet_ns
+        unsure_ns = 0 if self.continues(notified_ns) else quiet_ns
+        if began_ns > max(notified_ns, started_ns + unsure_ns):
+            return True
+        # No saved incident can have lasted until this time. An alert without a start starts when it is received.
+        unsaved_ns = min(started_ns, self.downtimes[-1][0] + quiet_ns) if self.downtimes else started_ns
+        return max(notified_ns + quiet_ns, unsaved_ns) < starts_ns < began_ns
 
     @property
     def has_missed_repeats(self) -> bool:

@@ -398,6 +398,42 @@ def test_an_acknowledgement_does_not_cover_an_outage_that_began_late_in_a_long_s
         assert [count for _, count, _ in got(nodes, "pager")] == [1, 1]
 
 
+def test_a_slow_route_between_pager_and_lead_does_not_keep_a_flapping_alert_from_escalating():
+    chat = "{receiver: sms, group_wait: 5m, group_interval: 30m, continue: true}, {receiver: lead}"
+    with Nodes(CONFIG.replace("{receiver: lead}", chat), 1, "pager lead sms", EXTRA) as nodes:
+        flap(nodes, A, 240, 480, 4)
+        assert got(nodes)[0] == (1020, 1, 0)
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_new_incident_that_began_under_a_silence_pages_and_escalates_after_a_restart(count):
+    with firing(count=count) as nodes:
+        nodes.until(1200)
+        nodes.silence("host=a", for_s=1800)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(2000)
+        nodes.post(A)
+        for index in range(count):
+            nodes.pass_s(100)
+            nodes.restart(index)
+        nodes.until(5000)
+        assert [len(got(nodes, name)) for name in ("pager", "lead")] == [2, 2]
+
+
+def test_acknowledging_does_not_call_a_fallback_that_had_an_earlier_incident():
+    with firing(extra="receivers: {pager: {fallback: sms, fallback_after: 1m}}") as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.until(400)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(2000)
+        nodes.receivers["pager"].mode = "well"
+        nodes.post(A)
+        nodes.until(2100)
+        acknowledge(nodes, "a", "4h")
+        nodes.until(4000)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(1, 0), (0, 1)]
+
+
 def acknowledge(nodes: Nodes, host: str, at_most: str) -> None:
     wish = {"createdBy": "ada", "atMost": at_most}
     assert nodes.request("POST", f"/acknowledgements?filter=host%3D{host}", wish)[0] == 200
