@@ -103,7 +103,7 @@ class IncidentEnds:
             over = {
                 fingerprint: watched[fingerprint]
                 for fingerprint in fingerprints
-                if self._has_ended(fingerprint, watched)
+                if self._has_ended(fingerprint, watched, silence)
             }
             # One that names no alerts cannot release some of them.
             if over and (silence.named_alerts is not None or len(over) == len(fingerprints)):
@@ -121,9 +121,13 @@ class IncidentEnds:
                     watched[fingerprint] = incident
         return list(watched)
 
-    def _has_ended(self, fingerprint: int, watched: dict[int, Incident]) -> bool:
+    def _has_ended(self, fingerprint: int, watched: dict[int, Incident], silence: Silence) -> bool:
         """Bring what is watched of an alert up to date, and say whether that incident is over."""
         seen, latest = watched.get(fingerprint), self._incident_of(fingerprint)
+        if seen is None and latest is not None and self._began_after(fingerprint, latest, silence):
+            # The acknowledged incident has ended unseen, such as just before a stop.
+            made_ns = silence.acknowledged_at_ns
+            seen = watched[fingerprint] = Incident(made_ns, made_ns, was_resolved=False)
         if seen is not None and latest is not None and not _is_same(seen, latest.began_ns):
             return True
         if latest is not None:
@@ -131,6 +135,13 @@ class IncidentEnds:
             if fingerprint not in self.labels and (alert := self._alert(fingerprint)) is not None:
                 self.labels[fingerprint] = alert.labels
         return seen is not None and self._is_quiet(seen.fired_until_ns)
+
+    def _began_after(self, fingerprint: int, incident: Incident, silence: Silence) -> bool:
+        """Whether both this node and the alert's sender say that it began after an acknowledgement had named it."""
+        alert = self._alert(fingerprint)
+        if alert is None or silence.named_alerts is None:
+            return False
+        return min(incident.began_ns, alert.starts_at_ns) > silence.acknowledged_at_ns
 
     def _is_quiet(self, fired_until_ns: int) -> bool:
         return fired_until_ns + LINGER_S * NS <= self._clock.now_ns()

@@ -302,6 +302,22 @@ def test_the_next_incident_pages_although_the_node_was_restarted_just_before() -
         assert [len(message.firing) for message in nodes.notified] == [2, 2]
 
 
+@pytest.mark.parametrize("stopped_after_s", range(295, 320, 3))
+def test_the_next_incident_pages_although_the_node_stopped_just_as_the_last_one_ended(
+    stopped_after_s: int,
+) -> None:
+    with Nodes(QUIET) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(61)
+        ack(nodes)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(stopped_after_s)
+        nodes.restart(0)
+        nodes.pass_s(600)
+        nodes.post(DB1)
+        assert after(nodes, 120) == [("1", "")]
+
+
 def test_a_new_outage_of_an_expired_alert_pages_although_a_member_is_dead() -> None:
     with Nodes(QUIET, 2) as nodes:
         nodes.post(DB1, ends_in_s=240)
