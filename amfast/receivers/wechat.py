@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Mapping
-from functools import cached_property
 from typing import Any, Final
 
 from amfast.config.receivers.common import default
@@ -20,6 +19,8 @@ from amfast.receivers.texts import Texts
 
 _MESSAGE: Final = default("wechat.default.message")
 _TOKEN_NS: Final = 2 * 3600 * 10**9
+_TOKEN_SHARED_S: Final = 2.0
+"""A request for a token that is older may hang, so a further notification makes one of its own."""
 _TEXT: Final = Limit(2048, utf8_bytes)
 _MARKDOWN: Final = Limit(2048, utf8_bytes, markdown_note)
 _RECIPIENTS: Final = {
@@ -46,22 +47,28 @@ class Wechat(Pager[WechatConfig]):
 
     _token = ""
     _token_ends_ns = 0
+    _token_asked_s = 0.0
+    _token_lock: asyncio.Lock | None = None
 
-    @cached_property
-    def _token_lock(self) -> asyncio.Lock:
-        """The groups of an outage share one request for a token, because WeChat blocks those who ask too often."""
-        return asyncio.Lock()
+    async def _renew_token(self, texts: Texts) -> None:
+        """Ask for a token. The groups of an outage share one request, because WeChat blocks those who ask too often."""
+        now_ns, now_s = texts.notification.now_ns, asyncio.get_running_loop().time()
+        if self._token_lock is None or now_s > self._token_asked_s + _TOKEN_SHARED_S:
+            self._token_lock, self._token_asked_s = asyncio.Lock(), now_s
+        is_being_fetched = self._token_lock.locked()
+        async with self._token_lock:
+            if now_ns < self._token_ends_ns:
+                return
+            if is_being_fetched:
+                # If each asked in turn, the last would send what was true long ago.
+                raise NotifyError("no token: the request for one has failed", retry=True)
+            self._token = await self._new_token(texts)
+            self._token_ends_ns = now_ns + _TOKEN_NS
 
     async def page(self, fallback: FallbackTexts) -> None:
         config, notification = self.config, fallback.texts.notification
-        is_being_fetched = self._token_lock.locked()
-        async with self._token_lock:
-            if notification.now_ns >= self._token_ends_ns:
-                if is_being_fetched:
-                    # If each asked in turn, the last would send what was true long ago.
-                    raise NotifyError("no token: the request for one has failed", retry=True)
-                self._token = await self._new_token(fallback.texts)
-                self._token_ends_ns = notification.now_ns + _TOKEN_NS
+        if notification.now_ns >= self._token_ends_ns:
+            await self._renew_token(fallback.texts)
         notification.secrets.add(self._token)
         url = below(config.api_url, "message/send", access_token=self._token)
         body = message(config, fallback)

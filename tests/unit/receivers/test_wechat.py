@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 from pathlib import Path
 from typing import Any
@@ -17,8 +18,9 @@ from amfast.model.notification import NotifyError
 from amfast.receivers.requests import below
 from amfast.receivers.wechat import Wechat
 from tests.support.alerts import alert
-from tests.support.http import GivenHttp, at_once, notify
+from tests.support.http import GivenHttp, at_once, notification, notify
 from tests.support.templates import renderer
+from tests.support.virtual import VirtualClock, run_virtual
 
 HOUR_NS = 3600 * 10**9
 
@@ -55,6 +57,27 @@ def test_a_token_is_asked_for_once_in_two_hours() -> None:
         "gettoken?corpid=C&corpsecret=SECRET",
         "message/send?access_token=U",
     ]
+
+
+class HangsOnce(GivenHttp):
+    async def request(self, method: str, url: str, **more: Any) -> Answer:
+        answer = await super().request(method, url, **more)
+        await asyncio.sleep(60 if len(self.asked) == 1 else 0)
+        return answer
+
+
+def test_a_request_for_a_token_that_hangs_is_shared_by_its_crowd_and_holds_up_no_later_page() -> None:
+    async def main(clock: VirtualClock) -> None:
+        http = HangsOnce([token("T"), token("U"), SENT])
+        integration = wechat(http)
+        crowd = asyncio.gather(*(integration.notify(notification(alert(alertname="X"))) for _ in range(5)))
+        await clock.sleep(3)
+        assert len(http.asked) == 1
+        await integration.notify(notification(alert(alertname="Y")))
+        assert (clock.elapsed_s, paths(http)[-1]) == (3, "message/send?access_token=U")
+        await crowd
+
+    run_virtual(main)
 
 
 @pytest.mark.parametrize("code", [40001, 40014, 42001])
