@@ -6,9 +6,9 @@ import asyncio
 import contextlib
 import logging
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from itertools import islice
-from operator import attrgetter
 
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.table import StoredAlert
@@ -174,7 +174,15 @@ class Dispatcher:
             for other in routes
             if (pipeline := self.pipeline_of(other)).has_receivers and not pipeline.min_age_ns
         ]
-        return min(paging, key=attrgetter("group_wait_ns", "group_interval_ns"), default=route.options)
+        if not paging:
+            return route.options
+        # Nothing says which of several routes is the pager and which a chat, except the route's own group_wait.
+        waits_ns = [options.group_wait_ns for options in paging]
+        return replace(
+            route.options,
+            group_wait_ns=min(max(route.options.group_wait_ns, min(waits_ns)), max(waits_ns)),
+            group_interval_ns=min(options.group_interval_ns for options in paging),
+        )
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""

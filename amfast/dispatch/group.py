@@ -175,8 +175,8 @@ class Group:
         self.pager = pager
         """The options of the group's own route, unless its receiver has a ``min_age``.
 
-        Then they are those of the quickest route that notifies its first alert without one. The group takes their
-        ``group_wait``, and their ``group_interval`` until it escalates, so that it sees the same blips and mutes.
+        Then they have the timers of the routes that notify its first alert without one. The group takes this
+        ``group_wait``, and this ``group_interval`` until it escalates, so that it sees the same blips and mutes.
         """
         self.state = GroupState.NEW
         self.timer = GroupTimer(shared.context.timing, shared.interval_us)

@@ -95,7 +95,8 @@ class NotifyError(Exception):
     """An attempt that failed. ``retry`` says whether trying again can help; the text shows no secret.
 
     ``after_s`` is how long the server asks us to wait before a retry. ``is_unanswered`` says that the request has
-    left the node, so that the service may have taken the message.
+    left the node, so that the service may have taken the message. ``may_have_arrived`` also holds if a gateway has
+    answered that it got no answer.
     """
 
     def __init__(
@@ -111,13 +112,13 @@ class NotifyError(Exception):
         self.retry = retry
         self.reason = reason
         self.after_s = after_s
-        self.is_unanswered = is_unanswered
+        self.is_unanswered = self.may_have_arrived = is_unanswered
 
     def reworded(self, text: str) -> NotifyError:
         """The same failure with another text."""
-        return NotifyError(
-            text, retry=self.retry, reason=self.reason, after_s=self.after_s, is_unanswered=self.is_unanswered
-        )
+        error = NotifyError(text, retry=self.retry)
+        vars(error).update(vars(self))
+        return error
 
     @property
     def is_too_many(self) -> bool:

@@ -93,6 +93,20 @@ class Silence:
             annotations[NAMED] = _written(fingerprints)
         return replace(self, annotations=dict(sorted(annotations.items())))
 
+    def as_edit_of(self, old: Silence) -> Silence:
+        """What a client has posted, with the alerts that the acknowledgement ``old`` names.
+
+        The client may know no annotations, or may have read them before the node released an alert.
+        """
+        if old.matcher_sets != self.matcher_sets:
+            return self.naming(None)  # Whoever edits the matchers of an acknowledgement means them.
+        if old.named_alerts is None:
+            return self
+        kept = {
+            name: text for name, text in old.annotations.items() if name in (ACKNOWLEDGED, NAMED, RELEASED)
+        }
+        return replace(self, annotations=dict(sorted({**self.annotations, **kept}.items())))
+
     def releasing(self, fingerprints: Iterable[int]) -> Silence:
         """The acknowledgement without some of its alerts.
 

@@ -223,12 +223,8 @@ class RecordingSilences:
                 if active := silences.active(matching, now_ns):
                     if silences.kinds.are_acknowledgements(active):
                         positions.append(position)
-                elif ended := [
-                    silence.ends_at_ns
-                    for silence in silences.stored(its)
-                    if silence.ends_at_ns <= now_ns and not silence.is_undone
-                ]:
-                    ends_ns[position] = max(ended)
+                elif end_ns := _last_end_ns(silences.stored(its), now_ns):
+                    ends_ns[position] = end_ns
             await self._clock.pause()
         return positions, ends_ns
 
@@ -291,3 +287,18 @@ class RecordingSilences:
                 record(SilenceMuted(silence, labels, fingerprint))
         if keep is not None:
             keep(Silenced(self._stored, labels))
+
+
+def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:
+    """When the last one ended, or 0. One that was undone does not count, nor does the one that it had replaced."""
+    ended = [silence for silence in acknowledgements if silence.ends_at_ns <= now_ns]
+    slips = [(silence.acknowledged_at_ns, silence.ends_at_ns) for silence in ended if silence.is_undone]
+    return max(
+        (
+            silence.ends_at_ns
+            for silence in ended
+            if silence.ends_at_ns > silence.updated_at_ns
+            or not any(made_ns <= silence.ends_at_ns <= undone_ns for made_ns, undone_ns in slips)
+        ),
+        default=0,
+    )

@@ -34,7 +34,7 @@ from amfast.matching.regex import Pattern, may_be_large
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
-from amfast.model.silence import RELEASED, Silence, SilenceNotFound, SilenceRefused
+from amfast.model.silence import Silence, SilenceNotFound, SilenceRefused
 from amfast.model.timestamp import NS
 from amfast.mute.large_silences import MATCHERS_MAX, SMALL_BYTES_MAX, LargeSilences, is_large, read
 from amfast.mute.match_cache import MatchCache
@@ -238,6 +238,8 @@ class Silences:
         old = self.get(silence.id)
         if silence.id and old is None:
             raise SilenceNotFound(silence.id)
+        if old is not None:
+            silence = silence.as_edit_of(old)
         if old is not None and _can_update(old, silence, now_ns):
             has_begun = old.state(now_ns) == "active"
             updated = replace(
@@ -246,11 +248,6 @@ class Silences:
                 updated_at_ns=_after(old, now_ns),
                 unknown=old.unknown,
             )
-            if RELEASED in old.annotations and updated.named_alerts is not None:
-                # The client may have read the acknowledgement before the node released an alert.
-                updated = replace(
-                    updated, annotations={**updated.annotations, RELEASED: old.annotations[RELEASED]}
-                )
             record = self._record(updated)
             self.check(updated, old)
             self._check_limits(record, is_new=False)
@@ -258,8 +255,6 @@ class Silences:
             if self._recording.record is not None:
                 self._recording.record(SilenceUpdated(updated))
             return silence.id
-        if old is not None:
-            silence = silence.naming(None)  # Whoever edits the matchers of an acknowledgement means them.
         created = Silence(
             new_id or self.new_id(),
             silence.matcher_sets,

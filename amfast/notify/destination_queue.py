@@ -11,6 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import heapify, heappop, heappush
 from itertools import count
+from operator import attrgetter
 from typing import Final
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
@@ -24,6 +25,8 @@ PAUSE_MIN_S: Final = 1.0
 """A 429 pauses the destination for at least this long."""
 GUESSED_PAUSE_MAX_S: Final = 10.0
 """Without a named time, the pause doubles up to this with each refusal in a row. Services ban those who keep asking."""
+_TRIAL_SPACING_US: Final = 30_000_000
+"""After a trial that was refused, one that promises no more waits this long, so that trials add few refusals."""
 _GUESS_KEPT: Final = 0.9
 """Each success shortens that pause to this part, so it settles where the service has room again."""
 PAUSE_MAX_S: Final = 600.0
@@ -86,6 +89,8 @@ class Ticket:
     """When the notification first came to this queue."""
     rank: int = 0
     """The rank that it has without its waiting; see ``urgency.py``."""
+    refusals: int = 0
+    """How often its notification was refused as too many."""
     awaits_estimate: bool = False
     """Whether it waits only because a 5xx has named a time. Any success ends that wait."""
     has_outlasted_outage: bool = False
@@ -133,8 +138,10 @@ class DestinationQueue:
         self._tolerated = 0.0
         """How many attempts may be under way since the service has refused one as too many; 0 if it has not."""
         self._guessed_pause_s = PAUSE_MIN_S
-        self.refusals = 0
-        """How many attempts were refused as too many since the last success."""
+        self._suspect: Ticket | None = None
+        """The ticket that has just been refused again; see :meth:`_begin_trial`."""
+        self._trial: Ticket | None = None
+        self._next_trial_us = 0
         self.failures = 0
         """How many attempts have failed since the destination last worked."""
         self.error = ""
@@ -289,6 +296,8 @@ class DestinationQueue:
 
     def _give_turns(self) -> None:
         now_us, left_us = self._clock.monotonic_us(), 0
+        if self._suspect is not None:
+            self._begin_trial(self._suspect, now_us)
         for _ in range(MANY):
             ordinary = self._next_ordinary()
             is_starving = bool(ordinary and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us)
@@ -306,10 +315,31 @@ class DestinationQueue:
             left_us = min(left_us, _LOOK_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
 
-    def _ready_us(self, pace: Pace, now_us: int, reserves: int) -> int:
+    def _begin_trial(self, suspect: Ticket, now_us: int) -> None:
+        """Let one ticket pass the pause that another has caused, to learn whether the service refuses only that one.
+
+        Some services answer 429 for single alerts or teams. Such a message would stay first in line for ever. If the
+        service is full instead, it refuses the trial too, so the first in line loses no room to it.
+        """
+        self._suspect = None
+        others = [
+            ticket
+            for ticket in self.tickets
+            if ticket.back_off is None and ticket.refusals <= suspect.refusals
+        ]
+        trial = min(others, key=attrgetter("refusals", "reserves", "order_us"), default=None)
+        if trial is None:
+            return
+        is_due = self._trial is None or trial.refusals < self._trial.refusals or now_us >= self._next_trial_us
+        if is_due and self._ready_us(trial.pace, now_us, trial.reserves, is_trial=True) <= now_us:
+            self._trial = trial
+            self._begin(trial, now_us)
+            self._take_out(trial, has_turn=True)
+
+    def _ready_us(self, pace: Pace, now_us: int, reserves: int, *, is_trial: bool = False) -> int:
         """The time from which an attempt may begin."""
         peer_us = self.peer_busy_us if reserves else self.peer_urgent_us
-        ready_us = max(self.paused_until_us, peer_us)
+        ready_us = peer_us if is_trial else max(self.paused_until_us, peer_us)
         for rate in self.rates(pace):
             ready_us = max(ready_us, self.window.free_us(rate, reserves))
         if self.service is not None:
@@ -380,7 +410,9 @@ class DestinationQueue:
     def on_delivered(self, ticket: Ticket) -> None:
         """Take into account that the attempt of a ticket has succeeded."""
         now_us = self._clock.monotonic_us()
-        self._own_success_us, self.refusals = (ticket.began_us, now_us), 0
+        self._own_success_us = ticket.began_us, now_us
+        if ticket is self._trial:
+            self.paused_until_us, self._trial = min(self.paused_until_us, now_us), None
         self._guessed_pause_s = max(self._guessed_pause_s * _GUESS_KEPT, PAUSE_MIN_S)
         if now_us - ticket.began_us < HUNG_US:
             self.doubted.clear()
@@ -409,8 +441,9 @@ class DestinationQueue:
             self.reconsider()
         self.worked_us = self._clock.monotonic_us()
 
-    def on_failed(self, error: NotifyError, began_us: int = 0) -> bool:
+    def on_failed(self, error: NotifyError, ticket: Ticket | None = None) -> bool:
         """Take into account that an attempt has failed, after its :meth:`end`. True if that begins a pause."""
+        began_us = 0 if ticket is None else ticket.began_us
         if not error.is_too_many:
             self._down_us = min(self._down_us, began_us) if self.failures else began_us
             self.failures += 1
@@ -418,10 +451,14 @@ class DestinationQueue:
             return False
         now_us = self.worked_us = self._clock.monotonic_us()
         others = len(self.under_way_us)
-        self.refusals += 1
         self._tolerated = max(min(others, self._tolerated or others), 1)
         if others and not error.after_s:
             return False
+        if ticket is not None and not error.after_s:
+            if ticket is self._trial:
+                self._next_trial_us = now_us + _TRIAL_SPACING_US
+            elif ticket.refusals:
+                self._suspect = ticket
         was_paused = self.paused_until_us > now_us
         if not error.after_s and self._own_success_us[1] < self.paused_until_us <= began_us:
             self._guessed_pause_s = min(2 * self._guessed_pause_s, GUESSED_PAUSE_MAX_S)

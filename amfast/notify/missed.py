@@ -5,6 +5,9 @@ without ``send_resolved``. If the service was down all the while, nobody wants a
 The alert is then *lost*: the log and the history say that it never arrived, and the fallback gets it. The fallback also
 gets one that is still on its way when ``fallback_after`` is over. Nobody stands behind a fallback, so that is tried for
 a day even if it is down too.
+
+An attempt without an answer may have opened an incident all the same. So a service that keeps incidents, or the program
+behind a webhook, is still owed the resolution of such a lost alert.
 """
 
 from __future__ import annotations
@@ -66,6 +69,8 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
             else:
                 nflog.record(told_key, (), ended | refused_for_good(nflog, key, alerts), _KEPT_NS, _REFUSED)
             lost = ended
+        if waiting is not None and (maybe_open := lost & waiting.unconfirmed):
+            nflog.pending_resolved.keep(key, nflog.pending_resolved.of(key) | maybe_open, flush.next_us)
     nflog.unannounced.keep(key, unannounced - lost, flush.next_us)
     return Missed(key, ended - lost, lost, since_ns, _last_end_ns(alerts, lost))
 

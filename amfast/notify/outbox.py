@@ -63,6 +63,10 @@ class Waiting:
     """Where it has last waited."""
     outage: NotifyError | None = None
     """This is set while the notification has had no chance to arrive, because its destination is down."""
+    unconfirmed: frozenset[int] = frozenset()
+    """The firing alerts of attempts that may have arrived, if the integration has to learn of their end."""
+    refusals: int = 0
+    """How often it was refused as too many."""
 
 
 class DeferredError(NotifyError):

@@ -7,13 +7,13 @@ from collections.abc import Awaitable, Callable
 from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
-from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
+from amfast.model.notification import ANSWER_S, WITH_ONE_INCIDENT, Integration, Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.attempt_report import AttemptReport
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.destination_queue import PAUSE_MAX_S, DestinationQueue, Ticket
+from amfast.notify.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue, Ticket
 from amfast.notify.outbox import DeferredError, Retrying
 from amfast.notify.urgency import place_in_line, ranking
 from amfast.runtime.slices import in_steps
@@ -28,8 +28,6 @@ ANSWER_MIN_S: Final = 10.0
 """Every server gets this long to answer, unless the configuration sets a timeout."""
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
-_PROBES_IN_A_ROW: Final = 3
-"""After so many refusals as too many, a new critical alert leaves one turn to another notification."""
 _LINED_UP_US: Final = 400_000
 _FRESH_US: Final = 100_000
 """After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
@@ -75,7 +73,7 @@ class Outgoing:
         """The error of the last attempt that has ended."""
         self._ticket = Ticket(self._destination.pace)
         self._began_us = self._looked_us = context.clock.monotonic_us()
-        self._not_before_us = self._failed_us = self._times_passed = 0
+        self._not_before_us = self._failed_us = 0
         self._limit: asyncio.Timeout | None = None
         self._ended: asyncio.Event | None = None
         """This is made when a later flush waits to take over."""
@@ -203,6 +201,8 @@ class Outgoing:
                 self._report.delivered(self.notification)
                 return True
             self._failed_us = self._ticket.began_us
+            if error.may_have_arrived:
+                self._note_unconfirmed()
             if not error.retry:
                 self._context.outbox.note(self.flush, self.due).outage = error
                 self._keep_partial()
@@ -256,7 +256,7 @@ class Outgoing:
             since_us = waiting.queued_us = waiting.queued_us or self._began_us
             order_us, reserves = place_in_line(rank, waiting.since_us)
             ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
-            ticket.rank = rank
+            ticket.rank, ticket.refusals = rank, waiting.refusals
             ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
             waiting.outage = self._outage(is_down=queue.is_down_since(since_us))
             has_turn = await queue.turn(
@@ -339,7 +339,7 @@ class Outgoing:
             self._report.end(failure, is_delivered=is_delivered)
         if failure is None:
             queue.on_delivered(self._ticket)
-        elif queue.on_failed(failure, self._ticket.began_us):
+        elif queue.on_failed(failure, self._ticket):
             self._report.paused(failure)
         outbox.report_use(self._destination, is_delivered=is_delivered)
         return failure
@@ -358,16 +358,13 @@ class Outgoing:
             context.outbox.note(self.flush, self.due).estimate_us = asked_us
         elif not error.is_too_many:
             self._not_before_us = max(now_us + int(wait_s * 1e6), asked_us)
-        elif number > 1 and self._ticket.is_urgent and not error.after_s:
-            # It has to be the first when the service has room again. Only a success right before its
-            # refusal suggests that the service refuses just this message.
-            self._times_passed += self.queue.refusals == 1
-            if self.queue.refusals == 1 or number % _PROBES_IN_A_ROW == 0:
-                wait_s = _back_off_s(self._times_passed)
+        else:
+            context.outbox.note(self.flush, self.due).refusals += 1
+            if number > 1 and error.after_s:
+                # The service may refuse only this message, so after the pause another one gets the first turn.
                 self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
-        elif number > 1:
-            # The service may refuse only this message, so after the pause another one gets the first turn.
-            self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
+            elif number > 1 and paused_until_us <= now_us:
+                self._not_before_us = now_us + int(PAUSE_MIN_S * 1e6)
         self._report.failed(self.due, error, max(self._not_before_us, paused_until_us, asked_us))
 
     def _leave(self) -> None:
@@ -377,12 +374,22 @@ class Outgoing:
             return
         waiting = context.outbox.note(self.flush, self.due)
         self._keep_partial()
+        if report.is_unanswered:
+            self._note_unconfirmed()
         # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
         is_young = context.clock.monotonic_us() + TIMER_RESOLUTION_US < self._began_us + ANSWER_MIN_S * 1e6
         if is_young and self._ended is not None and self._error is not None and report.is_failing:
             waiting.retrying = Retrying(self._began_us, report.attempt, self._error, self._not_before_us)
         else:
             report.cut_off(self.due, self._error, is_dead=self.queue.is_dead)
+
+    def _note_unconfirmed(self) -> None:
+        """See :attr:`amfast.notify.outbox.Waiting.unconfirmed`. People in a chat want no backlog of resolutions."""
+        integration = self._integration
+        if integration.send_resolved and (
+            integration.kind == "webhook" or integration.kind in WITH_ONE_INCIDENT
+        ):
+            self._context.outbox.note(self.flush, self.due).unconfirmed |= self.due.newly_firing()
 
     def _recall_partial(self) -> None:
         """Leave out the recipients who have got all that the notification has to say."""

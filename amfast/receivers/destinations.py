@@ -14,14 +14,18 @@ from amfast.config.kinds import Secret
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig, Receiver
 from amfast.config.url import Url
+from amfast.model.news import Listing
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf, Pace, Rate
 from amfast.receivers.notifier import secrets_of, text_in_file
+from amfast.runtime.slices import completed
 from amfast.template import data as seen
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
 
 _DIGEST_BYTES: Final = 8
+_ALERTS_SEEN: Final = 100
+"""A template that picks its destination by ``.Alerts`` sees only so many here, as this is done without a pause."""
 _RAISED_FROM: Final = 1.2
 """A pace must be this much higher than a rate to replace it, as the rate may stay below the documented limit."""
 
@@ -67,11 +71,18 @@ def _rendered(
     templates: Renderer,
     notification: Notification,
 ) -> Destination:
-    """Templates that fail or that go through the alerts count as one destination, which errs on the slow side."""
-    data = seen.Outline.of(notification)
-    data.route_labels_rendered = True
-    with suppress(TemplateError, seen.AlertsAsked):
-        texts = [templates.text(text, data) if TEMPLATE_MARK in text else text for text in texts]
+    """Templates that fail count as one destination, which errs on the slow side."""
+
+    def render(data: seen.Data) -> list[str]:
+        data.route_labels_rendered = True
+        return [templates.text(text, data) if TEMPLATE_MARK in text else text for text in texts]
+
+    with suppress(TemplateError):
+        with suppress(seen.AlertsAsked):
+            return make(render(seen.Outline.of(notification)))
+        alerts = notification.alerts
+        first = Listing(alerts.without(list(range(_ALERTS_SEEN, len(alerts)))), alerts)
+        return make(render(completed(seen.data_in_steps(notification, listing=first))))
     return make(texts)
 
 

@@ -7,6 +7,7 @@ import re
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from datetime import UTC
 from email.utils import parsedate_to_datetime
+from http import HTTPStatus
 from typing import Any, Final
 
 from amfast.client.answers import Answer
@@ -47,12 +48,14 @@ def check_status(answer: Answer, retry_also: Collection[int] = (), *, secret_url
         return
     reason = reason_of(status)
     detail = shown(without_url(body_text(answer), secret_url))
-    raise NotifyError(
+    error = NotifyError(
         f"unexpected status code {status}" + (f": {detail}" if detail else ""),
         retry=reason in ("serverError", "rateLimited") or status in retry_also,
         reason=reason,
         after_s=retry_after_s(answer),
     )
+    error.may_have_arrived = status == HTTPStatus.GATEWAY_TIMEOUT
+    raise error
 
 
 def reason_of(status: int) -> FailureReason:

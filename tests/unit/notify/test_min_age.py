@@ -398,6 +398,28 @@ def test_an_acknowledgement_does_not_cover_an_outage_that_began_late_in_a_long_s
         assert [count for _, count, _ in got(nodes, "pager")] == [1, 1]
 
 
+def test_blips_that_only_a_quick_chat_gets_do_not_call_the_lead():
+    routes = (
+        "{receiver: sms, continue: true}, {receiver: pager, group_wait: 2m, continue: true},"
+        " {receiver: lead, group_wait: 2m}"
+    )
+    config = CONFIG.replace("{receiver: pager, continue: true}, {receiver: lead}", routes)
+    with Nodes(config.replace("7m", "3m"), 1, "pager lead sms", EXTRA) as nodes:
+        flap(nodes, A, 60, 180, 20)
+        assert got(nodes, "sms")
+        assert got(nodes, "pager") == got(nodes) == []
+
+
+def test_a_quick_chat_with_a_long_interval_does_not_delay_the_lead_after_a_mute():
+    chat = "{receiver: sms, group_wait: 1s, group_interval: 1h, continue: true}"
+    config = CONFIG.replace("{receiver: lead}", chat + ", {receiver: lead, group_interval: 30m}")
+    with firing(config.replace("7m", "1m")) as nodes:
+        nodes.pass_s(100)
+        nodes.silence("host=a", for_s=600)
+        nodes.pass_s(3000)
+        assert BEGIN_S + 1500 <= got(nodes)[0][0] <= BEGIN_S + 1560
+
+
 def test_a_slow_route_between_pager_and_lead_does_not_keep_a_flapping_alert_from_escalating():
     chat = "{receiver: sms, group_wait: 5m, group_interval: 30m, continue: true}, {receiver: lead}"
     with Nodes(CONFIG.replace("{receiver: lead}", chat), 1, "pager lead sms", EXTRA) as nodes:

@@ -215,13 +215,15 @@ def test_karmas_silences_are_shown_as_acknowledgements_and_never_ended_by_a_node
     assert states(paged) == ["active"]
 
 
-def test_an_edit_that_strips_the_annotations_leaves_a_silence_that_ends_at_the_deadline(paged: Nodes) -> None:
+def test_a_client_that_knows_no_annotations_edits_an_acknowledgement_without_widening_it(
+    paged: Nodes,
+) -> None:
     (made,) = ack(paged, atMost="30m")
     silence = paged.request("GET", f"/silence/{made['silenceID']}")[1]
     assert not silence["comment"].startswith("ACK!")
-    del silence["annotations"]
+    annotations = silence.pop("annotations")
     assert paged.request("POST", "/silences", silence)[1] == {"silenceID": made["silenceID"]}
-    assert paged.request("GET", "/alerts/groups/summary")[1]["groups"][0]["alerts"]["silenced"] == 2
+    assert paged.request("GET", f"/silence/{made['silenceID']}")[1]["annotations"] == annotations
     assert after(paged, 1790) == []
     assert after(paged, 100) == [("12", "")]
 

@@ -91,6 +91,35 @@ time_intervals: [{name: always, time_intervals: [{years: ['2000:2100']}]}]
         assert (active(nodes), made["leftOut"]["muted"]) == (["db2", "db3"], 1)
 
 
+@pytest.mark.parametrize("knows_annotations", [True, False])
+@pytest.mark.parametrize("after_s", [60, 400], ids=["running", "ended"])
+def test_a_prolonged_acknowledgement_covers_no_further_alert(after_s: int, knows_annotations: bool) -> None:
+    with Nodes(CONFIG) as nodes:
+        disk = {"alertname": "Disk", "instance": "a", "mount": "/x"}
+        nodes.post(disk, disk | {"instance": "b", "mount": "/y"})
+        (made,) = ack(nodes, "alertname=Disk", atMost="5m")
+        nodes.pass_s(after_s)
+        silence = nodes.get(f"silence/{made['silenceID']}") | {"endsAt": "2027-01-15T20:00:00Z"}
+        if not knows_annotations:
+            del silence["annotations"]
+        assert nodes.request("POST", "/silences", silence)[0] == 200
+        nodes.post(disk | {"mount": "/y"})
+        nodes.pass_s(30)
+        assert active(nodes) == ["a/y"]
+
+
+def test_the_undo_of_a_second_acknowledgement_notifies_nobody() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.pass_s(120)
+        ack(nodes, createdBy="bob")
+        nodes.pass_s(2)
+        assert nodes.request("DELETE", path())[0] == 200
+        assert (after(nodes, 600), active(nodes)) == ([], ["db1"])
+
+
 def test_a_later_acknowledgement_replaces_the_earlier_one_for_its_alerts_only() -> None:
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1, DB2)
