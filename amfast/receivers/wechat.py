@@ -87,7 +87,11 @@ class Wechat(Pager[WechatConfig]):
         url = below(
             config.api_url, "gettoken", corpid=texts.needed(config.corp_id, "corp_id"), corpsecret=secret
         )
-        reply = await self._call(Request(url, method="GET", headers={"User-Agent": USER_AGENT}))
+        try:
+            reply = await self._call(Request(url, method="GET", headers={"User-Agent": USER_AGENT}))
+        except NotifyError as error:
+            error.is_unanswered = error.may_have_arrived = False  # No message has left the node.
+            raise
         if not reply.get("access_token"):
             raise refusal(reply)
         return str(reply["access_token"])

@@ -172,3 +172,9 @@ def test_no_error_shows_the_secret_or_the_token(tmp_path: Path) -> None:
 
 def test_a_path_below_an_address_leaves_the_query_of_the_address() -> None:
     assert below(Url("http://h/a/?z=1&b=#c"), "d/e", k="x y") == "http://h/a/d/e?b=&k=x+y&z=1"
+
+
+def test_a_request_for_a_token_that_gets_no_answer_is_no_message_that_may_have_arrived() -> None:
+    with pytest.raises(NotifyError) as caught:
+        notify(wechat(GivenHttp([HttpError("no answer within 10 s", lost=True)])), alert(alertname="X"))
+    assert (caught.value.is_unanswered, caught.value.may_have_arrived) == (False, False)
