@@ -15,7 +15,7 @@ from tests.blackbox.kinds import AT_ONCE, COSTLY, Window
 from tests.blackbox.on_call_rules import acknowledged, early, handed, heard, marked, spaced
 from tests.blackbox.plan import Alert, Outlet
 from tests.blackbox.record import Record, Request
-from tests.blackbox.spans import Span, covers, touches, without
+from tests.blackbox.spans import Span, around, covers, touches, without
 
 PROMPT_S: Final = 1.0
 URGENT_S: Final = 15.0
@@ -274,12 +274,22 @@ def bygone(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complain
     for request in destination.requests:
         if request.outcome == "unanswered":
             missed.difference_update(request.firing)
+    missed.difference_update(debt.alert for debt in debts if _looked_slow(destination, debt))
     for message in destination.messages:
         if missed.issuperset((*message.firing, *message.resolved)):
             alert = (message.firing or message.resolved)[0]
             yield Complaint(
                 message.at_s, alert, f"{alert.name} was sent although it was over within an outage"
             )
+
+
+def _looked_slow(destination: Destination, debt: Debt) -> bool:
+    """Return whether every request of a debt's outage was still open at its end, as at a service that is only slow."""
+    outage = around(destination.down, debt.since_s)
+    requests = [request for request in destination.requests if outage.begin_s <= request.at_s < outage.end_s]
+    return bool(requests) and all(
+        request.outcome == "unanswered" and request.ended_s > outage.end_s for request in requests
+    )
 
 
 def fallback(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:

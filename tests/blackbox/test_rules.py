@@ -135,6 +135,17 @@ def test_what_was_over_within_an_outage_goes_to_the_fallback_and_not_to_the_serv
     assert story.broken() == set(), "the service may have taken that request"
 
 
+@pytest.mark.parametrize(("given_up_s", "rules"), [(120, {"bygone"}), (305, set())])
+def test_a_service_that_hangs_counts_as_down_once_a_request_is_given_up(given_up_s, rules) -> None:
+    story = Story()
+    story.is_down(90, 300)
+    waiting, hanging = story.fires(end_s=130), story.fires(end_s=130)
+    story.gets(FLUSH_S, hanging, outcome="unanswered")
+    story.record.requests[-1].ended_s = given_up_s
+    story.gets(310, waiting, "resolved")
+    assert story.broken() == rules
+
+
 @pytest.mark.parametrize(("at_s", "rules"), [(150, {"spared"}), (170, set()), (180, {"fallback"})])
 def test_the_fallback_is_told_of_what_waits_for_its_turn(at_s: float, rules: set[str]) -> None:
     story = Story("msteamsv2", fallback=SPARE)
