@@ -210,6 +210,13 @@ class Outgoing:
             self._back_off(error)
         return False
 
+    def _has_had_no_chance(self) -> bool:
+        """Whether the latest attempt was made at once or in an outage, and the destination has not worked since."""
+        waiting = self._context.outbox.note(self.flush, self.due)
+        return (
+            not waiting.queued_us or waiting.outage is not None
+        ) and self.queue.worked_us < self._ticket.began_us
+
     async def _get_turn(self, refresh: Refresh) -> bool:
         """Wait until an attempt may begin, with the notification that is due then. False if there is none.
 
@@ -242,6 +249,7 @@ class Outgoing:
             finally:
                 if has_turn and not keeps_turn:
                     self.queue.end(self._ticket, is_counted=False)
+                    context.outbox.report_use(self._destination)
 
     async def _wait(self, rank: int) -> bool:
         """Stand in the destination's queue. False if the wait has ended without a turn."""
@@ -249,6 +257,14 @@ class Outgoing:
         if context.nflog.peek(self.due.key) is self.due.entry:
             waiting = context.outbox.note(self.flush, self.due)
             waiting.queue = queue
+            if (
+                waiting.outage is not None
+                and 0 < self._ticket.began_us < queue.worked_us
+                and self._never_left()
+            ):
+                # The outage has ended while its attempt hung, so it looks at its alerts as those in the queue did.
+                self._ticket, self._not_before_us = Ticket(self._destination.pace), 0
+                return False
             if waiting.retrying is not None:
                 self._began_us, attempt, self._error, self._not_before_us = waiting.retrying
                 self._report.go_on(attempt)
@@ -276,6 +292,11 @@ class Outgoing:
         peer_wait_s = (1 + STAGGER) * context.cluster_wait_s()
         self._not_before_us = max(earliest_us, context.clock.monotonic_us() + int(peer_wait_s * 1e6))
         return False
+
+    def _never_left(self) -> bool:
+        """Whether the latest attempt has failed without any answer to its message, and cannot have arrived."""
+        error = self._error
+        return error is not None and error.reason == "other" and not error.may_have_arrived
 
     def _outage(self, *, is_down: bool) -> NotifyError | None:
         """See :attr:`amfast.notify.outbox.Waiting.outage`."""
@@ -376,6 +397,8 @@ class Outgoing:
         self._keep_partial()
         if report.is_unanswered:
             self._note_unconfirmed()
+            if self.failed_attempt_us and self._has_had_no_chance():
+                waiting.outage = NotifyError("no answer", retry=True)
         # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
         is_young = context.clock.monotonic_us() + TIMER_RESOLUTION_US < self._began_us + ANSWER_MIN_S * 1e6
         if is_young and self._ended is not None and self._error is not None and report.is_failing:

@@ -20,9 +20,9 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
 @pytest.mark.parametrize(
     ("scenario", "seed"),
     [
-        ("outages", 228),
-        ("outages", 303),
+        *[("outages", seed) for seed in (16, 228, 303, 340, 414)],
         ("restarts", 5),
+        ("restarts", 47),
         ("oncall", 3247),
         *[("oncall", seed) for seed in (6, 13, 14, 43, 117, 118, 211, 251, 507, 522, 532, 539)],
         *[
