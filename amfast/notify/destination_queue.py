@@ -441,6 +441,16 @@ class DestinationQueue:
             self.reconsider()
         self.worked_us = self._clock.monotonic_us()
 
+    def on_peer_backlog(self, busy_us: int, urgent_us: int) -> None:
+        """Take a peer's times for :attr:`peer_busy_us` and :attr:`peer_urgent_us`.
+
+        If a template chooses the destination, nothing else tells this node that it works again after an outage.
+        """
+        if self.failures and busy_us > max(self._down_us, self.peer_busy_us):
+            self.on_working()
+        self.peer_busy_us = max(self.peer_busy_us, busy_us)
+        self.peer_urgent_us = max(self.peer_urgent_us, urgent_us)
+
     def on_failed(self, error: NotifyError, ticket: Ticket | None = None) -> bool:
         """Take into account that an attempt has failed, after its :meth:`end`. True if that begins a pause."""
         began_us = 0 if ticket is None else ticket.began_us

@@ -333,8 +333,7 @@ class Outbox:
                     # All nodes that were held back get room together, so they take turns from now.
                     queue.peer_busy_us = queue.peer_urgent_us = self._clock.monotonic_us()
             queue.window.set_peer((name, entry.idx), use.arrivals_us, self._clock.monotonic_us() - DAY_US)
-            queue.peer_busy_us = max(queue.peer_busy_us, use.busy_us)
-            queue.peer_urgent_us = max(queue.peer_urgent_us, use.urgent_us)
+            queue.on_peer_backlog(use.busy_us, use.urgent_us)
             queue.announced = queue.announced or use.announced
             queue.reconsider()
 

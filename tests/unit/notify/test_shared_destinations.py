@@ -446,3 +446,30 @@ def test_a_pace_keeps_the_limit_that_a_server_announces() -> None:
         assert queue.rates(destinations(rocket, "60/1h")[0].pace) == ((60, 3600), Rate(10, 60))
 
     run_virtual(main)
+
+
+@pytest.mark.parametrize("channel", ["#ops", "#{{ .CommonLabels.team }}"])
+@pytest.mark.parametrize("outlasts_outage", [True, False])
+def test_an_outage_that_is_over_makes_no_node_drop_what_ends_in_line(
+    channel: str, outlasts_outage: bool, caplog
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack(lambda: clock.elapsed_s)
+        text = config(f"slack_configs: [{{api_url: 'http://chat/hook', channel: '{channel}'}}]", "15s")
+        async with Cluster(clock, text, {"chat": slack}, 3) as cluster:
+            slack.outage = DOWN
+            cluster.post(*alerts(1, 40, team="ops"))
+            await clock.sleep(40)
+            cluster.post(*alerts(1, 40, team="ops"), is_resolved=not outlasts_outage)
+            await clock.sleep(0 if outlasts_outage else 120)
+            slack.outage = None
+            await clock.sleep(120)
+            caplog.clear()
+            cluster.post(*alerts(40, team="ops"))
+            await clock.sleep(6)
+            cluster.post(*alerts(40, team="ops"), is_resolved=True)
+            await clock.sleep(180)
+            assert set(groups(slack)) >= set(range(40))
+            assert "never arrived" not in caplog.text
+
+    run_virtual(main)
