@@ -103,9 +103,19 @@ class OnCall:
             raise OnlyMuted(f"no such alert is active ({counts}), so there is nothing to acknowledge")
         if not is_confirmed:
             await self._refuse_heartbeats(alerts)
+        not_notified = await self._not_notified(alerts)
         made = await self._acknowledgements.make(alerts, author, comment, self._allowed_ns(at_most_ns), user)
         await self._incident_ends.look()
-        return [Made(silence, left_out) for silence in made]
+        return [Made(silence, left_out, not_notified) for silence in made]
+
+    async def _not_notified(self, alerts: Sequence[Labels]) -> Sequence[Labels]:
+        """The alerts that no receiver has got, such as one that waits for its group's next flush."""
+        by_hash = {alert_hash(labels): labels for labels in alerts}
+        words = await self._last_words(by_hash)
+        return [labels for hashed, labels in by_hash.items() if hashed not in words]
+
+    def rests_of(self, silence_id: str) -> Sequence[Silence]:
+        return self._acknowledgements.rests_of(silence_id)
 
     async def unacknowledge(self, wanted: AlertFilter, user: str = "") -> Sequence[Silence]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
@@ -198,7 +208,7 @@ class OnCall:
                     paged.append(labels)
             await self._clock.pause()
         for hashed, words in (await self._last_words(unmuted)).items():
-            if is_alone or words - {"fired"} == {"firing"}:
+            if (is_alone and words != {"muted"}) or words - {"fired", "muted"} == {"firing"}:
                 paged.append(unmuted[hashed])
         return paged[:ALERTS_MAX]
 

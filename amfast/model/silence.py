@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Final, Literal, NamedTuple
 
 from amfast.model.labels import Labels
-from amfast.model.timestamp import parse_rfc3339
+from amfast.model.timestamp import Time, format_ms, parse_rfc3339
 
 SilenceState = Literal["active", "pending", "expired"]
 
@@ -93,19 +93,24 @@ class Silence:
             annotations[NAMED] = _written(fingerprints)
         return replace(self, annotations=dict(sorted(annotations.items())))
 
-    def as_edit_of(self, old: Silence) -> Silence:
+    def as_edit_of(self, old: Silence, now_ns: int) -> Silence:
         """What a client has posted, with the alerts that the acknowledgement ``old`` names.
 
-        The client may know no annotations, or may have read them before the node released an alert.
+        The client may know no annotations, or may have read them before the node released an alert. Whoever
+        posts an ended acknowledgement again acknowledges the present incidents of its alerts.
         """
-        if old.matcher_sets != self.matcher_sets:
+        if list(map(set, old.matcher_sets)) != list(map(set, self.matcher_sets)):
             return self.naming(None)  # Whoever edits the matchers of an acknowledgement means them.
         if old.named_alerts is None:
             return self
         kept = {
             name: text for name, text in old.annotations.items() if name in (ACKNOWLEDGED, NAMED, RELEASED)
         }
-        return replace(self, annotations=dict(sorted({**self.annotations, **kept}.items())))
+        edited = replace(self, annotations=dict(sorted({**self.annotations, **kept}.items())))
+        if old.state(now_ns) != "expired":
+            return edited
+        anew = replace(edited, annotations={**edited.annotations, ACKNOWLEDGED: format_ms(Time(now_ns))})
+        return anew.naming(old._fingerprints(NAMED))
 
     def releasing(self, fingerprints: Iterable[int]) -> Silence:
         """The acknowledgement without some of its alerts.

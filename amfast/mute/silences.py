@@ -239,7 +239,7 @@ class Silences:
         if silence.id and old is None:
             raise SilenceNotFound(silence.id)
         if old is not None:
-            silence = silence.as_edit_of(old)
+            silence = silence.as_edit_of(old, now_ns)
         if old is not None and _can_update(old, silence, now_ns):
             has_begun = old.state(now_ns) == "active"
             updated = replace(

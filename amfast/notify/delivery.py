@@ -34,8 +34,8 @@ Watch = Callable[[Outgoing], None]
 """Is called with each notification before its attempts begin."""
 OnLost = Callable[[Flush, Missed], None]
 """Is called with alerts that never arrived, and that have resolved meanwhile."""
-LastWord = Literal["firing", "resolved", "fired"]
-"""An integration without ``send_resolved`` knows only that an alert has fired."""
+LastWord = Literal["firing", "resolved", "fired", "muted"]
+"""An integration without ``send_resolved`` knows only that an alert has fired. A muted one was notified before."""
 FALLBACK_KEPT_NS: Final = 15 * 86_400 * 10**9
 """A fallback's entries are kept as if this were the repeat interval, as no repeat renews them until the resolution."""
 
@@ -79,7 +79,7 @@ class Delivery:
         if await self.take_over(flush):
             flush, alerts = await renew(flush, alerts)
         if flush.number == 1:
-            context.outbox.inherit(key, flush, alerts)
+            context.outbox.renamed_groups.inherit_missed(key, flush, alerts)
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
             flush, due = await self._stagger(flush, due, renew, stagger_s)
@@ -134,11 +134,15 @@ class Delivery:
         nflog, key = self._context.nflog, self.key(flush)
         if not alerts:
             self._settle(flush, key)
-        if flush.number == 1 and flush.acknowledged is not None and self.integration.send_resolved:
-            self._context.outbox.inherit_acknowledged(key, flush, flush.acknowledged.hashes)
+        self._inherit_acknowledged(flush)
         if self.integration.send_resolved and (flush.muted or key in nflog.pending_resolved):
             nflog.keep_pending(key, flush.muted, alerts.hashes, flush.next_us)
         return nflog.pending_resolved.of(key)
+
+    def _inherit_acknowledged(self, flush: Flush) -> None:
+        if flush.number == 1 and flush.acknowledged is not None and self.integration.send_resolved:
+            renamed_groups = self._context.outbox.renamed_groups
+            renamed_groups.inherit_acknowledged(self.key(flush), flush, flush.acknowledged.hashes)
 
     def has_muted_news(self, flush: Flush) -> bool:
         """Whether a muted alert has resolved or relapsed, which may matter although none has passed the stages."""
@@ -151,6 +155,7 @@ class Delivery:
         """See :func:`amfast.notify.relapses.relapsed`."""
         if flush.acknowledged is None or not self.integration.send_resolved:
             return _NOTHING
+        self._inherit_acknowledged(flush)
         is_first = not (self.logged_as or flush.is_escalation)
         return relapsed(self._context.nflog, self.key(flush), flush.acknowledged, is_first=is_first)
 
@@ -213,16 +218,19 @@ class Delivery:
         return nflog.omitted(key).union(() if entry is None else entry.firing, nflog.unannounced.of(key))
 
     def last_words(self, group_key: str, receiver: str, hashes: frozenset[int]) -> dict[int, LastWord]:
-        """What the integration has last got of some alerts, except those that a flush has seen muted since."""
+        """What the integration has last got of some alerts."""
         nflog, integration = self._context.nflog, self.integration
         key = self._key_of(group_key, receiver)
+        muted = hashes & nflog.pending_resolved.of(key)
+        words: dict[int, LastWord] = dict.fromkeys(muted, "muted")
         if (entry := nflog.peek(key)) is None:
-            return {}
-        hashes -= nflog.pending_resolved.of(key)
+            return words
+        hashes -= muted
         firing, resolved = hashes.intersection(entry.firing), recovered_ns(nflog, key, hashes)
         if not integration.send_resolved:
-            return dict.fromkeys((*firing, *resolved), "fired")
-        words: dict[int, LastWord] = dict.fromkeys(firing, "firing")
+            words.update(dict.fromkeys((*firing, *resolved), "fired"))
+            return words
+        words.update(dict.fromkeys(firing, "firing"))
         words.update(dict.fromkeys(resolved, "resolved"))
         return words
 

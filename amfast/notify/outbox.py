@@ -12,7 +12,6 @@ from typing import Final, NamedTuple, Protocol
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush, FlushedGroup
-from amfast.model.flush_alerts import Alerts
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
@@ -23,17 +22,14 @@ from amfast.notify.destination_queue import DestinationQueue, Traffic
 from amfast.notify.metrics import INTEGRATIONS
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
+from amfast.notify.renamed_groups import IntegrationKey, RenamedGroups
 from amfast.notify.writer import writer_of
 from amfast.runtime.clock import Clock, Timer
 
 DAY_US: Final = 86_400 * 1_000_000
-_INHERITED_S: Final = 60.0
 _SWEPT_FROM: Final = 1000
 _REPORT_SPACING_S: Final = 0.1
 """A burst of attempts is reported to the peers with its first one, and then once in this time."""
-
-IntegrationKey = tuple[str, str, int]
-"""Receiver, integration and its number, as the notification log has them."""
 
 
 class Retrying(NamedTuple):
@@ -118,9 +114,7 @@ class Outbox:
         self.sending: dict[Key, dict[FlushedGroup, Sending]] = {}
         """Two routes with the same matchers and receiver have one key, so there may be more than one group."""
         self.waiting: dict[Key, Waiting] = {}
-        self._unannounced_before: dict[IntegrationKey, set[int]] = {}
-        self._notified_before: dict[IntegrationKey, set[int]] | None = None
-        """What each integration has got as firing, in any group. The first flushes after a reload share this."""
+        self.renamed_groups = RenamedGroups(clock, nflog)
         self._integrations: Mapping[IntegrationKey, tuple[Destination, bool]] = {}
         for entry in nflog.entries():
             if entry.receiver == rate_log.RECEIVER:
@@ -132,37 +126,7 @@ class Outbox:
         self._integrations = integrations
         for waiting in self.waiting.values():
             waiting.not_before_us = waiting.estimate_us = 0
-        self._unannounced_before = {}
-        for key, hashes in self._nflog.unannounced.items():
-            self._unannounced_before.setdefault(key[1:], set()).update(hashes)
-
-    def inherit(self, key: Key, flush: Flush, alerts: Alerts) -> None:
-        """At a group's first flush: take over what ended in line before a reload, which may have renamed the group."""
-        if not (before := self._unannounced_before.get(key[1:])):
-            return
-        unannounced, entry = self._nflog.unannounced, self._nflog.peek(key)
-        ended = before.intersection(alerts.resolved).difference(() if entry is None else entry.resolved)
-        before.difference_update(alerts.hashes, flush.muted)
-        unannounced.keep(key, unannounced.of(key) | ended, flush.next_us)
-
-    def inherit_acknowledged(self, key: Key, flush: Flush, hashes: frozenset[int]) -> None:
-        """At a group's first flush: owe the resolutions of acknowledged alerts that another group has notified."""
-        if not hashes or self._nflog.peek(key) is not None:
-            return
-        pending = self._nflog.pending_resolved
-        if self._notified_before is None:
-            self._notified_before = {}
-            for entry in self._nflog.entries():
-                self._notified_before.setdefault(entry[1:4], set()).update(entry.firing)
-            for other_key, owed in pending.items():
-                self._notified_before.setdefault(other_key[1:], set()).update(owed)
-            self._clock.call_later(_INHERITED_S, self._forget_notified)
-        pending.keep(
-            key, pending.of(key) | hashes.intersection(self._notified_before.get(key[1:], ())), flush.next_us
-        )
-
-    def _forget_notified(self) -> None:
-        self._notified_before = None
+        self.renamed_groups.on_reload()
 
     def on_flushing_again(self) -> None:
         """After a reload: give the notifications that have waited a moment to line up, so that their order holds."""

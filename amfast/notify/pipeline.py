@@ -14,7 +14,7 @@ from amfast.notify.delivery import Delivery, LastWord, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback import Fallback, FallbackSettings
 from amfast.notify.hand_over import take_handed_over
-from amfast.notify.outbox import IntegrationKey
+from amfast.notify.renamed_groups import IntegrationKey
 from amfast.notify.stages import Stage
 
 Step = Callable[[Flush, Alerts], Awaitable[Alerts]]

@@ -11,6 +11,7 @@ entry, which Alertmanager carries along.
 from __future__ import annotations
 
 from itertools import islice
+from typing import Final
 
 from amfast.dispatch.flush import Acknowledged
 from amfast.model.news import only
@@ -19,10 +20,12 @@ from amfast.notify.dedup import Due
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 
+RECOVERED: Final = " (recovered)"
+
 
 def key_of_recoveries(key: Key) -> Key:
     """The key under which the log has when acknowledged alerts were sent as resolved, in the form of readings."""
-    return key[0], f"{key[1]} (recovered)", key[2], key[3]
+    return key[0], key[1] + RECOVERED, key[2], key[3]
 
 
 def recovered_ns(nflog: NotificationLog, key: Key, firing: frozenset[int]) -> dict[int, int]:

@@ -47,6 +47,8 @@ class Made(NamedTuple):
     silence: Silence
     left_out: Mapping[str, int]
     """How many alerts the whole request has left out, by what mutes them."""
+    not_notified: Sequence[Labels]
+    """The alerts of the whole request that no receiver has got. The person may not have meant them."""
 
 
 class Acknowledgements:
@@ -79,6 +81,22 @@ class Acknowledgements:
             earlier = await self._acknowledging(alerts)
             await self._replace(earlier, [], user)
         return [silence for silence, _ in earlier]
+
+    def rests_of(self, silence_id: str) -> list[Silence]:
+        """The silences in which an acknowledgement goes on, after some of its alerts were taken out of it."""
+        silences, first = self._silences, self._silences.get(silence_id)
+        if first is None or not first.is_acknowledgement or first.state(self._clock.now_ns()) != "expired":
+            return []
+        named = first.named_alerts
+        return [
+            rest
+            for rest in filter(
+                None, map(silences.get, silences.active(tuple(silences.kinds.acknowledgements)))
+            )
+            if _act_of(rest) == _act_of(first)
+            and (rest_named := rest.named_alerts) is not None
+            and (named is None or rest_named <= named)
+        ]
 
     async def _acknowledging(self, alerts: Sequence[Labels]) -> list[tuple[Silence, list[Labels]]]:
         """The active acknowledgements of some alerts, each with those of the alerts that it covers."""
@@ -131,6 +149,11 @@ class Acknowledgements:
         if in_gap := (named or frozenset()).difference(gone, firing):
             rests.append(wish.naming(in_gap))
         return rests
+
+
+def _act_of(silence: Silence) -> tuple[str, str]:
+    """Who has acknowledged, and when. The silences that go on with an acknowledgement keep both."""
+    return silence.created_by, format_ms(Time(silence.acknowledged_at_ns))
 
 
 def _covering(wish: Silence, alerts: Sequence[Labels], avoided: Sequence[Labels]) -> Iterable[Silence]:

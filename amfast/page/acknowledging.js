@@ -59,7 +59,9 @@ export async function acknowledge(group, wanted) {
   const count = made.reduce((sum, one) => sum + one.alerts, 0);
   const muted = Object.values(made[0].leftOut ?? {}).reduce((sum, number) => sum + number, 0);
   const rest = muted > 0 ? ` Left out as muted: ${alertCount(muted)}.` : "";
-  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${rest}`, {
+  const unheard = made[0].notNotified?.alerts ?? 0;
+  const news = unheard > 0 ? ` Not notified so far: ${alertCount(unheard)}.` : "";
+  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${rest}${news}`, {
     label: "Undo",
     act: () => Promise.all(made.map(({ silenceID }) => api.expire(silenceID))),
   });

@@ -408,7 +408,9 @@ export function changeWindow(action, id) {
  * @param {Wanted} wanted
  * @param {string} createdBy
  * @param {boolean} isConfirmed whether heartbeats are meant too
- * @returns {Promise<{ silenceID: string, endsAt: string, alerts: number, leftOut?: Record<string, number> }[]>}
+ * @returns {Promise<{
+ *   silenceID: string, endsAt: string, alerts: number, leftOut?: Record<string, number>, notNotified?: { alerts: number }
+ * }[]>}
  */
 export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
   const shown = { silenced: false, inhibited: false };

@@ -9,6 +9,7 @@ from typing import Any, Final
 from urllib.parse import urlencode
 
 from amfast.cli.declare import flag, words
+from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import format_duration
 from amfast.model.errors import AmfastError
 from amfast.tool import formats, times
@@ -106,6 +107,10 @@ def _lines(made: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
     for state, count in made[0].get("leftOut", {}).items() if made else ():
         if count:
             yield f"Left out {_alerts(count)} that {'is' if count == 1 else 'are'} {state}, and may page after that."
+    if made and (not_notified := made[0].get("notNotified", {})).get("alerts"):
+        yield f"Nobody has been notified of {_alerts(not_notified['alerts'])} among these, which unack would let page:"
+        for labels in not_notified["examples"]:
+            yield "  " + " ".join(written(MatchType.EQUAL, name, value) for name, value in labels.items())
 
 
 def _alerts(count: int) -> str:

@@ -23,6 +23,7 @@ from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, Decisions, SilenceStore
 
 _NAME_MAX: Final = 200
+_EXAMPLES: Final = 5
 LONGEST_NS: Final = 366 * 24 * 3600 * NS
 _MUTES: Final = ("silenced", "inhibited", "muted")
 _COVERS_NO_OTHERS: Final = {"firingAlerts": 0, "combinations": 0, "examples": []}
@@ -140,5 +141,6 @@ def _made(made: Made) -> dict[str, object]:
         "endsAt": format_ms(Time(made.silence.ends_at_ns)),
         "alerts": len(made.silence.named_alerts or ()),
         "leftOut": made.left_out,
+        "notNotified": {"alerts": len(made.not_notified), "examples": made.not_notified[:_EXAMPLES]},
         "alsoCovers": _COVERS_NO_OTHERS,
     }

@@ -40,6 +40,7 @@ class SilencesApi:
         self, store: SilenceStore, clock: Clock, mode: MatcherMode, decisions: Decisions | None = None
     ) -> None:
         self._store = store
+        self._decisions = decisions
         self._series = None if decisions is None else decisions.series_edits
         self._clock = clock
         self._mode = mode
@@ -134,6 +135,8 @@ class SilencesApi:
         _check_id(silence_id)
         if self._series is not None and self._series.may_name_series(silence_id):
             return self._end_series(self._series, silence_id, request.user or "")
+        for rest in () if self._decisions is None else self._decisions.rests_of(silence_id):
+            self._store.expire(rest.id, request.user or "")
         is_known = self._store.expire(silence_id, request.user or "")
         return self._once_kept(Response(200)) if is_known else Response(404)
 

@@ -719,7 +719,7 @@ components:
       properties: &brief {silenceID: *string, matchers: *texts, createdBy: *string, comment: *string}
     Acknowledgement:
       type: object
-      required: [silenceID, matchers, createdBy, comment, endsAt, alerts, leftOut, alsoCovers]
+      required: [silenceID, matchers, createdBy, comment, endsAt, alerts, leftOut, notNotified, alsoCovers]
       properties:
         <<: *brief
         endsAt: *time
@@ -729,6 +729,11 @@ components:
           description: How many alerts the whole request has left out, by what mutes them.
           required: [silenced, inhibited, muted]
           properties: {silenced: *integer, inhibited: *integer, muted: *integer}
+        notNotified:
+          type: object
+          description: The alerts of the whole request that no receiver has got, with the labels of up to five.
+          required: [alerts, examples]
+          properties: {alerts: *integer, examples: {type: array, items: *labels}}
         alsoCovers:
           type: object
           description: It is empty, because an acknowledgement covers no other alerts.

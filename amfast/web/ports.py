@@ -215,6 +215,10 @@ class Decisions(Protocol):
         """End the acknowledgements of the wanted alerts, and return them. Raises SilenceRefused."""
         ...
 
+    def rests_of(self, silence_id: str, /) -> Sequence[Silence]:
+        """The silences in which an acknowledgement goes on, after some of its alerts were taken out of it."""
+        ...
+
     @property
     def series_edits(self) -> SeriesEdits:
         """This changes the series."""

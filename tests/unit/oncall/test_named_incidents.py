@@ -435,3 +435,68 @@ def test_a_fallback_that_got_a_resolution_is_notified_of_the_relapse(count: int)
         assert after(nodes, 200) == [("1", "2")]
         nodes.post(DB2)
         assert after(nodes, 600) == [("12", "")]
+
+
+def test_the_answer_names_the_alerts_that_nobody_was_notified_of() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(20)
+        nodes.post(DB2)
+        for _ in range(2):
+            (made,) = ack(nodes)
+            assert made["notNotified"] == {"alerts": 1, "examples": [DB2]}
+            nodes.pass_s(200)
+
+
+@pytest.mark.parametrize("between_s", [0, 130], ids=["at once", "after a flush"])
+def test_a_relapse_is_notified_after_a_reload_has_renamed_the_group(between_s: int) -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.post(DB1, ends_in_s=0)
+        assert after(nodes, 70) == [("2", "1")]
+        nodes.config = SELDOM.replace("[alertname]", "[instance]")
+        nodes.reload()
+        assert after(nodes, between_s) == []
+        nodes.post(DB1)
+        assert after(nodes, 20) + after(nodes, 600) == [("1", "")]
+
+
+def test_a_client_that_reorders_the_matchers_keeps_the_named_incidents() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB2)
+        (made,) = ack(nodes)
+        silence = nodes.get(f"silence/{made['silenceID']}")
+        del silence["annotations"]
+        silence["matchers"].reverse()
+        assert nodes.request("POST", "/silences", silence)[0] == 200
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(330)
+        nodes.post(DB1)
+        assert active(nodes) == ["db1"]
+
+
+def test_an_ended_acknowledgement_that_is_posted_again_covers_the_present_incidents() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        (made,) = ack(nodes)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(400)
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        silence = nodes.get(f"silence/{made['silenceID']}") | {"endsAt": "2027-01-15T20:00:00Z"}
+        assert nodes.request("POST", "/silences", silence)[0] == 200
+        nodes.pass_s(60)
+        assert active(nodes) == []
+
+
+def test_the_first_id_of_an_acknowledgement_ends_what_others_have_left_of_it() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB2, DB3, DB1 | {"alertname": "Disk", "instance": "disk"})
+        (made,) = (made for made in ack(nodes, "severity=warning") if made["alerts"] == 3)
+        nodes.pass_s(5)
+        ack(nodes, "instance=db2")
+        nodes.request("DELETE", path("instance=db3"))
+        assert nodes.request("DELETE", f"/silence/{made['silenceID']}")[0] == 200
+        assert active(nodes) == ["db1", "db3"]

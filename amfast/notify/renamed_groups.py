@@ -1,0 +1,95 @@
+"""Lets a new group take over what an integration is owed from the group that its alerts were in before.
+
+A reload that changes a route's matchers or ``group_by`` gives groups new keys, and the notification log knows nothing
+under those. The integration is the same, though, and so is what it has heard of each alert.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Final
+
+from amfast.dispatch.flush import Flush
+from amfast.model.flush_alerts import Alerts
+from amfast.notify.ages import Reading, read_readings, write_readings
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.pending_resolved import Key
+from amfast.notify.relapses import RECOVERED, key_of_recoveries
+from amfast.runtime.clock import Clock
+
+_HEARD_KEPT_S: Final = 60.0
+"""The first flushes within this time share one pass over the notification log."""
+
+IntegrationKey = tuple[str, str, int]
+"""Receiver, integration and its number, as the notification log has them."""
+
+
+@dataclass(slots=True)
+class _Heard:
+    """What one integration has got, in any group. Times are wall times, by the hashes of alerts."""
+
+    firing_ns: dict[int, int] = field(default_factory=dict)
+    resolved_ns: dict[int, int] = field(default_factory=dict)
+    pending: set[int] = field(default_factory=set)
+    """The muted alerts whose resolution it is owed."""
+
+
+class RenamedGroups:
+    """Both methods that inherit are for a group's first flush."""
+
+    def __init__(self, clock: Clock, nflog: NotificationLog) -> None:
+        self._clock = clock
+        self._nflog = nflog
+        self._unannounced_before: dict[IntegrationKey, set[int]] = {}
+        self._heard: dict[IntegrationKey, _Heard] | None = None
+
+    def on_reload(self) -> None:
+        """Note what waits to be announced."""
+        self._unannounced_before, self._heard = {}, None
+        for key, hashes in self._nflog.unannounced.items():
+            self._unannounced_before.setdefault(key[1:], set()).update(hashes)
+
+    def inherit_missed(self, key: Key, flush: Flush, alerts: Alerts) -> None:
+        """Take over the alerts that ended in line before the reload."""
+        if not (before := self._unannounced_before.get(key[1:])):
+            return
+        unannounced, entry = self._nflog.unannounced, self._nflog.peek(key)
+        ended = before.intersection(alerts.resolved).difference(() if entry is None else entry.resolved)
+        before.difference_update(alerts.hashes, flush.muted)
+        unannounced.keep(key, unannounced.of(key) | ended, flush.next_us)
+
+    def inherit_acknowledged(self, key: Key, flush: Flush, hashes: frozenset[int]) -> None:
+        """Owe the resolutions of acknowledged alerts that were last sent as firing, and the relapses of the others."""
+        nflog = self._nflog
+        if not hashes or nflog.peek(key) is not None or (heard := self._all_heard().get(key[1:])) is None:
+            return
+        recovered = {
+            alert_hash: Reading(heard.resolved_ns[alert_hash])
+            for alert_hash in hashes.intersection(heard.resolved_ns)
+            if heard.resolved_ns[alert_hash] > heard.firing_ns.get(alert_hash, 0)
+        }
+        notified = hashes.intersection(heard.firing_ns).difference(recovered) | (hashes & heard.pending)
+        nflog.pending_resolved.keep(key, nflog.pending_resolved.of(key) | notified, flush.next_us)
+        if recovered and nflog.peek(key_of_recoveries(key)) is None:
+            write_readings(nflog, key_of_recoveries(key), recovered)
+
+    def _all_heard(self) -> dict[IntegrationKey, _Heard]:
+        if self._heard is not None:
+            return self._heard
+        all_heard: dict[IntegrationKey, _Heard] = {}
+        self._heard = all_heard
+        self._clock.call_later(_HEARD_KEPT_S, self._forget_heard)
+        for entry in sorted(self._nflog.entries(), key=lambda entry: entry.timestamp_ns):
+            receiver = entry.receiver.removesuffix(RECOVERED)
+            heard = all_heard.setdefault((receiver, entry.integration, entry.idx), _Heard())
+            heard.firing_ns.update(dict.fromkeys(entry.firing, entry.timestamp_ns))
+            heard.resolved_ns.update(dict.fromkeys(entry.resolved, entry.timestamp_ns))
+            if receiver != entry.receiver:
+                for alert_hash, reading in read_readings(self._nflog, entry[:4]).items():
+                    heard.resolved_ns[alert_hash] = max(reading.at_ns, heard.resolved_ns.get(alert_hash, 0))
+        for key, hashes in self._nflog.pending_resolved.items():
+            all_heard.setdefault(key[1:], _Heard()).pending.update(hashes)
+        return all_heard
+
+    def _forget_heard(self) -> None:
+        self._heard = None
