@@ -19,16 +19,27 @@ FAILED: Final = "(the template failed, see the log)"
 SUBJECT: Final = '{{ template "__subject" . }}'
 
 
+def _mark_of(texts: Texts) -> str:
+    """What goes before a text. People write templates without a status if they expect only firing alerts.
+
+    A mark has no character that any service's markup reserves.
+    """
+    notification = texts.notification
+    if not (notification.has_unasked_resolutions or notification.lists_only_recoveries):
+        return ""
+    if not texts.is_firing:
+        return "RESOLVED: "
+    if notification.lists_only_recoveries:
+        return "PARTLY RESOLVED: "
+    return f"FIRING, but {len(notification.alerts.resolved)} of {len(notification.alerts)} already over: "
+
+
 class FallbackTexts:
     """Renders the texts of one message, and puts a remark into each text whose template fails."""
 
     def __init__(self, texts: Texts, *, is_for_people: bool = True) -> None:
         self.texts = texts
-        self._mark = ""
-        notification = texts.notification
-        # People write templates without a status if they expect only firing alerts, or the whole group.
-        if is_for_people and (notification.has_unasked_resolutions or notification.lists_only_recoveries):
-            self._mark = "PARTLY RESOLVED: " if texts.is_firing else "RESOLVED: "
+        self._mark = _mark_of(texts) if is_for_people else ""
         self._text = texts.rendered
         self._fixed = texts.fixed
         """The texts of templates that need no rendering."""

@@ -473,3 +473,17 @@ def test_an_outage_that_is_over_makes_no_node_drop_what_ends_in_line(
             assert "never arrived" not in caplog.text
 
     run_virtual(main)
+
+
+def test_a_first_message_does_not_read_as_a_recovery_because_one_of_its_alerts_ended_in_line() -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack(lambda: clock.elapsed_s)
+        own = SLACK.replace("}]", ", title: '{{ .CommonLabels.i }} is firing'}]")
+        async with Cluster(clock, config(own), {"chat": slack}) as cluster:
+            cluster.post(*alerts(2), *alerts(1, 1, host="other"))
+            await clock.sleep(0.5)
+            cluster.post(*alerts(1, 1), is_resolved=True)
+            await clock.sleep(10)
+            assert slack.arrived[1].text.startswith("FIRING, but 1 of 2 already over: g1g is firing")
+
+    run_virtual(main)
