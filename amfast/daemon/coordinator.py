@@ -282,7 +282,7 @@ class Coordinator:
         await parts.record(new.config.event_recorder)
         await self._observe_all(new.inhibitor)
         if parts.queries.dispatcher is not None:
-            await parts.queries.dispatcher.halt(is_reload=True)
+            await parts.queries.dispatcher.halt(is_reload=True, end_waits=parts.context.outbox.end_waits)
             self._leaving.append(parts.queries.dispatcher)
         parts.queries.dispatcher = dispatcher
         parts.queries.intervals = NamedIntervals(new.config.intervals)

@@ -293,11 +293,12 @@ class Dispatcher:
             await self._clock.pause()
         await in_steps(emptying(before), self._clock.pause)
 
-    async def halt(self, *, is_reload: bool = False) -> None:
+    async def halt(self, *, is_reload: bool = False, end_waits: Callable[[], None] = lambda: None) -> None:
         """Flush no more. Attempts get a moment to be answered; then their flushes are cut off, to be made again.
 
         At a reload, a flush that waits for the peers is cut off at once. It could begin an attempt in that moment but
-        miss the answer, and this node would send the notification again.
+        miss the answer, and this node would send the notification again. ``end_waits`` ends the flushes that stand in
+        line for a destination, or they would use up that moment, in which no group is flushed.
         """
         self._is_running = False
         await self._late.stop()
@@ -309,6 +310,7 @@ class Dispatcher:
                 group.halt(is_reload=is_reload)
             await self._clock.pause()
         self._cancelled += [one.clear() for one in timers]  # Flushes may have set timers meanwhile.
+        end_waits()
         flushing = context.flushing
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_S):

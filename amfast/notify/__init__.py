@@ -8,8 +8,8 @@ is then written tells the peers that they need not send it.
 **There is one place to wait: the queue of the destination** (``destination_queue.py``). A destination is what a service
 counts requests for, such as a Slack channel. Whatever keeps an attempt from beginning is a time in that queue: a rate,
 a pause that the service has asked for, the back-off after a failure, too many connections, a peer that is working
-there. The queue hands out turns in the order of ``urgency.py``. After every wait the notification takes its group's
-alerts anew and passes them through the stages again, so what is sent is true when it is sent.
+there. The queue hands out turns in order (``urgency.py``, ``line.py``). After every wait the notification takes its
+group's alerts anew and passes them through the stages again, so what is sent is true when it is sent.
 
 **Waiting holds up nothing else.** The group flushes again on time, and that flush takes the notification over, with its
 place in line (``outbox.py``). Resolved alerts stay in the group until every integration has got them.

@@ -9,14 +9,13 @@ import asyncio
 from bisect import bisect_right
 from collections.abc import Callable
 from dataclasses import dataclass
-from heapq import heapify, heappop, heappush
-from itertools import count
 from operator import attrgetter
 from typing import Final
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
+from amfast.notify.line import Line, Ticket
 from amfast.notify.rate_window import Process, RateWindow
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import MANY
@@ -41,8 +40,8 @@ SPACING_US: Final = 5_000
 """The time between two attempts to dead destinations. Otherwise thousands of retries would occupy the node."""
 UNDER_WAY_MAX: Final = 2_000
 """With this many attempts under way on the node, each with a connection, no destination gets more than ``FREE``."""
-URGENT_RUN_MAX: Final = 10
-"""After so many new critical alerts in a row, one turn goes to another notification that has waited long."""
+_PROBE_S: Final = 10.0
+"""A destination that is down is tried this often, or an alert could outlast the outage and end within its back-off."""
 _ARRIVAL_US: Final = 500_000
 """A service counts arrivals, not departures. Until its answer, a request is taken to arrive after this time."""
 _OWN_RUN_US: Final = 5_000_000
@@ -76,40 +75,6 @@ class Traffic:
     """The time of the last attempt that was promised to a dead destination."""
 
 
-@dataclass(slots=True, eq=False)
-class Ticket:
-    """Asks for one attempt. Times are monotonic."""
-
-    pace: Pace
-    order_us: int = 0
-    """The earliest goes first."""
-    reserves: int = 1
-    """How many reserves of a rate it has to leave; 0 for a new critical alert."""
-    since_us: int = 0
-    """When the notification first came to this queue."""
-    rank: int = 0
-    """The rank that it has without its waiting; see ``urgency.py``."""
-    refusals: int = 0
-    """How often its notification was refused as too many."""
-    awaits_estimate: bool = False
-    """Whether it waits only because a 5xx has named a time. Any success ends that wait."""
-    has_outlasted_outage: bool = False
-    """Whether its wait has ended because the destination works again, for the first time since ``since_us``."""
-    answer: asyncio.Future[bool] | None = None
-    """True gives the turn. False asks the notification to look at its alerts, and to come again."""
-    back_off: Timer | None = None
-    """Puts the ticket in line, if it may not stand there yet."""
-    began_us: int = 0
-
-    @property
-    def is_urgent(self) -> bool:
-        return not self.reserves
-
-
-_Line = list[tuple[int, int, int, Ticket]]
-"""A heap of tickets by their rank or 0, their order, and their arrival."""
-
-
 class DestinationQueue:
     """The attempts to one destination. Times are monotonic, and 0 means never."""
 
@@ -119,13 +84,7 @@ class DestinationQueue:
         self.tickets: dict[Ticket, None] = {}
         self.in_line = 0
         """How many of the tickets wait for nothing but their turn."""
-        self._urgent: _Line = []
-        self._by_order: _Line = []
-        self._by_rank: _Line = []
-        """These two have the same tickets, those that are not urgent."""
-        self._is_turn_of_rank = True
-        self._numbers = count()
-        self._urgent_run = 0
+        self._line = Line(self.tickets)
         self._timer: Timer | None = None
         self.under_way_us: list[int] = []
         """When the attempts began that have not ended, in order."""
@@ -135,6 +94,8 @@ class DestinationQueue:
         self.announced: Rate | None = None
         self.paused_until_us = 0
         self._refilled_us = 0
+        self.is_emptied_by_reload = False
+        """Whether notifications still wait, although their tickets are gone for a moment."""
         self._tolerated = 0.0
         """How many attempts may be under way since the service has refused one as too many; 0 if it has not."""
         self._guessed_pause_s = PAUSE_MIN_S
@@ -150,6 +111,9 @@ class DestinationQueue:
         self._left_us = 0
         """When a ticket last left the queue, or its attempt ended."""
         self._probe_us = 0
+        self._probe_timer: Timer | None = None
+        self._tried_us = self._urgent_since_us = 0
+        """When the latest attempt began, and when the latest new critical alert came."""
         self.worked_us = 0
         """When the service last took a message of any node, or refused one only as too many."""
         self._own_success_us = 0, 0
@@ -169,7 +133,7 @@ class DestinationQueue:
 
     @property
     def has_urgent(self) -> bool:
-        return self._head(self._urgent) is not None
+        return self._line.has_urgent
 
     def is_down_since(self, time_us: int) -> bool:
         """Whether attempts have failed from about a time on, and none has worked since."""
@@ -223,6 +187,9 @@ class DestinationQueue:
         ticket.answer = answer
         self._forget_refusal_if_idle()
         self.tickets[ticket] = None
+        if ticket.is_urgent and ticket.news_us > self._urgent_since_us:
+            self._urgent_since_us = ticket.news_us
+            self.reconsider()
         back_off_us = not_before_us - self._clock.monotonic_us()
         if back_off_us > 0:
             ticket.back_off = self._clock.call_later(back_off_us / 1e6, lambda: self._line_up(ticket))
@@ -244,6 +211,7 @@ class DestinationQueue:
 
     def await_refill(self, after_s: float = 0.0) -> None:
         """Give no turn until the tickets are back that a reload or a recovery has taken out, so their order holds."""
+        self.is_emptied_by_reload = False
         self._refilled_us = self._clock.monotonic_us() + int(after_s * 1e6) + _REFILL_US
 
     def reconsider(self, after_us: int = 0) -> None:
@@ -258,18 +226,24 @@ class DestinationQueue:
             self._tolerated, self._guessed_pause_s = 0.0, PAUSE_MIN_S
 
     def _line_up(self, ticket: Ticket) -> None:
-        lines = (
-            [(self._urgent, 0)] if ticket.is_urgent else [(self._by_order, 0), (self._by_rank, ticket.rank)]
-        )
-        for line, rank in lines:
-            if len(line) > 2 * self.in_line:
-                line[:] = [place for place in line if place[-1] in self.tickets]
-                heapify(line)
-            heappush(line, (rank, ticket.order_us, next(self._numbers), ticket))
         ticket.back_off = None
         self.in_line += 1
-        if self._timer is None or any(self._head(line) is ticket for line, _ in lines):
+        if self._line.add(ticket, self.in_line) or self._timer is None:
             self.reconsider()
+
+    def _probe_later(self) -> None:
+        if self._probe_timer is not None:
+            self._probe_timer.cancel()
+        self._probe_timer = self._clock.call_later(_PROBE_S, self._probe)
+
+    def _probe(self) -> None:
+        """End the back-off of the most urgent ticket, as nothing has tried the failing destination for a while."""
+        backing_off = [ticket for ticket in self.tickets if ticket.may_probe and ticket.back_off is not None]
+        ticket = min(backing_off, key=attrgetter("reserves", "order_us"), default=None)
+        if self.failures and ticket is not None and ticket.back_off is not None:
+            ticket.back_off.cancel()
+            self._line_up(ticket)
+            self._probe_later()
 
     def _take_out(self, ticket: Ticket, *, has_turn: bool) -> None:
         del self.tickets[ticket]
@@ -282,33 +256,18 @@ class DestinationQueue:
             ticket.answer.set_result(has_turn)
         ticket.answer = ticket.back_off = None
 
-    def _head(self, line: _Line) -> Ticket | None:
-        while line and line[0][-1] not in self.tickets:
-            heappop(line)
-        return line[0][-1] if line else None
-
-    def _next_ordinary(self) -> Ticket | None:
-        """The first ticket that is not urgent. The best rank gets every second turn at least.
-
-        The notifications of a storm rise together, and would keep a later one that matters more for many windows.
-        """
-        return self._head(self._by_rank if self._is_turn_of_rank else self._by_order)
-
     def _give_turns(self) -> None:
         now_us, left_us = self._clock.monotonic_us(), 0
         if self._suspect is not None:
             self._begin_trial(self._suspect, now_us)
         for _ in range(MANY):
-            ordinary = self._next_ordinary()
-            is_starving = bool(ordinary and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us)
-            ticket = ordinary if is_starving else self._head(self._urgent) or ordinary
+            ticket, is_starving = self._line.first(now_us)
             if ticket is None:
                 break
             left_us = self._ready_us(ticket.pace, now_us, 0 if is_starving else ticket.reserves) - now_us
             if left_us > 0:
                 break
-            if ticket is ordinary:
-                self._is_turn_of_rank = ticket is not self._head(self._by_rank)
+            self._line.on_turn(ticket)
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
         if self.service is not None or self._traffic.peer_wait_s():
@@ -368,7 +327,8 @@ class DestinationQueue:
         for most in (pace.at_once, int(self._tolerated), until_announced, while_down):
             if 0 < most <= len(under_way_us):
                 room_us = max(room_us, under_way_us[-most] + HUNG_US)
-        for rate in self.rates(pace):
+        # Retries without an answer slow down, but a new critical alert is worth an attempt at once.
+        for rate in self.rates(pace) if self._urgent_since_us <= self._tried_us else ():
             if self._drops * _UNANSWERED_PART >= rate.messages and self.window.own_us:
                 room_us = max(room_us, self.window.own_us[-1] + min(_retry_spacing_us(rate), _RETRY_MAX_US))
         if self.doubted and under_way_us:
@@ -379,11 +339,11 @@ class DestinationQueue:
 
     def _begin(self, ticket: Ticket, now_us: int) -> None:
         traffic = self._traffic
-        ticket.began_us = now_us
+        ticket.began_us = self._tried_us = now_us
         self._unanswered_us = self._unanswered_us or now_us
         traffic.under_way += 1
         self.under_way_us.append(now_us)
-        self._urgent_run = self._urgent_run + 1 if ticket.is_urgent else 0
+        self._line.on_attempt(ticket)
         if self.window.period_us or ticket.pace.is_announced:
             self.window.add(now_us + _ARRIVAL_US)
         if self.service is not None:
@@ -397,7 +357,7 @@ class DestinationQueue:
         self._left_us = self._clock.monotonic_us()
         self.under_way_us.remove(ticket.began_us)
         if is_unanswered:
-            self._drops += is_counted
+            self._drops += is_counted and not self._is_overtaken(ticket)
         else:
             self._unanswered_us, self._drops = self._left_us if self.under_way_us else 0, 0
         if not is_counted:
@@ -406,6 +366,10 @@ class DestinationQueue:
                 self.service.window.remove(ticket.began_us + _ARRIVAL_US)
                 self.service.reconsider()
         self.reconsider()
+
+    def _is_overtaken(self, ticket: Ticket) -> bool:
+        """Whether a later attempt has succeeded while this one hung, so that its end says nothing of the service."""
+        return ticket.began_us < self._own_success_us[0]
 
     def on_delivered(self, ticket: Ticket) -> None:
         """Take into account that the attempt of a ticket has succeeded."""
@@ -425,7 +389,8 @@ class DestinationQueue:
             self.service.window.remove(assumed_us)
             self.service.window.add(now_us)
         if self._tolerated:
-            self._tolerated = self._tolerated + 1 / SUCCESSES_PER_STEP if self.tickets else 0.0
+            has_more = self.tickets or self.is_emptied_by_reload
+            self._tolerated = self._tolerated + 1 / SUCCESSES_PER_STEP if has_more else 0.0
         self.on_working()
 
     def on_working(self) -> None:
@@ -454,10 +419,13 @@ class DestinationQueue:
     def on_failed(self, error: NotifyError, ticket: Ticket | None = None) -> bool:
         """Take into account that an attempt has failed, after its :meth:`end`. True if that begins a pause."""
         began_us = 0 if ticket is None else ticket.began_us
+        if error.is_unanswered and ticket is not None and self._is_overtaken(ticket):
+            return False
         if not error.is_too_many:
             self._down_us = min(self._down_us, began_us) if self.failures else began_us
             self.failures += 1
             self.error = str(error)
+            self._probe_later()
             return False
         now_us = self.worked_us = self._clock.monotonic_us()
         others = len(self.under_way_us)

@@ -54,6 +54,8 @@ class Waiting:
     """The time that a 5xx has named. It holds like ``not_before_us``, but any success ends it too."""
     queued_us: int = 0
     """When it first came to the queue of its destination, which is after the peer wait."""
+    news_us: int = 0
+    """When it last got a new firing alert."""
     retrying: Retrying | None = None
     queue: DestinationQueue | None = None
     """Where it has last waited."""
@@ -128,6 +130,15 @@ class Outbox:
             waiting.not_before_us = waiting.estimate_us = 0
         self.renamed_groups.on_reload()
 
+    def end_waits(self) -> None:
+        """Before a reload: have all that waits notice that its group is halted, and leave it to the successor."""
+        for waiting in self.waiting.values():
+            if waiting.queue is not None and waiting.queue.tickets:
+                waiting.queue.is_emptied_by_reload = True
+        for by_group in self.sending.values():
+            for sending in by_group.values():
+                sending.look_again()
+
     def on_flushing_again(self) -> None:
         """After a reload: give the notifications that have waited a moment to line up, so that their order holds."""
         for waiting in self.waiting.values():
@@ -160,9 +171,14 @@ class Outbox:
             self._sweep()
             waiting = self.waiting[due.key] = Waiting(due.entry, flush.began_us or self._clock.monotonic_us())
         unannounced = self._nflog.unannounced.of(due.key)
-        if newly_firing := due.newly_firing() - unannounced:
+        newly_firing = due.newly_firing() - unannounced
+        if (entry := self._nflog.peek(due.key)) is not None and entry is not due.entry:
+            # A peer has delivered while this node's attempt hung.
+            newly_firing = newly_firing.difference(entry.firing, entry.resolved)
+        if newly_firing:
             self._nflog.unannounced.keep(due.key, unannounced | newly_firing, flush.next_us)
             waiting.not_before_us, waiting.estimate_us, waiting.retrying = 0, 0, None
+            waiting.news_us = self._clock.monotonic_us()
         return waiting
 
     async def take_over(self, key: Key, flush: Flush) -> bool:

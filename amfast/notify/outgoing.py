@@ -13,7 +13,8 @@ from amfast.notify.attempt_report import AttemptReport
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue, Ticket
+from amfast.notify.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue
+from amfast.notify.line import Ticket
 from amfast.notify.outbox import DeferredError, Retrying
 from amfast.notify.urgency import place_in_line, ranking
 from amfast.runtime.slices import in_steps
@@ -26,6 +27,8 @@ _GROWTHS_MAX: Final = 20
 """After this many attempts the back-off has reached its maximum, and the power need not grow further."""
 ANSWER_MIN_S: Final = 10.0
 """Every server gets this long to answer, unless the configuration sets a timeout."""
+_SLOW_ANSWER_S: Final = 60.0
+"""It gets this long if the next flush leaves the time. Cutting off a slow server would send it copies without end."""
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
 _LINED_UP_US: Final = 400_000
@@ -74,6 +77,10 @@ class Outgoing:
         self._ticket = Ticket(self._destination.pace)
         self._began_us = self._looked_us = context.clock.monotonic_us()
         self._not_before_us = self._failed_us = 0
+        self._refusals = 0
+        """How many of these attempts were refused as too many. Those of an outage before must not cost it its place."""
+        self._may_probe = False
+        """See :attr:`amfast.notify.line.Ticket.may_probe`."""
         self._limit: asyncio.Timeout | None = None
         self._ended: asyncio.Event | None = None
         """This is made when a later flush waits to take over."""
@@ -272,8 +279,9 @@ class Outgoing:
             since_us = waiting.queued_us = waiting.queued_us or self._began_us
             order_us, reserves = place_in_line(rank, waiting.since_us)
             ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
-            ticket.rank, ticket.refusals = rank, waiting.refusals
+            ticket.rank, ticket.refusals, ticket.news_us = rank, waiting.refusals, waiting.news_us
             ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
+            ticket.may_probe, self._may_probe = self._may_probe, False
             waiting.outage = self._outage(is_down=queue.is_down_since(since_us))
             has_turn = await queue.turn(
                 ticket, max(self._not_before_us, waiting.not_before_us, waiting.estimate_us)
@@ -333,9 +341,9 @@ class Outgoing:
     async def _attempt(self) -> NotifyError | None:
         """Use the turn for one attempt, and give its error."""
         outbox, notification, queue = self._context.outbox, self.notification, self.queue
-        # An answer may take half of the time that is left, so that another attempt is possible.
-        left_us = self.flush.deadline_us - self._context.clock.monotonic_us()
-        ANSWER_S.set(max(float(left_us // 2_000_000), ANSWER_MIN_S))
+        # An answer may take half of a long time that is left, so that another attempt is possible.
+        left_s = round((self.flush.deadline_us - self._context.clock.monotonic_us()) / 1e6)
+        ANSWER_S.set(max(left_s // 2, min(left_s, _SLOW_ANSWER_S), ANSWER_MIN_S))
         outbox.report_use(self._destination)
         self._report.begin(notification)
         failure, is_delivered = None, False
@@ -379,10 +387,13 @@ class Outgoing:
             context.outbox.note(self.flush, self.due).estimate_us = asked_us
         elif not error.is_too_many:
             self._not_before_us = max(now_us + int(wait_s * 1e6), asked_us)
+            self._may_probe = _shows_outage(error)
         else:
             context.outbox.note(self.flush, self.due).refusals += 1
-            if number > 1 and error.after_s:
+            self._refusals += 1
+            if self._refusals > 1 and error.after_s:
                 # The service may refuse only this message, so after the pause another one gets the first turn.
+                wait_s = _back_off_s(self._refusals - 1) * jitter
                 self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
             elif number > 1 and paused_until_us <= now_us:
                 self._not_before_us = now_us + int(PAUSE_MIN_S * 1e6)
@@ -433,6 +444,11 @@ class Outgoing:
             nflog.record_partial(
                 due.key, flush, notification.alerts, notification.done, send_resolved=send_resolved
             )
+
+
+def _shows_outage(error: NotifyError) -> bool:
+    """Whether the service is down, so that a further attempt can neither make a copy nor lock an account."""
+    return error.reason in ("serverError", "other") and not (error.after_s or error.may_have_arrived)
 
 
 def _back_off_s(growths: int) -> float:

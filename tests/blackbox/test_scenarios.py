@@ -20,7 +20,7 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
 @pytest.mark.parametrize(
     ("scenario", "seed"),
     [
-        *[("outages", seed) for seed in (16, 228, 303, 340, 414)],
+        *[("outages", seed) for seed in (16, 87, 134, 155, 163, 228, 303, 340, 414)],
         ("restarts", 5),
         ("restarts", 47),
         ("oncall", 3247),

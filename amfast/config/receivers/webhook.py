@@ -25,7 +25,7 @@ class WebhookConfig(HttpIntegration):
     timeout_ns: int = key(
         GO_DURATION,
         0,
-        "Time limit of one attempt; 0 for half of the time to the next flush.",
+        "Time limit of one attempt; 0 for one that the next flush sets.",
         name="timeout",
         shown=True,
     )

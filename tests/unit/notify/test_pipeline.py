@@ -20,7 +20,8 @@ from amfast.model.notification import ANSWER_S, Notification, NotifyError
 from amfast.model.pace import UNPACED
 from amfast.mute.intervals import NamedIntervals
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX, Ticket
+from amfast.notify.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX
+from amfast.notify.line import Ticket
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
@@ -163,12 +164,13 @@ def test_an_attempt_without_a_limit_of_its_own_leaves_time_for_another() -> None
         with pytest.raises(TimeoutError):
             await Node(clock, webhook).flush(alert(i="1"), timeout_s=300)
         webhook.failures.clear()
-        await Node(clock, webhook).flush(alert(i="1"), timeout_s=15)
+        await Node(clock, webhook).flush(alert(i="1"), timeout_s=15.2)
 
     run_virtual(main)
     assert limits[0] == 150
     assert limits[1] == pytest.approx(75, abs=1)
-    assert min(limits) == limits[-1] == 10, "who is slow but alive must not be cut off for ever"
+    assert limits[-1] == 15
+    assert min(limits) >= 10, "who is slow but alive must not be cut off for ever"
 
 
 def test_the_same_state_is_notified_once() -> None:

@@ -1,0 +1,109 @@
+"""The order in which the notifications that wait for one destination get their turns."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Container
+from dataclasses import dataclass
+from heapq import heapify, heappop, heappush
+from itertools import count
+from typing import Final
+
+from amfast.model.pace import Pace
+from amfast.runtime.clock import Timer
+
+URGENT_RUN_MAX: Final = 10
+"""After so many new critical alerts in a row, one turn goes to another notification that has waited long."""
+
+
+@dataclass(slots=True, eq=False)
+class Ticket:
+    """Asks for one attempt. Times are monotonic."""
+
+    pace: Pace
+    order_us: int = 0
+    """The earliest goes first."""
+    reserves: int = 1
+    """How many reserves of a rate it has to leave; 0 for a new critical alert."""
+    since_us: int = 0
+    """When the notification first came to this queue."""
+    news_us: int = 0
+    """When it last got a new firing alert."""
+    rank: int = 0
+    """The rank that it has without its waiting; see ``urgency.py``."""
+    refusals: int = 0
+    """How often its notification was refused as too many."""
+    awaits_estimate: bool = False
+    """Whether it waits only because a 5xx has named a time. Any success ends that wait."""
+    may_probe: bool = False
+    """Whether it may cut its back-off short, to learn whether the destination works again."""
+    has_outlasted_outage: bool = False
+    """Whether its wait has ended because the destination works again, for the first time since ``since_us``."""
+    answer: asyncio.Future[bool] | None = None
+    """True gives the turn. False asks the notification to look at its alerts, and to come again."""
+    back_off: Timer | None = None
+    """Puts the ticket in line, if it may not stand there yet."""
+    began_us: int = 0
+
+    @property
+    def is_urgent(self) -> bool:
+        return not self.reserves
+
+
+_Heap = list[tuple[int, int, int, Ticket]]
+"""Tickets by their rank or 0, their order, and their arrival."""
+
+
+class Line:
+    """A ticket leaves the line when it is no longer among the ``waiting``."""
+
+    def __init__(self, waiting: Container[Ticket]) -> None:
+        self._waiting = waiting
+        self._urgent: _Heap = []
+        self._by_order: _Heap = []
+        self._by_rank: _Heap = []
+        """These two have the same tickets, those that are not urgent."""
+        self._is_turn_of_rank = True
+        self._numbers = count()
+        self._urgent_run = 0
+
+    @property
+    def has_urgent(self) -> bool:
+        return self._head(self._urgent) is not None
+
+    def add(self, ticket: Ticket, length: int) -> bool:
+        """Put a ticket into a line of this length. True if it may be the next to get a turn."""
+        heaps = (
+            [(self._urgent, 0)] if ticket.is_urgent else [(self._by_order, 0), (self._by_rank, ticket.rank)]
+        )
+        for heap, rank in heaps:
+            if len(heap) > 2 * length:
+                heap[:] = [place for place in heap if place[-1] in self._waiting]
+                heapify(heap)
+            heappush(heap, (rank, ticket.order_us, next(self._numbers), ticket))
+        return any(self._head(heap) is ticket for heap, _ in heaps)
+
+    def first(self, now_us: int) -> tuple[Ticket | None, bool]:
+        """The ticket whose turn is next, and whether it passes urgent ones because it would starve.
+
+        Among the others, the best rank gets every second turn at least. The notifications of a storm rise together,
+        and would keep a later one that matters more for many windows.
+        """
+        ordinary = self._head(self._by_rank if self._is_turn_of_rank else self._by_order)
+        if ordinary is not None and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us:
+            return ordinary, True
+        return self._head(self._urgent) or ordinary, False
+
+    def on_turn(self, ticket: Ticket) -> None:
+        """Take into account that the ticket of :meth:`first` gets its turn, before it leaves."""
+        if not ticket.is_urgent:
+            self._is_turn_of_rank = ticket is not self._head(self._by_rank)
+
+    def on_attempt(self, ticket: Ticket) -> None:
+        """Take into account that an attempt begins, whether or not its ticket stood in line."""
+        self._urgent_run = self._urgent_run + 1 if ticket.is_urgent else 0
+
+    def _head(self, heap: _Heap) -> Ticket | None:
+        while heap and heap[0][-1] not in self._waiting:
+            heappop(heap)
+        return heap[0][-1] if heap else None

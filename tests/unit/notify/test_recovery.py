@@ -1,0 +1,98 @@
+"""What has waited for the end of an outage goes out within seconds of it, and in its order."""
+
+from __future__ import annotations
+
+import pytest
+
+from amfast.model.notification import ANSWER_S
+from tests.support.services.base import as_text
+from tests.support.services.teams import WorkflowService
+from tests.support.small_cluster import Cluster, Hook
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.test_pace import SLACK, SLACK_APP, TEAMS, WEBHOOK, StrictSlack, alerts, config, groups
+from tests.unit.notify.test_waiting import DOWN, giving_up, never_arrived
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("outage_s", [100, 210])
+def test_critical_alerts_stay_first_when_a_service_that_is_back_asks_for_a_pause(outage_s, nodes) -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(SLACK), {"chat": slack}, nodes) as cluster:
+            slack.outage = DOWN
+            cluster.post(*alerts(60), *alerts(6, 60, severity="critical"))
+            await clock.sleep(outage_s)
+            slack.outage = None
+            await clock.sleep(150)
+            assert set(groups(slack)[:9]) >= set(range(60, 66))
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("status", [500, 502, 503])
+def test_an_alert_that_outlasts_an_outage_by_seconds_is_notified(status: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        slack = StrictSlack(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(SLACK_APP), {"chat": slack}) as cluster:
+            each_in_its_channel = [alerts(1, number, team=f"team{number}")[0] for number in range(8)]
+            slack.outage = as_text(status, "down")
+            cluster.post(*each_in_its_channel)
+            await clock.sleep(200)
+            slack.outage = None
+            await clock.sleep(11)
+            cluster.post(*each_in_its_channel, is_resolved=True)
+            await clock.sleep(300)
+            assert (sorted(groups(slack)), never_arrived(cluster)) == (list(range(8)), [])
+
+    run_virtual(main)
+
+
+def test_a_crowd_that_waits_adds_one_probe_in_ten_seconds_at_most() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(clock, config(WEBHOOK, "1h"), {"chat": hook}) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(3))
+            await clock.sleep(600)
+            before = len(hook.calls)
+            await clock.sleep(600)
+            assert 55 <= len(hook.calls) - before <= 60 + 3 * 10
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("outage_s", [45, 80])
+def test_a_new_critical_alert_is_tried_at_once_after_requests_have_hung(outage_s: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+            request = cluster.nodes[0].request
+            cluster.nodes[0].request = giving_up(clock, after_s=20)
+            cluster.post(*alerts(6, severity="critical"))
+            await clock.sleep(outage_s)
+            cluster.nodes[0].request = request
+            await clock.sleep(5)
+            cluster.post(*alerts(1, 6, severity="critical"))
+            await clock.sleep(2)
+            assert 6 in groups(teams)
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("interval", "limit_s"), [("5s", 10), ("30s", 30), ("90s", 60), ("5m", 150)])
+def test_a_slow_answer_may_take_until_the_next_flush_if_that_is_near(interval: str, limit_s: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        limits_s = []
+        async with Cluster(clock, config(WEBHOOK, interval), {"chat": Hook()}) as cluster:
+            request = cluster.nodes[0].request
+
+            def noting(*what: str, **more: object):
+                limits_s.append(ANSWER_S.get())
+                return request(*what, **more)
+
+            cluster.nodes[0].request = noting
+            cluster.post(*alerts(1))
+            await clock.sleep(1)
+            assert limits_s == [pytest.approx(limit_s, abs=1)]
+
+    run_virtual(main)
