@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import Final
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
-from amfast.matching.matcher import Matcher
+from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.matcher_index import needs_of
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, format_labels
@@ -27,6 +28,7 @@ class SafetyNets:
         self._config = config
         self._root = root
         self._notifying = {receiver.name for receiver in config.receivers if receiver.integrations}
+        self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
         self.heartbeat_routes = dict.fromkeys(self._find_heartbeat_routes())
         """The routes that take a heartbeat, as far as the configuration shows its labels."""
 
@@ -37,6 +39,7 @@ class SafetyNets:
             *self._unheard_reminders(),
             *self._idle_receivers(),
             *self._unreached_escalations(),
+            *self._lone_escalations(),
             *self._halved_repeats(),
         ]
 
@@ -87,7 +90,7 @@ class SafetyNets:
 
     def _unreached_escalations(self) -> Iterator[str]:
         """An escalation needs two routes for the same alerts, and the first has to let them go on."""
-        leads = {receiver.name for receiver in self._config.receivers if receiver.extra.min_age_ns}
+        leads = self._leads
         for parent in self._root.walk() if leads else ():
             escalating = {
                 route
@@ -102,6 +105,26 @@ class SafetyNets:
                             f"{earlier.options.receiver!r} before it takes them all: add continue: true there"
                         )
                         break
+
+    def _lone_escalations(self) -> Iterator[str]:
+        """A route that matches keeps its alerts from the parent's receiver, whatever its ``continue`` says.
+
+        A receiver may have a ``min_age`` as a plain delay. So this takes only routes that are clearly meant to share
+        their alerts: those with ``continue``, and those that would leave their parent none.
+        """
+        first_receivers = self._notifying - self._leads
+        for *above, route in _paths(self._root) if self._leads else ():
+            if not above or route.options.receiver not in self._leads:
+                continue
+            pager = above[-1].options.receiver
+            inherited = [matcher for parent in above for matcher in parent.matchers]
+            is_meant_to_share = route.goes_on or all(matcher in inherited for matcher in route.matchers)
+            others = {other.options.receiver for other in _beside((*above, route))}
+            if is_meant_to_share and pager in first_receivers and first_receivers.isdisjoint(others):
+                yield (
+                    f"the route {route.name} sends its alerts only to {route.options.receiver!r}, which has a "
+                    f"min_age, so {pager!r} gets none of them: put a route to {pager!r} with continue: true before it"
+                )
 
     def _halved_repeats(self) -> Iterator[str]:
         """A repeat is due a moment after the next flush, so it has to wait for the one after that."""
@@ -126,6 +149,34 @@ class SafetyNets:
         samples += [_WATCHDOG | labels for labels in samples if labels.get("alertname") in (None, "Watchdog")]
         named = [route for route in self._root.walk() if _asks_for(route.matchers, names)]
         return [*named, *(route for labels in samples for route in self._root.match(labels))]
+
+
+def _paths(route: Route) -> Iterator[tuple[Route, ...]]:
+    """Each route of a tree, after those above it."""
+    yield (route,)
+    for child in route.children:
+        for path in _paths(child):
+            yield route, *path
+
+
+def _beside(path: Sequence[Route]) -> Iterator[Route]:
+    """The other routes that may take an alert which goes down a path."""
+    labels = {
+        matcher.name: matcher.value
+        for route in path
+        for matcher in route.matchers
+        if matcher.type is MatchType.EQUAL
+    }
+    for parent, route in pairwise(path):
+        position = parent.children.index(route)
+        earlier = [sibling for sibling in parent.children[:position] if sibling.goes_on]
+        for sibling in (*earlier, *(parent.children[position + 1 :] if route.goes_on else ())):
+            if all(
+                matcher.matches(labels[matcher.name])
+                for matcher in sibling.matchers
+                if matcher.name in labels
+            ):
+                yield from sibling.walk()
 
 
 def _takes_all(earlier: Route, later: Route) -> bool:

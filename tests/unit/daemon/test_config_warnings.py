@@ -10,7 +10,9 @@ from amfast.daemon.health import decode_report
 from amfast.tool.__main__ import main
 from tests.support.nodes import Nodes
 
-RECEIVERS = "receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 'http://page/'}]}]"
+RECEIVERS = """receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 'http://page/'}]},
+  {name: lead, webhook_configs: [{url: 'http://page/lead'}]}]"""
+LEAD = "receivers: {lead: {min_age: 15m}}"
 EXPECT = "expect: [{name: prod, matchers: [job=pulse], within: 5m, labels: {severity: page}}]"
 EQUAL = "group_interval: 1m, repeat_interval: 1m"
 TO_PAGE = "receiver: page"
@@ -36,6 +38,15 @@ FAULTY = [
         "add continue: true",
         False,
     ),
+    *[
+        (f"{TO_PAGE}, routes: [{routes}]", LEAD, "so 'page' gets none of them", False)
+        for routes in (
+            "{matchers: [a=b], receiver: lead, continue: true}",
+            "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [a=c]}, {receiver: nobody}",
+            "{matchers: [a=b], routes: [{receiver: lead}]}",
+            "{matchers: [a=b], routes: [{matchers: [a=b], receiver: lead}]}",
+        )
+    ],
     (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [severity=none], {EQUAL}}}]", EXPECT, "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
@@ -47,6 +58,15 @@ FAULTY = [
     ),
 ]
 SOUND = [
+    *[
+        (f"{TO_PAGE}, routes: [{routes}]", LEAD)
+        for routes in (
+            "{matchers: [a=b], receiver: lead}",
+            "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [c=d]}",
+            "{matchers: [c=d], continue: true}, {matchers: [a=b], routes: [{receiver: lead}]}",
+            "{matchers: [a=b], routes: [{continue: true}, {receiver: lead}]}",
+        )
+    ],
     ("receiver: nobody, routes: [{matchers: [severity=page], receiver: page}]", EXPECT),
     ("receiver: nobody, routes: [{continue: true}, {receiver: page}]", EXPECT),
     ("receiver: nobody, routes: [{continue: true}, {receiver: page}]", "receivers: {page: {min_age: 5m}}"),
