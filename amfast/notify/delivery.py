@@ -22,7 +22,7 @@ from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import ALL_LISTED_AT, all_listed_ns, texts_in, with_texts
-from amfast.notify.relapses import note_recoveries, recovered_ns, relapsed
+from amfast.notify.relapses import note_recoveries, overlooked, recovered_ns, relapsed
 from amfast.notify.urgency import News, news_of
 
 _NOTHING: frozenset[int] = frozenset()
@@ -451,11 +451,12 @@ class Delivery:
             nflog.note_collision(latest, sent_us)
         if self.logged_as:
             interval_ns = max(interval_ns, FALLBACK_KEPT_NS)
-        if flush.acknowledged is not None and self.integration.send_resolved:
-            note_recoveries(nflog, due, flush.acknowledged, flush.now_ns)
-        return nflog.record(
-            due.key, due.firing, due.resolved, interval_ns, receiver_data, is_on_time=is_on_time
-        )
+        firing = due.firing
+        if (acknowledged := flush.acknowledged) is not None and self.integration.send_resolved:
+            note_recoveries(nflog, due, acknowledged, flush.now_ns)
+            if acknowledged.firing.issuperset(firing) and overlooked(nflog, due.key, acknowledged):
+                firing = ()
+        return nflog.record(due.key, firing, due.resolved, interval_ns, receiver_data, is_on_time=is_on_time)
 
     def _record(self, flush: Flush, due: Due, notification: Notification, at_ns: int) -> None:
         """Report a delivered notification to the event recorder and the history."""

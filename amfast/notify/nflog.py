@@ -18,7 +18,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.pending_resolved import KEPT_US, Key, PendingResolved
 from amfast.notify.recoveries import Recoveries
-from amfast.notify.writer import signature
+from amfast.notify.writer import signature, writer_of
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
@@ -94,6 +94,10 @@ class NotificationLog:
     def sign_as(self, name: str) -> None:
         """Name this node in the entries that it writes from now on."""
         self._writer, self._signature = name, signature(name)
+
+    def is_of_go_member(self, entry: EntryFields) -> bool:
+        """Whether a member has written an entry that does not name itself, as every amfast in a cluster does."""
+        return bool(self._writer) and not writer_of(entry).name
 
     def entries(self) -> Iterator[EntryFields]:
         """Yield all entries. The log may change meanwhile."""

@@ -52,12 +52,25 @@ def relapsed(
     owed = (acknowledged.owed & acknowledged.firing).difference(
         () if entry is None else entry.firing, nflog.omitted(key)
     )
+    owed |= overlooked(nflog, key, acknowledged)
     sent_ns = recovered_ns(nflog, key, acknowledged.firing)
     if is_first or not sent_ns:
         return owed.union(sent_ns)
     alerts = only(acknowledged.among, frozenset(sent_ns))
     incidents = zip(alerts.hashes, alerts.incidents_ns(0, len(alerts)), strict=True)
     return owed.union(alert_hash for alert_hash, began_ns in incidents if began_ns <= sent_ns[alert_hash])
+
+
+def overlooked(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
+    """The acknowledged alerts that fire on, although a Go member has just called their whole group resolved.
+
+    To Go they are merely silenced. The entry of the message that corrects this must not have them as firing, or Go
+    would say "resolved" again each time that Prometheus repeats the resolution.
+    """
+    entry = nflog.peek(key)
+    if entry is None or entry.firing or not nflog.is_of_go_member(entry):
+        return frozenset()
+    return acknowledged.firing & nflog.omitted(key)
 
 
 def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged, now_ns: int) -> None:

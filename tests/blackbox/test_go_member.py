@@ -77,11 +77,13 @@ class Night(Sink):
             self._starts_s[alert] = now_s
         post = Post(now_s, alert, self._starts_s[alert], now_s + VALID_S * is_firing, (0, 1))
         self.record.posts.append(post)
-        self.cluster.post_alert(
-            {"labels": alert.labels, "startsAt": self._text(post.starts_s), "endsAt": self._text(post.ends_s)}
-        )
+        self.repeats(post)
         with suppress(AssertionError):
             eventually(lambda: self._has_arrived(post), "the pager has the change")
+
+    def repeats(self, post: Post) -> None:
+        times = {"startsAt": self._text(post.starts_s), "endsAt": self._text(post.ends_s)}
+        self.cluster.post_alert({"labels": post.alert.labels, **times})
 
     def answers(self, answer: Acknowledgement | Undo) -> None:
         """Send an answer to the amfast member, and leave it the time to spread."""
@@ -130,3 +132,24 @@ def test_an_acknowledgement_hides_no_outage_whichever_member_notifies_first(nigh
     if unheard := [violation for violation in violations(night.record) if violation.rule == "heard"]:
         pytest.fail(stories(night.record, unheard), pytrace=False)
     assert {alert for request in night.record.requests for alert in request.firing} == set(ALERTS.values())
+
+
+@pytest.mark.parametrize("first", ["amfast", "go"])
+def test_a_group_does_not_stay_resolved_while_an_acknowledged_alert_fires(night: Night, first: str) -> None:
+    night.cluster[0].flags = [f"--cluster.peer-name={'0' if first == 'amfast' else 'z'}"]
+    night.cluster.start()
+    night.posts(FIRST, is_firing=True)
+    night.answers(Acknowledgement("group", "g0", night.now_s()))
+    night.posts(SECOND, is_firing=True)
+    night.posts(SECOND, is_firing=False)
+    requests = night.record.requests
+    eventually(lambda: any(not request.firing for request in requests), "Go calls the group resolved")
+    eventually(lambda: FIRST in requests[-1].firing, "amfast says that the acknowledged alert fires")
+    count = len(requests)
+    night.repeats(night.record.posts[-1])
+    stays_quiet(2 * SETUP.group_interval_s + PEER_TIMEOUT_S)
+    assert len(requests) == count, (
+        "the members do not answer each other when Prometheus repeats the resolution"
+    )
+    night.posts(FIRST, is_firing=False)
+    assert FIRST in requests[-1].resolved
