@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.alerts.incidents import Incidents
@@ -14,6 +14,7 @@ from amfast.config.extra import Extra
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.parts import logger
 from amfast.daemon.peer_incidents import PeerIncidents
+from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.dispatch.route import Route
 from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
@@ -28,6 +29,7 @@ from amfast.oncall.acknowledgements import (
     Acknowledgements,
     Made,
     NotConfirmed,
+    NotNotified,
     OnlyMuted,
 )
 from amfast.oncall.incident_ends import IncidentEnds, no_peers
@@ -39,8 +41,18 @@ from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
 
 CHECK_INTERVAL_S: Final = 15.0
+_CHECK_SPACING_S: Final = 1.0
 _HEARTBEAT_NAMES: Final = ("Watchdog", "DeadMansSwitch")
 """The usual rule sets give their heartbeat one of these names."""
+
+
+class _GroupWords(NamedTuple):
+    """What the receiver of one group has last got of some of its alerts, which are given by their hashes."""
+
+    receiver: str
+    pipeline: Pipeline
+    hashes: set[int]
+    words: Sequence[tuple[int, LastWord]]
 
 
 class OnCall:
@@ -82,9 +94,16 @@ class OnCall:
             await self._clock.pause()
 
     async def check(self) -> None:
-        """Continue the series, and release the acknowledged alerts whose incidents are over."""
-        await in_steps(self._series.check(), self._clock.pause)
-        await self._incident_ends.check()
+        """Continue the series, and release the acknowledged alerts whose incidents are over.
+
+        It stays for an incident that ends before the next check, as the next incident may have to page a moment later.
+        """
+        while True:
+            await in_steps(self._series.check(), self._clock.pause)
+            await self._incident_ends.check()
+            if (left_s := self._incident_ends.next_end_s()) >= CHECK_INTERVAL_S:
+                return
+            await self._clock.sleep(max(left_s + TIMER_RESOLUTION_US / 1e6, _CHECK_SPACING_S))
 
     async def acknowledge(
         self,
@@ -104,15 +123,27 @@ class OnCall:
         if not is_confirmed:
             await self._refuse_heartbeats(alerts)
         not_notified = await self._not_notified(alerts)
-        made = await self._acknowledgements.make(alerts, author, comment, self._allowed_ns(at_most_ns), user)
+        made, earlier = await self._acknowledgements.make(
+            alerts, author, comment, self._allowed_ns(at_most_ns), user
+        )
         await self._incident_ends.look()
-        return [Made(silence, left_out, not_notified) for silence in made]
+        others = sorted({silence.created_by for silence in earlier} - {author})
+        return [Made(silence, left_out, not_notified, others) for silence in made]
 
-    async def _not_notified(self, alerts: Sequence[Labels]) -> Sequence[Labels]:
-        """The alerts that no receiver has got, such as one that waits for its group's next flush."""
+    async def _not_notified(self, alerts: Sequence[Labels]) -> NotNotified:
+        """Find the first notifications that an acknowledgement would cancel."""
         by_hash = {alert_hash(labels): labels for labels in alerts}
-        words = await self._last_words(by_hash)
-        return [labels for hashed, labels in by_hash.items() if hashed not in words]
+        heard: dict[str, set[int]] = defaultdict(set)
+        owed: dict[str, set[int]] = defaultdict(set)
+        async for receiver, pipeline, hashes, words in self._words_by_group(by_hash):
+            heard[receiver].update(hashed for hashed, _ in words)
+            if pipeline.deliveries and not pipeline.min_age_ns:
+                owed[receiver].update(hashes)
+        notified = set[int]().union(*heard.values())
+        return NotNotified(
+            [labels for hashed, labels in by_hash.items() if hashed not in notified],
+            sorted(receiver for receiver, hashes in owed.items() if (hashes & notified) - heard[receiver]),
+        )
 
     def rests_of(self, silence_id: str) -> Sequence[Silence]:
         return self._acknowledgements.rests_of(silence_id)
@@ -213,23 +244,29 @@ class OnCall:
         return paged[:ALERTS_MAX]
 
     async def _last_words(self, alerts: Mapping[int, Labels]) -> Mapping[int, set[LastWord]]:
-        """By the hash of each alert that was notified, what its receivers have last got. Each entry is read once."""
+        """By the hash of each alert that was notified, what its receivers have last got."""
+        last_words: dict[int, set[LastWord]] = defaultdict(set)
+        async for group in self._words_by_group(alerts):
+            for hashed, word in group.words:
+                last_words[hashed].add(word)
+        return last_words
+
+    async def _words_by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_GroupWords]:
+        """Route alerts that are given by their hashes, so that each entry of the log is read once."""
         dispatcher = self._queries.dispatcher
         if dispatcher is None:
-            return {}
-        by_group: dict[tuple[Route, tuple[str, ...]], list[int]] = defaultdict(list)
+            return
+        by_group: dict[tuple[Route, tuple[str, ...]], set[int]] = defaultdict(set)
         for hashed, labels in alerts.items():
             for route in dispatcher.root.match(labels):
-                by_group[route, route.group_values(labels)].append(hashed)
+                by_group[route, route.group_values(labels)].add(hashed)
             await self._clock.pause()
-        words: dict[int, set[LastWord]] = defaultdict(set)
         for (route, values), hashes in by_group.items():
             if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline):
-                group_key = route.group_key(route.group_labels(values))
-                for hashed, word in pipeline.last_words(group_key, route.options.receiver, frozenset(hashes)):
-                    words[hashed].add(word)
+                group_key, receiver = route.group_key(route.group_labels(values)), route.options.receiver
+                words = list(pipeline.last_words(group_key, receiver, frozenset(hashes)))
+                yield _GroupWords(receiver, pipeline, hashes, words)
             await self._clock.pause()
-        return words
 
     async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:
         """The alerts of which time intervals do not mute every wanted route now."""

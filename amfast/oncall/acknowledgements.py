@@ -41,14 +41,24 @@ class NotConfirmed(SilenceRefused):
     """A heartbeat would be acknowledged, and the person has not confirmed that."""
 
 
+class NotNotified(NamedTuple):
+    """The first notifications that a whole request has cancelled. The person may not have meant that."""
+
+    alerts: Sequence[Labels]
+    """No receiver has got these, as when they wait for their group's next flush."""
+    receivers: Sequence[str]
+    """These lack an alert that others have got. Receivers with a ``min_age`` are not among them."""
+
+
 class Made(NamedTuple):
     """A new acknowledgement."""
 
     silence: Silence
     left_out: Mapping[str, int]
     """How many alerts the whole request has left out, by what mutes them."""
-    not_notified: Sequence[Labels]
-    """The alerts of the whole request that no receiver has got. The person may not have meant them."""
+    not_notified: NotNotified
+    replaces: Sequence[str]
+    """The other people whose acknowledgements the whole request has replaced."""
 
 
 class Acknowledgements:
@@ -63,14 +73,15 @@ class Acknowledgements:
 
     async def make(
         self, alerts: Sequence[Labels], author: str, comment: str, at_most_ns: int, user: str = ""
-    ) -> list[Silence]:
-        """Acknowledge alerts, in place of their earlier acknowledgements. Raises SilenceRefused."""
+    ) -> tuple[list[Silence], list[Silence]]:
+        """Acknowledge alerts. Returns the new acknowledgements, and those they replace. Raises SilenceRefused."""
         async with self._changing:
             earlier = await self._acknowledging(alerts)
             now_ns = self._clock.now_ns()
             annotations = {ACKNOWLEDGED: format_ms(Time(now_ns))}
             wish = Silence("", (), now_ns, now_ns + at_most_ns, now_ns, author, comment, annotations)
-            return await self._replace(earlier, list(_covering(wish, alerts, ())), user)
+            made = await self._replace(earlier, list(_covering(wish, alerts, ())), user)
+        return made, [silence for silence, _ in earlier]
 
     async def take_back(self, alerts: Sequence[Labels], user: str = "") -> list[Silence]:
         """End the acknowledgements of alerts, and return them. Their other alerts stay acknowledged.

@@ -84,6 +84,16 @@ class IncidentEnds:
                 self._release(silence_id, certain)
             await self._clock.pause()
 
+    def next_end_s(self) -> float:
+        """In how many seconds the next watched incident ends, unless its alert fires again."""
+        now_ns = self._clock.now_ns()
+        left_ns = (
+            incident.fired_until_ns + LINGER_S * NS - now_ns
+            for watched in self._watched.values()
+            for incident in watched.values()
+        )
+        return min((ns for ns in left_ns if ns > 0), default=LINGER_S * NS) / NS
+
     async def look(self) -> dict[str, dict[int, Incident]]:
         """Note the incidents of acknowledged alerts, and return those that have ended for all this node knows."""
         silences = self._silences

@@ -57,11 +57,7 @@ export async function acknowledge(group, wanted) {
     return false;
   }
   const count = made.reduce((sum, one) => sum + one.alerts, 0);
-  const muted = Object.values(made[0].leftOut ?? {}).reduce((sum, number) => sum + number, 0);
-  const rest = muted > 0 ? ` Left out as muted: ${alertCount(muted)}.` : "";
-  const unheard = made[0].notNotified?.alerts ?? 0;
-  const news = unheard > 0 ? ` Not notified so far: ${alertCount(unheard)}.` : "";
-  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${rest}${news}`, {
+  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${remarks(made[0])}`, {
     label: "Undo",
     act: () => Promise.all(made.map(({ silenceID }) => api.expire(silenceID))),
   });
@@ -113,4 +109,19 @@ function askName() {
       resolve(name);
     }),
   );
+}
+
+/**
+ * What the person may not expect of an acknowledgement. An earlier version of the node says less.
+ *
+ * @param {import("./api.js").Acknowledged} answer
+ */
+function remarks({ leftOut = {}, notNotified = { alerts: 0, receivers: [] }, replaces = [] }) {
+  const muted = Object.values(leftOut).reduce((sum, number) => sum + number, 0);
+  return [
+    muted > 0 ? ` Left out as muted: ${alertCount(muted)}.` : "",
+    notNotified.alerts > 0 ? ` Nobody was notified of ${alertCount(notNotified.alerts)}.` : "",
+    notNotified.receivers.length > 0 ? ` Not notified so far: ${notNotified.receivers.join(", ")}.` : "",
+    replaces.length > 0 ? ` This replaces the acknowledgement of ${replaces.join(", ")}.` : "",
+  ].join("");
 }

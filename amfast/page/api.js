@@ -402,15 +402,23 @@ export function changeWindow(action, id) {
 }
 
 /**
+ * @typedef {object} Acknowledged
+ * @property {string} silenceID
+ * @property {string} endsAt
+ * @property {number} alerts
+ * @property {Record<string, number>} [leftOut]
+ * @property {{ alerts: number, receivers: string[] }} [notNotified]
+ * @property {string[]} [replaces] the other people whose acknowledgements it has replaced
+ */
+
+/**
  * Acknowledge those of the wanted alerts of a group that nothing mutes.
  *
  * @param {string} id
  * @param {Wanted} wanted
  * @param {string} createdBy
  * @param {boolean} isConfirmed whether heartbeats are meant too
- * @returns {Promise<{
- *   silenceID: string, endsAt: string, alerts: number, leftOut?: Record<string, number>, notNotified?: { alerts: number }
- * }[]>}
+ * @returns {Promise<Acknowledged[]>}
  */
 export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
   const shown = { silenced: false, inhibited: false };

@@ -104,10 +104,21 @@ def _lines(made: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
         yield f"Acknowledged {_alerts(silence['alerts'])}, at most until {until}: {matchers}"
         if (others := silence["alsoCovers"])["firingAlerts"] or others["combinations"]:
             yield "  This node is of an earlier version, on which that covers all alerts that fulfil these matchers."
-    for state, count in made[0].get("leftOut", {}).items() if made else ():
+    if made:
+        yield from _remarks(made[0])
+
+
+def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
+    """What the person may not expect of the whole request. An earlier version of the node says less."""
+    for state, count in answer.get("leftOut", {}).items():
         if count:
             yield f"Left out {_alerts(count)} that {'is' if count == 1 else 'are'} {state}, and may page after that."
-    if made and (not_notified := made[0].get("notNotified", {})).get("alerts"):
+    if others := answer.get("replaces"):
+        yield f"This replaces the acknowledgement of {', '.join(others)}. unack does not bring that back."
+    not_notified = answer.get("notNotified", {})
+    if receivers := not_notified.get("receivers"):
+        yield f"Not notified so far, and not while this lasts: {', '.join(receivers)}."
+    if not_notified.get("alerts"):
         yield f"Nobody has been notified of {_alerts(not_notified['alerts'])} among these, which unack would let page:"
         for labels in not_notified["examples"]:
             yield "  " + " ".join(written(MatchType.EQUAL, name, value) for name, value in labels.items())

@@ -137,10 +137,12 @@ def brief(silence: Silence) -> dict[str, object]:
 
 
 def _made(made: Made) -> dict[str, object]:
+    alerts, receivers = made.not_notified
     return brief(made.silence) | {
         "endsAt": format_ms(Time(made.silence.ends_at_ns)),
         "alerts": len(made.silence.named_alerts or ()),
         "leftOut": made.left_out,
-        "notNotified": {"alerts": len(made.not_notified), "examples": made.not_notified[:_EXAMPLES]},
+        "notNotified": {"alerts": len(alerts), "examples": alerts[:_EXAMPLES], "receivers": receivers},
+        "replaces": made.replaces,
         "alsoCovers": _COVERS_NO_OTHERS,
     }

@@ -719,7 +719,7 @@ components:
       properties: &brief {silenceID: *string, matchers: *texts, createdBy: *string, comment: *string}
     Acknowledgement:
       type: object
-      required: [silenceID, matchers, createdBy, comment, endsAt, alerts, leftOut, notNotified, alsoCovers]
+      required: [silenceID, matchers, createdBy, comment, endsAt, alerts, leftOut, notNotified, replaces, alsoCovers]
       properties:
         <<: *brief
         endsAt: *time
@@ -731,9 +731,12 @@ components:
           properties: {silenced: *integer, inhibited: *integer, muted: *integer}
         notNotified:
           type: object
-          description: The alerts of the whole request that no receiver has got, with the labels of up to five.
-          required: [alerts, examples]
-          properties: {alerts: *integer, examples: {type: array, items: *labels}}
+          description: >-
+            The alerts of the whole request that no receiver has got, with the labels of up to five, and the receivers
+            without a min_age that lack one of the others.
+          required: [alerts, examples, receivers]
+          properties: {alerts: *integer, examples: {type: array, items: *labels}, receivers: *texts}
+        replaces: *texts
         alsoCovers:
           type: object
           description: It is empty, because an acknowledgement covers no other alerts.

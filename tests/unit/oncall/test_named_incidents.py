@@ -444,7 +444,7 @@ def test_the_answer_names_the_alerts_that_nobody_was_notified_of() -> None:
         nodes.post(DB2)
         for _ in range(2):
             (made,) = ack(nodes)
-            assert made["notNotified"] == {"alerts": 1, "examples": [DB2]}
+            assert made["notNotified"] == {"alerts": 1, "examples": [DB2], "receivers": []}
             nodes.pass_s(200)
 
 
@@ -500,3 +500,41 @@ def test_the_first_id_of_an_acknowledgement_ends_what_others_have_left_of_it() -
         nodes.request("DELETE", path("instance=db3"))
         assert nodes.request("DELETE", f"/silence/{made['silenceID']}")[0] == 200
         assert active(nodes) == ["db1", "db3"]
+
+
+def test_the_answer_names_a_slower_receiver_that_will_miss_the_alert_and_no_lead() -> None:
+    config = """
+route: {receiver: page, group_wait: 10s, routes: [{receiver: page, continue: true}, {receiver: nobody, continue: true},
+        {receiver: chat, group_wait: 5m, continue: true}, {receiver: lead}]}
+receivers: [{name: nobody}, {name: page, webhook_configs: &to [{url: "http://page/"}]},
+            {name: chat, webhook_configs: *to}, {name: lead, webhook_configs: *to}]
+"""
+    with Nodes(config, extra="receivers: {lead: {min_age: 15m}}") as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        assert ack(nodes)[0]["notNotified"] == {"alerts": 0, "examples": [], "receivers": ["chat"]}
+
+
+def test_the_answer_says_whose_acknowledgement_it_replaces() -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        assert [ack(nodes, createdBy=name)[0]["replaces"] for name in ("ada", "ada", "bo")] == [
+            [],
+            [],
+            ["ada"],
+        ]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("gap_s", [301, 305, 310])
+def test_a_next_incident_that_begins_just_after_the_last_pages_at_once(gap_s: int, count: int) -> None:
+    with Nodes(QUIET.replace("group_wait: 10s", "group_wait: 0s"), count) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(67)
+        ack(nodes)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(gap_s)
+        nodes.notified.clear()
+        nodes.post(DB1)
+        nodes.pass_s(2)
+        assert len(nodes.notified) == 1
