@@ -107,24 +107,28 @@ class SafetyNets:
                         break
 
     def _lone_escalations(self) -> Iterator[str]:
-        """A route that matches keeps its alerts from the parent's receiver, whatever its ``continue`` says.
-
-        A receiver may have a ``min_age`` as a plain delay. So this takes only routes that are clearly meant to share
-        their alerts: those with ``continue``, and those that would leave their parent none.
-        """
+        """A route that matches keeps its alerts from the parent's receiver, whatever its ``continue`` says."""
         first_receivers = self._notifying - self._leads
-        for *above, route in _paths(self._root) if self._leads else ():
+        if not self._leads or all(
+            route.options.receiver not in first_receivers for route in self._root.walk()
+        ):
+            return
+        for *above, route in _paths(self._root):
             if not above or route.options.receiver not in self._leads:
                 continue
-            pager = above[-1].options.receiver
-            inherited = [matcher for parent in above for matcher in parent.matchers]
-            is_meant_to_share = route.goes_on or all(matcher in inherited for matcher in route.matchers)
+            pager, lead = above[-1].options.receiver, route.options.receiver
             others = {other.options.receiver for other in _beside((*above, route))}
-            if is_meant_to_share and pager in first_receivers and first_receivers.isdisjoint(others):
-                yield (
-                    f"the route {route.name} sends its alerts only to {route.options.receiver!r}, which has a "
-                    f"min_age, so {pager!r} gets none of them: put a route to {pager!r} with continue: true before it"
-                )
+            inherited = [matcher for parent in above for matcher in parent.matchers]
+            if pager in first_receivers - others and _imply(inherited, route.matchers):
+                victim = f"{pager!r} gets none of them"
+            elif first_receivers.isdisjoint(others):
+                victim = "nobody is notified of them at once"
+            else:
+                continue
+            yield (
+                f"the route {route.name} takes alerts for {lead!r}, which has a min_age, and {victim}: "
+                "put a route to the pager with continue: true before it"
+            )
 
     def _halved_repeats(self) -> Iterator[str]:
         """A repeat is due a moment after the next flush, so it has to wait for the one after that."""
@@ -161,12 +165,7 @@ def _paths(route: Route) -> Iterator[tuple[Route, ...]]:
 
 def _beside(path: Sequence[Route]) -> Iterator[Route]:
     """The other routes that may take an alert which goes down a path."""
-    labels = {
-        matcher.name: matcher.value
-        for route in path
-        for matcher in route.matchers
-        if matcher.type is MatchType.EQUAL
-    }
+    labels = _fixed_labels([matcher for route in path for matcher in route.matchers])
     for parent, route in pairwise(path):
         position = parent.children.index(route)
         earlier = [sibling for sibling in parent.children[:position] if sibling.goes_on]
@@ -180,7 +179,20 @@ def _beside(path: Sequence[Route]) -> Iterator[Route]:
 
 
 def _takes_all(earlier: Route, later: Route) -> bool:
-    return not earlier.goes_on and all(matcher in later.matchers for matcher in earlier.matchers)
+    return not earlier.goes_on and _imply(later.matchers, earlier.matchers)
+
+
+def _imply(given: Sequence[Matcher], asked: Sequence[Matcher]) -> bool:
+    """Whether every alert that fulfils the given matchers is sure to fulfil the asked ones."""
+    labels = _fixed_labels(given)
+    return all(
+        matcher in given or (matcher.name in labels and matcher.matches(labels[matcher.name]))
+        for matcher in asked
+    )
+
+
+def _fixed_labels(matchers: Sequence[Matcher]) -> dict[str, str]:
+    return {matcher.name: matcher.value for matcher in matchers if matcher.type is MatchType.EQUAL}
 
 
 def _likely_labels(matchers: Sequence[Matcher]) -> dict[str, str]:

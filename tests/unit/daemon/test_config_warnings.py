@@ -39,14 +39,24 @@ FAULTY = [
         False,
     ),
     *[
-        (f"{TO_PAGE}, routes: [{routes}]", LEAD, "so 'page' gets none of them", False)
+        (f"{TO_PAGE}, routes: [{routes}]", LEAD, "with continue: true before it", False)
         for routes in (
+            "{matchers: [a=b], receiver: lead}",
+            "{matchers: [a=b], routes: [{matchers: [c=d], receiver: lead}]}",
+            "{matchers: [a=b, c=d], receiver: lead}, {matchers: [a=b]}",
+            "{matchers: [team=db]}, {matchers: [team=web]}, {matchers: [a=b], receiver: lead}",
             "{matchers: [a=b], receiver: lead, continue: true}",
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [a=c]}, {receiver: nobody}",
             "{matchers: [a=b], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{matchers: [a=b], receiver: lead}]}",
         )
     ],
+    (
+        "receiver: nobody, routes: [{matchers: ['a=~\"b|c\"']}, {matchers: [a=b], receiver: page}]",
+        "receivers: {page: {min_age: 5m}}",
+        "add continue: true",
+        False,
+    ),
     (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [severity=none], {EQUAL}}}]", EXPECT, "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
@@ -61,7 +71,6 @@ SOUND = [
     *[
         (f"{TO_PAGE}, routes: [{routes}]", LEAD)
         for routes in (
-            "{matchers: [a=b], receiver: lead}",
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [c=d]}",
             "{matchers: [c=d], continue: true}, {matchers: [a=b], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{continue: true}, {receiver: lead}]}",
