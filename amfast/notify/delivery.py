@@ -142,7 +142,7 @@ class Delivery:
     def _inherit_acknowledged(self, flush: Flush) -> None:
         if flush.number == 1 and flush.acknowledged is not None and self.integration.send_resolved:
             renamed_groups = self._context.outbox.renamed_groups
-            renamed_groups.inherit_acknowledged(self.key(flush), flush, flush.acknowledged.hashes)
+            renamed_groups.inherit_heard(self.key(flush), flush, flush.acknowledged.hashes)
 
     def has_muted_news(self, flush: Flush) -> bool:
         """Whether a muted alert has resolved or relapsed, which may matter although none has passed the stages."""

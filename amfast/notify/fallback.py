@@ -121,6 +121,11 @@ class Fallback:
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
+        renamed_groups = self._context.outbox.renamed_groups
+        for delivery in self.deliveries if flush.number == 1 else ():
+            renamed_groups.inherit_missed(delivery.key(flush), flush, alerts)
+            if delivery.integration.send_resolved:
+                renamed_groups.inherit_older(delivery.key(flush), flush, alerts)
         watched = [_Watched(delivery, flush, alerts, self._context) for delivery in self._first_deliveries]
         tasks = [asyncio.ensure_future(self._first(each, renew, stagger_s)) for each in watched]
         reason = asyncio.ensure_future(self._reason(flush, dict(zip(tasks, watched, strict=True))))
@@ -409,10 +414,14 @@ def _owe_lost(
 def _owe(context: DeliveryContext, delivery: Delivery, flush: Flush, missed: Missed) -> bool:
     """Make lost alerts due for an integration of the fallback. False if it has heard of them all."""
     nflog, key = context.nflog, delivery.key(flush)
-    owed, since_ns = missed.lost - delivery.notified(flush), min(missed.since_ns, missed.ended_ns)
+    owed = missed.lost - delivery.notified(flush)
     if owed:
         sent_ns = recovered_ns(nflog, key, owed)
-        owed = owed.difference(alert_hash for alert_hash, at_ns in sent_ns.items() if at_ns >= since_ns)
+        owed = owed.difference(
+            alert_hash
+            for alert_hash, at_ns in sent_ns.items()
+            if at_ns >= min(missed.since_ns, missed.ends_ns.get(alert_hash, 0))
+        )
     if owed:
         nflog.unannounced.keep(key, nflog.unannounced.of(key) | owed, flush.next_us)
     return bool(owed)

@@ -12,6 +12,8 @@ behind a webhook, is still owed the resolution of such a lost alert.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from amfast.dispatch.flush import Flush
@@ -41,8 +43,8 @@ class Missed(NamedTuple):
     lost: frozenset[int]
     since_ns: int
     """The wall time since which the lost ones have waited."""
-    ended_ns: int = 0
-    """The wall time at which the last of them ended."""
+    ends_ns: Mapping[int, int] = MappingProxyType({})
+    """The wall time at which each of them ended."""
 
 
 def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool) -> Missed:
@@ -72,7 +74,7 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
         if waiting is not None and (maybe_open := lost & waiting.unconfirmed):
             nflog.pending_resolved.keep(key, nflog.pending_resolved.of(key) | maybe_open, flush.next_us)
     nflog.unannounced.keep(key, unannounced - lost, flush.next_us)
-    return Missed(key, ended - lost, lost, since_ns, _last_end_ns(alerts, lost))
+    return Missed(key, ended - lost, lost, since_ns, _ends_ns(alerts, lost))
 
 
 def refused_for_good(nflog: NotificationLog, key: Key, alerts: Alerts) -> frozenset[int]:
@@ -91,7 +93,7 @@ def still_waiting(context: DeliveryContext, key: Key, alerts: Alerts) -> Missed:
     """The missed alerts that an integration has yet to get. Once the fallback is due, they count as lost for it."""
     ended = context.nflog.unannounced.of(key).intersection(alerts.resolved)
     since_ns = context.clock.now_ns() - _waited_us(context, key) * 1000
-    return Missed(key, _NOTHING, ended, since_ns, _last_end_ns(alerts, ended))
+    return Missed(key, _NOTHING, ended, since_ns, _ends_ns(alerts, ended))
 
 
 def key_of_lost(key: Key) -> Key:
@@ -104,8 +106,11 @@ def _waited_us(context: DeliveryContext, key: Key) -> int:
     return 0 if waiting is None else context.clock.monotonic_us() - waiting.since_us
 
 
-def _last_end_ns(alerts: Alerts, hashes: frozenset[int]) -> int:
-    return max((alert.ends_at_ns for alert in only(alerts, hashes)), default=0) if hashes else 0
+def _ends_ns(alerts: Alerts, hashes: frozenset[int]) -> dict[int, int]:
+    if not hashes:
+        return {}
+    ended = only(alerts, hashes)
+    return {alert_hash: alert.ends_at_ns for alert_hash, alert in zip(ended.hashes, ended, strict=True)}
 
 
 def _report(

@@ -35,17 +35,18 @@ class _Heard:
 
 
 class RenamedGroups:
-    """Both methods that inherit are for a group's first flush."""
+    """The methods that inherit are for a group's first flush."""
 
     def __init__(self, clock: Clock, nflog: NotificationLog) -> None:
         self._clock = clock
         self._nflog = nflog
+        self._reloaded_ns = 0
         self._unannounced_before: dict[IntegrationKey, set[int]] = {}
         self._heard: dict[IntegrationKey, _Heard] | None = None
 
     def on_reload(self) -> None:
         """Note what waits to be announced."""
-        self._unannounced_before, self._heard = {}, None
+        self._unannounced_before, self._heard, self._reloaded_ns = {}, None, self._clock.now_ns()
         for key, hashes in self._nflog.unannounced.items():
             self._unannounced_before.setdefault(key[1:], set()).update(hashes)
 
@@ -58,8 +59,16 @@ class RenamedGroups:
         before.difference_update(alerts.hashes, flush.muted)
         unannounced.keep(key, unannounced.of(key) | ended, flush.next_us)
 
-    def inherit_acknowledged(self, key: Key, flush: Flush, hashes: frozenset[int]) -> None:
-        """Owe the resolutions of acknowledged alerts that were last sent as firing, and the relapses of the others."""
+    def inherit_older(self, key: Key, flush: Flush, alerts: Alerts) -> None:
+        """Do as :meth:`inherit_heard` does, for the alerts that were there before the reload."""
+        older = [alerts.hashes[position] for position in alerts.begun_before(self._reloaded_ns)]
+        self.inherit_heard(key, flush, frozenset(older))
+
+    def inherit_heard(self, key: Key, flush: Flush, hashes: frozenset[int]) -> None:
+        """Owe the resolutions of those alerts that were last sent as firing, and the relapses of the others.
+
+        That is needed where the new group is not notified anyway: for acknowledged alerts, and for a fallback.
+        """
         nflog = self._nflog
         if not hashes or nflog.peek(key) is not None or (heard := self._all_heard().get(key[1:])) is None:
             return

@@ -23,6 +23,7 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
         *[("outages", seed) for seed in (16, 87, 134, 155, 163, 228, 303, 340, 414)],
         ("restarts", 5),
         ("restarts", 47),
+        ("restarts", 354),
         ("oncall", 3247),
         *[("oncall", seed) for seed in (6, 13, 14, 43, 117, 118, 211, 251, 507, 522, 532, 539)],
         *[

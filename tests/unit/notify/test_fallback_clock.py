@@ -339,3 +339,41 @@ def test_the_fallback_of_a_paced_receiver_gets_two_ends_in_one_message() -> None
         nodes.pass_s(200)
         resolutions = [sent for sent in nodes.notified if sent.receiver == "sms" and not sent.firing]
         assert len(resolutions) == 1
+
+
+async def regroup(site: Site) -> None:
+    site.config = site.config.replace("group_by: [g]", "group_by: [i]")
+    for node in site.nodes:
+        await node.coordinator.reload()
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_the_fallback_gets_the_resolution_after_a_reload_has_renamed_the_group(nodes: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes) as site:
+            site.post(A)
+            await clock.sleep(200)
+            site.pager.outage = None
+            await clock.sleep(100)
+            await regroup(site)
+            await clock.sleep(700)
+            site.post(A, is_resolved=True)
+            await clock.sleep(700)
+            assert site.sms.texts == ["firing a", "resolved a"]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("reload_s", [21, 90])
+def test_what_never_arrived_reaches_the_fallback_after_a_reload_has_renamed_the_group(
+    reload_s, nodes
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes) as site:
+            await fail_once(site, reload_s)
+            await regroup(site)
+            await clock.sleep(900)
+            assert site.sms.texts == ["resolved a"]
+
+    run_virtual(main)
