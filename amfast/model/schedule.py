@@ -123,6 +123,10 @@ def parse_schedule(repeat: str, until: str) -> Schedule:
         raise ScheduleError(f"{days!r} can be read in two ways: for days of each month, leave out 'every'")
     nth_weekdays = frozenset(_nth_weekdays(days))
     weekdays, month_days = _days(_NTH_WEEKDAYS.sub(r"1st \2", days))
+    if nth_weekdays and weekdays:
+        raise ScheduleError(
+            f"{days!r} can be read in two ways: give each day its number, as '2nd tue,2nd wed'"
+        )
     if end_day is not None:
         first_days = weekdays | {weekday for _, weekday in nth_weekdays}
         if month_days or len(first_days) != 1:

@@ -37,6 +37,8 @@ def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: in
         )
     if rules.max_duration and REPEAT in silence.annotations:
         _check_windows(rules.max_duration, silence, now_ns)
+    if old is not None and old.named_alerts is not None:
+        return  # An acknowledgement mutes only the alerts that it names, whatever its matchers are.
     names = rules.must_name_one_of
     if names and not all(
         any(one.name in names and _names(one) for one in specs) for specs in silence.matcher_sets

@@ -538,3 +538,10 @@ def test_a_next_incident_that_begins_just_after_the_last_pages_at_once(gap_s: in
         nodes.post(DB1)
         nodes.pass_s(2)
         assert len(nodes.notified) == 1
+
+
+def test_the_labels_that_silences_must_name_do_not_keep_anybody_from_prolonging_one() -> None:
+    with Nodes(CONFIG, extra="silences: {must_name_one_of: [team]}") as nodes:
+        nodes.post(DB1)
+        silence = nodes.get(f"silence/{ack(nodes)[0]['silenceID']}") | {"endsAt": "2027-01-15T20:00:00Z"}
+        assert nodes.request("POST", "/silences", silence)[0] == 200

@@ -75,6 +75,7 @@ def test_the_last_window_begins_on_the_last_day() -> None:
         ("dienstag 02:00-04:00 UTC", "2027-06-30", "is no day"),
         ("day 31 02:00-04:00 UTC", "2027-06-30", "or 'last'"),
         ("5th tue 02:00-04:00 UTC", "2027-06-30", "or 'last tue'"),
+        ("2nd tue,wed 02:00-04:00 UTC", "2027-06-30", "can be read in two ways"),
         ("every 2nd tue 02:00-04:00 UTC", "2027-06-30", "can be read in two ways"),
         ("thu,fri 18:00-mon 06:00 UTC", "2027-06-30", "begins on one"),
         ("day 15 18:00-mon 06:00 UTC", "2027-06-30", "begins on one"),
