@@ -419,6 +419,8 @@ class DestinationQueue:
     def on_failed(self, error: NotifyError, ticket: Ticket | None = None) -> bool:
         """Take into account that an attempt has failed, after its :meth:`end`. True if that begins a pause."""
         began_us = 0 if ticket is None else ticket.began_us
+        if ticket is not None and not error.is_too_many:
+            self._line.on_failed(ticket)
         if error.is_unanswered and ticket is not None and self._is_overtaken(ticket):
             return False
         if not error.is_too_many:

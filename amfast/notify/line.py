@@ -103,6 +103,10 @@ class Line:
         """Take into account that an attempt begins, whether or not its ticket stood in line."""
         self._urgent_run = self._urgent_run + 1 if ticket.is_urgent else 0
 
+    def on_failed(self, ticket: Ticket) -> None:
+        """Take an attempt back, or the retries of one critical alert would open the reserve to the others."""
+        self._urgent_run = max(self._urgent_run - ticket.is_urgent, 0)
+
     def _head(self, heap: _Heap) -> Ticket | None:
         while heap and heap[0][-1] not in self._waiting:
             heappop(heap)

@@ -31,6 +31,9 @@ _SLOW_ANSWER_S: Final = 60.0
 """It gets this long if the next flush leaves the time. Cutting off a slow server would send it copies without end."""
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
+_SECOND_CHANCES_S: Final = 10.0, 60.0
+"""A refusal for good may be the hiccup of a restarting server, so the first retries come this soon. A refused login
+gets only the first, because servers lock out those who repeat it."""
 _LINED_UP_US: Final = 400_000
 _FRESH_US: Final = 100_000
 """After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
@@ -386,6 +389,9 @@ class Outgoing:
             asked_us = min(asked_us, now_us + int(BACKOFF_MAX_S * 1e6))
             context.outbox.note(self.flush, self.due).estimate_us = asked_us
         elif not error.is_too_many:
+            sooner_s = _SECOND_CHANCES_S[:1] if error.reason == "authError" else _SECOND_CHANCES_S
+            if number <= len(sooner_s):
+                asked_us = min(asked_us, now_us + int(sooner_s[number - 1] * 1e6))
             self._not_before_us = max(now_us + int(wait_s * 1e6), asked_us)
             self._may_probe = _shows_outage(error)
         else:

@@ -55,6 +55,7 @@ _TOO_LARGE: Final = re.compile(
     rf"|^552(?! 5\.[27]\.|.*({_FULL}))",
     re.IGNORECASE,
 )
+_THROTTLED: Final = re.compile(r"throttl|sending rate|rate limit", re.IGNORECASE)
 _CROWDED: Final = re.compile(
     r"concurrent|too many (\w+ )?(connections|sessions)|connection limit|thread limit", re.IGNORECASE
 )
@@ -116,6 +117,8 @@ def refusal(server: HostPort, what: str, reply: SMTPResponseException, hint: str
     reason: FailureReason = (
         "authError" if reply.code in _AUTH_CODES else "clientError" if lasts else "serverError"
     )
+    if not lasts and _THROTTLED.search(said):
+        reason = "rateLimited"
     kind = CrowdedError if _CROWDED.search(said) else NotifyError
     text = _explained(server, what, said, hint if lasts else "")
     return kind(text, retry=True, reason=reason, after_s=PERMANENT_RETRY_S if lasts else 0.0)

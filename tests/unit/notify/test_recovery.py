@@ -3,8 +3,14 @@
 from __future__ import annotations
 
 import pytest
+from aiosmtplib import SMTPResponseException
 
-from amfast.model.notification import ANSWER_S
+from amfast.config.addresses import HostPort
+from amfast.model.notification import ANSWER_S, NotifyError
+from amfast.model.pace import UNPACED
+from amfast.notify.line import URGENT_RUN_MAX, Line, Ticket
+from amfast.receivers.mail.errors import refusal
+from tests.support.every_kind import entry
 from tests.support.services.base import as_text
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
@@ -96,3 +102,49 @@ def test_a_slow_answer_may_take_until_the_next_flush_if_that_is_near(interval: s
             assert limits_s == [pytest.approx(limit_s, abs=1)]
 
     run_virtual(main)
+
+
+class Relay:
+    """A mail server that gives one answer to every mail until a time."""
+
+    def __init__(self, clock: VirtualClock, code: int, text: str, until_s: float) -> None:
+        self._clock, self._reply, self._until_s = clock, SMTPResponseException(code, text), until_s
+        self.tried_s: list[int] = []
+
+    async def send(self, _config: object, _mail: object) -> dict[str, NotifyError]:
+        self.tried_s.append(round(self._clock.elapsed_s))
+        if self._clock.elapsed_s < self._until_s:
+            raise refusal(HostPort("mail", "25"), "the mail", self._reply)
+        return {}
+
+
+@pytest.mark.parametrize(
+    ("code", "until_s", "tried_s"),
+    [(550, 8, [0, 10]), (535, 8, [0, 10]), (554, 999, [0, 10, 70]), (535, 999, [0, 10])],
+)
+def test_a_mail_that_is_refused_for_good_gets_a_second_chance_within_seconds(code, until_s, tried_s) -> None:
+    async def main(clock: VirtualClock) -> None:
+        cluster = Cluster(clock, config(f"email_configs: [{{{entry('email', 1, '')}}}]"), {})
+        relay = cluster.mail = Relay(clock, code, "not now", until_s)
+        async with cluster:
+            cluster.post(*alerts(1))
+            await clock.sleep(290)
+            assert relay.tried_s == tried_s
+
+    run_virtual(main)
+
+
+def test_a_mail_server_that_speaks_of_throttling_refuses_as_too_many() -> None:
+    reply = SMTPResponseException(454, "Throttling failure: Maximum sending rate exceeded.")
+    assert refusal(HostPort("mail", "25"), "the mail", reply).is_too_many
+
+
+def test_the_retries_of_a_critical_alert_do_not_open_the_reserve_to_warnings() -> None:
+    line, critical, warning = Line(waiting := set()), Ticket(UNPACED, reserves=0), Ticket(UNPACED)
+    for ticket in (critical, warning):
+        waiting.add(ticket)
+        line.add(ticket, 2)
+    for _ in range(2 * URGENT_RUN_MAX):
+        line.on_attempt(critical)
+        line.on_failed(critical)
+    assert line.first(now_us=1) == (critical, False)
