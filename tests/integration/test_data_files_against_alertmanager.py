@@ -165,8 +165,10 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(tmp_path: P
 
     (tmp_path / "data").mkdir()
     (tmp_path / "data" / "nflog").write_bytes(run_virtual(main))
-    before, inode = entries(), (tmp_path / "data" / "nflog").stat().st_ino
+    before = entries()
+    # The second name keeps the inode in use, or a file that is written twice could get it again.
+    (tmp_path / "ours").hardlink_to(tmp_path / "data" / "nflog")
     ReferenceAlertmanager(tmp_path, CONFIG).close()
-    assert (tmp_path / "data" / "nflog").stat().st_ino != inode, "it has written the file anew"
+    assert not (tmp_path / "data" / "nflog").samefile(tmp_path / "ours"), "it has written the file anew"
     assert entries() == before
     assert before.keys() == {"pager (failing)", "pager (outage)", "sms (fallback of pager)"}
