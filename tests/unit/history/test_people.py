@@ -95,6 +95,14 @@ def test_an_acknowledgement_that_a_node_ends_is_not_ended_by_a_person(nodes: Nod
     }
 
 
+def test_an_alert_that_a_node_releases_from_an_acknowledgement_is_not_called_a_window(nodes: Nodes) -> None:
+    nodes.post(DOWN | {"instance": "a"}, ends_in_s=30)
+    nodes.post(DOWN | {"instance": "b"})
+    nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada"})
+    nodes.pass_s(400)
+    assert "has released alerts whose incidents are over" in lines(entries(nodes, "event=silence"))[-1]
+
+
 def test_a_window_that_nodes_make_is_shown_once_at_its_time_and_as_theirs(nodes: Nodes) -> None:
     annotations = {REPEAT: "daily 08:05-08:10 UTC", UNTIL: "2027-06-30"}
     wish = {"matchers": MATCHERS, "createdBy": "ada", "comment": "Backup", "annotations": annotations}
