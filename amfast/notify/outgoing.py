@@ -82,6 +82,8 @@ class Outgoing:
         self._not_before_us = self._failed_us = 0
         self._refusals = 0
         """How many of these attempts were refused as too many. Those of an outage before must not cost it its place."""
+        self._attempts_in_outage = 0
+        """So many attempts were made before the destination worked again. The back-off begins anew after them."""
         self._may_probe = False
         """See :attr:`amfast.notify.line.Ticket.may_probe`."""
         self._limit: asyncio.Timeout | None = None
@@ -295,6 +297,8 @@ class Outgoing:
             if has_turn or self._ended is not None:
                 return has_turn
             waiting.estimate_us = 0
+            if ticket.has_outlasted_outage:
+                self._attempts_in_outage = self._report.attempt.number
             if ticket.awaits_estimate and not ticket.has_outlasted_outage:
                 earliest_us = (
                     self._not_before_us
@@ -381,7 +385,7 @@ class Outgoing:
         context, number = self._context, self._report.attempt.number
         now_us, paused_until_us = context.clock.monotonic_us(), self.queue.paused_until_us
         jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * context.random.random()
-        wait_s = _back_off_s(number - 1) * jitter
+        wait_s = _back_off_s(number - self._attempts_in_outage - 1) * jitter
         asked_us = now_us + int(min(error.after_s, PAUSE_MAX_S) * 1e6)
         if error.reason == "serverError" and error.after_s:
             self._not_before_us = now_us + int(wait_s * 1e6)
@@ -390,7 +394,7 @@ class Outgoing:
             context.outbox.note(self.flush, self.due).estimate_us = asked_us
         elif not error.is_too_many:
             sooner_s = _SECOND_CHANCES_S[:1] if error.reason == "authError" else _SECOND_CHANCES_S
-            if number <= len(sooner_s):
+            if error.reason in ("authError", "clientError") and number <= len(sooner_s):
                 asked_us = min(asked_us, now_us + int(sooner_s[number - 1] * 1e6))
             self._not_before_us = max(now_us + int(wait_s * 1e6), asked_us)
             self._may_probe = _shows_outage(error)

@@ -11,7 +11,7 @@ from amfast.model.pace import UNPACED
 from amfast.notify.line import URGENT_RUN_MAX, Line, Ticket
 from amfast.receivers.mail.errors import refusal
 from tests.support.every_kind import entry
-from tests.support.services.base import as_text
+from tests.support.services.base import Rate, as_text
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
@@ -148,3 +148,23 @@ def test_the_retries_of_a_critical_alert_do_not_open_the_reserve_to_warnings() -
         line.on_attempt(critical)
         line.on_failed(critical)
     assert line.first(now_us=1) == (critical, False)
+
+
+def test_the_back_off_begins_anew_when_a_service_is_back_and_throttles_with_a_503() -> None:
+    class Throttling(Hook):
+        rates = (Rate(5, 2.5),)
+
+        def too_often(self, _wait_s: float):
+            return as_text(503, "slow down")
+
+    async def main(clock: VirtualClock) -> None:
+        hook = Throttling(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(35))
+            await clock.sleep(90)
+            hook.outage = None
+            await clock.sleep(45)
+            assert len(hook.arrived) == 35
+
+    run_virtual(main)
