@@ -96,7 +96,7 @@ class OnCall:
     async def check(self) -> None:
         """Continue the series, and release the acknowledged alerts whose incidents are over.
 
-        It stays for an incident that ends before the next check, as the next incident may have to page a moment later.
+        If an incident ends before the next check, this waits for it, as the alert may fail again a moment later.
         """
         while True:
             await in_steps(self._series.check(), self._clock.pause)

@@ -96,7 +96,7 @@ class NotificationLog:
         self._writer, self._signature = name, signature(name)
 
     def is_of_go_member(self, entry: EntryFields) -> bool:
-        """Whether a member has written an entry that does not name itself, as every amfast in a cluster does."""
+        """Whether an entry lacks the name of its writer, which amfast adds in a cluster and Alertmanager does not."""
         return bool(self._writer) and not writer_of(entry).name
 
     def entries(self) -> Iterator[EntryFields]:

@@ -28,7 +28,7 @@ _GROWTHS_MAX: Final = 20
 ANSWER_MIN_S: Final = 10.0
 """Every server gets this long to answer, unless the configuration sets a timeout."""
 _SLOW_ANSWER_S: Final = 60.0
-"""It gets this long if the next flush leaves the time. Cutting off a slow server would send it copies without end."""
+"""A server gets this long if the next flush leaves the time. A slow one that is cut off would get endless copies."""
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
 _SECOND_CHANCES_S: Final = 10.0, 60.0
@@ -81,7 +81,7 @@ class Outgoing:
         self._began_us = self._looked_us = context.clock.monotonic_us()
         self._not_before_us = self._failed_us = 0
         self._refusals = 0
-        """How many of these attempts were refused as too many. Those of an outage before must not cost it its place."""
+        """How many attempts of this flush were refused as too many. Only these lengthen the back-off after a 429."""
         self._attempts_in_outage = 0
         """So many attempts were made before the destination worked again. The back-off begins anew after them."""
         self._may_probe = False

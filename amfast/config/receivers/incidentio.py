@@ -32,7 +32,7 @@ class IncidentioConfig(HttpIntegration):
     timeout_ns: int = key(
         GO_DURATION,
         0,
-        "Time limit of one attempt; 0 for one that the next flush sets.",
+        "Time limit of one attempt; with 0, it depends on group_interval.",
         name="timeout",
         shown=True,
     )

@@ -67,7 +67,7 @@ class PagerdutyConfig(HttpIntegration):
     timeout_ns: int = key(
         GO_DURATION,
         0,
-        "Time limit of one attempt; 0 for one that the next flush sets.",
+        "Time limit of one attempt; with 0, it depends on group_interval.",
         name="timeout",
         shown=True,
     )

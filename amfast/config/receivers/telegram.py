@@ -37,7 +37,7 @@ class TelegramConfig(HttpIntegration):
     disable_notifications: bool = key(BOOL, False, "Whether the message comes without a sound.")
     parse_mode: str = key(_PARSE_MODE, "HTML", "Markup of the text; empty for none.")
     timeout_ns: int = key(
-        GO_DURATION, 0, "Time limit of one request; 0 for one that the next flush sets.", name="timeout"
+        GO_DURATION, 0, "Time limit of one request; with 0, it depends on group_interval.", name="timeout"
     )
 
     def destination_keys(self) -> tuple[str, ...]:
