@@ -5,6 +5,8 @@ They admit posted alerts at the same moment, though, and none can take back an a
 node also keeps all that its peers have admitted. Each admits an alert only while it knows of fewer than the limit, so
 a process adds at most the limit to the total. Alerts that were admitted under a higher limit, or under none, have to
 fit this node's own. Otherwise a limit that is added to stop a runaway rule would change nothing.
+
+The alerts that nodes raise themselves are not counted. There is one for each heartbeat or silence at most.
 """
 
 from __future__ import annotations
@@ -15,6 +17,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from amfast._ext.alerts.table import StoredAlert, Table
+from amfast.model.own_alerts import is_own_alert
 from amfast.runtime.clock import Clock
 
 SPARE_ENTRIES = 100
@@ -51,7 +54,10 @@ class AlertnameLimit:
 
     def make_room(self, new: StoredAlert) -> bool:
         """Return whether another alert can be stored. If necessary, resolved ones are removed for it."""
-        name = new.labels.get("alertname", "")
+        labels = new.labels
+        if is_own_alert(labels):
+            return True
+        name = labels.get("alertname", "")
         alerts = self._alerts.setdefault(name, {})
         while len(alerts) >= self._max:
             ended = self._ended(name)
@@ -68,7 +74,9 @@ class AlertnameLimit:
 
     def end_earlier(self, stored: StoredAlert) -> None:
         """Record that the end of an alert has moved back."""
-        self._enter(stored.labels.get("alertname", ""), stored.ends_at_ns, stored.row)
+        name = stored.labels.get("alertname", "")
+        if stored.row in self._alerts.get(name, ()):
+            self._enter(name, stored.ends_at_ns, stored.row)
 
     def _enter(self, name: str, end_ns: int, row: int) -> None:
         ends = self._ends.setdefault(name, [])

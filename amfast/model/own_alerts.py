@@ -12,6 +12,12 @@ SILENCE_LABEL: Final = "silence_id"
 """This label of ``SilenceEndsSoon`` has the id of the silence."""
 
 
+def is_own_alert(labels: Labels) -> bool:
+    """Whether an alert has the name and the label of one that nodes raise."""
+    is_heartbeat = labels.get("alertname") == HEARTBEAT_MISSING and EXPECT_LABEL in labels
+    return is_heartbeat or reminded_of(labels) is not None
+
+
 def reminded_of(labels: Labels) -> str | None:
     """The id of the silence whose end an alert with these labels announces; None for any other alert."""
     return labels.get(SILENCE_LABEL) if labels.get("alertname") == SILENCE_ENDS_SOON else None

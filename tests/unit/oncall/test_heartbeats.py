@@ -192,3 +192,15 @@ def test_an_entry_that_cannot_work_is_refused(entries, text):
 def test_an_answer_of_another_form_is_not_taken(data):
     with pytest.raises(ValueError):
         decode_sightings(data)
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_the_limit_per_alertname_drops_no_missing_heartbeat(count, monkeypatch):
+    options = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(options(node), alerts_per_alertname_limit=1))
+    extra = "expect: [{name: a, matchers: [job=a], within: 1m}, {name: b, matchers: [job=b], within: 1m}]"
+    with Nodes(CONFIG, count, extra=extra) as nodes:
+        nodes.post(*({"alertname": "HeartbeatMissing", "job": job} for job in "xy"))
+        nodes.until(200)
+        nodes.restart(0)
+        assert sorted(alert["labels"].get("expect", "") for alert in missing(nodes)) == ["", "a", "b"]
