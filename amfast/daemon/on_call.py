@@ -227,7 +227,8 @@ class OnCall:
         """The wanted alerts that people have heard of and that do not fire at the moment.
 
         Beside wanted alerts that fire, one is meant only if it is acknowledged already, or if its recovery has yet to
-        be notified. Otherwise people take it for recovered, and its next failure has to page.
+        be notified: at all, or to a receiver that it has escalated to. Otherwise people take it for recovered, and its
+        next failure has to page.
         """
         silences, paged, unmuted = self._queries.mutes.silences, [], {}
         for alert in await self._incidents.in_gaps():
@@ -238,18 +239,26 @@ class OnCall:
                 elif with_acknowledged and all(map(silences.kinds.acknowledgements.__contains__, muting)):
                     paged.append(labels)
             await self._clock.pause()
-        for hashed, words in (await self._last_words(unmuted)).items():
-            if (is_alone and words != {"muted"}) or words - {"fired", "muted"} == {"firing"}:
+        last_words, escalated = await self._last_words(unmuted)
+        for hashed, words in last_words.items():
+            seems_firing = hashed in escalated or words - {"fired", "muted"} == {"firing"}
+            if seems_firing or (is_alone and words != {"muted"}):
                 paged.append(unmuted[hashed])
         return paged[:ALERTS_MAX]
 
-    async def _last_words(self, alerts: Mapping[int, Labels]) -> Mapping[int, set[LastWord]]:
-        """By the hash of each alert that was notified, what its receivers have last got."""
+    async def _last_words(self, alerts: Mapping[int, Labels]) -> tuple[Mapping[int, set[LastWord]], set[int]]:
+        """By the hash of each alert that was notified, what its receivers have last got.
+
+        Also gives the hashes of those that a receiver with a ``min_age`` has last got as firing.
+        """
         last_words: dict[int, set[LastWord]] = defaultdict(set)
+        escalated = set()
         async for group in self._words_by_group(alerts):
             for hashed, word in group.words:
                 last_words[hashed].add(word)
-        return last_words
+                if word == "firing" and group.pipeline.min_age_ns:
+                    escalated.add(hashed)
+        return last_words, escalated
 
     async def _words_by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_GroupWords]:
         """Route alerts that are given by their hashes, so that each entry of the log is read once."""

@@ -558,3 +558,22 @@ def test_the_labels_that_silences_must_name_do_not_keep_anybody_from_prolonging_
         nodes.post(DB1)
         silence = nodes.get(f"silence/{ack(nodes)[0]['silenceID']}") | {"endsAt": "2027-01-15T20:00:00Z"}
         assert nodes.request("POST", "/silences", silence)[0] == 200
+
+
+@pytest.mark.parametrize(("gap_s", "left"), [(30, []), (200, ["db1"])], ids=["still called", "called off"])
+def test_an_alert_in_a_gap_is_acknowledged_while_the_lead_takes_it_for_firing(
+    gap_s: int, left: list[str]
+) -> None:
+    config = """
+route: {receiver: page, group_by: [alertname], group_wait: 10s, group_interval: 1m,
+        routes: [{receiver: page, continue: true}, {receiver: lead, group_interval: 3m}]}
+receivers: [{name: page, webhook_configs: &to [{url: "http://page/"}]}, {name: lead, webhook_configs: *to}]
+"""
+    with Nodes(config, extra="receivers: {lead: {min_age: 5m}}") as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(305)
+        nodes.post(DB1, ends_in_s=0)
+        assert after(nodes, gap_s) == [("2", "1")] * (1 + len(left))
+        ack(nodes)
+        nodes.post(DB1)
+        assert active(nodes) == left
