@@ -26,7 +26,7 @@ _NO_ALERT: Final = (0,)
 
 
 class HeartbeatEntry:
-    """One wall time of one heartbeat. ``kind`` says which, and other matchers make another heartbeat."""
+    """One wall time or duration of one heartbeat. ``kind`` says which, and other matchers make another heartbeat."""
 
     def __init__(self, nflog: NotificationLog, clock: Clock, expectation: Expectation, kind: str) -> None:
         self._nflog = nflog

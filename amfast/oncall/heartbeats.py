@@ -4,7 +4,7 @@
 judges. Take ``within: 5m`` and a last report at 10:00. At 10:05 the node asks the other members, and raises the alert
 unless one of them knows better. If all nodes were down from 10:01 to 10:30, it waits until 10:32, because a living
 Prometheus needs two minutes to repeat. Nodes that restart in turn tell each other that somebody has listened all the
-while, and keep to 10:05.
+while, and keep to 10:05. ``repeat_wait.py`` adds up the wait of nodes that never live for two minutes.
 
 All times are monotonic, and members exchange only ages, so that wrong clocks do not matter.
 """
@@ -23,6 +23,7 @@ from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
 from amfast.oncall.heartbeat_listener import Beat, HeartbeatListener
 from amfast.oncall.last_report import NEVER_US, LastReport, OpenLoggedTime
 from amfast.oncall.own_alerts import OwnAlert, OwnAlerts, Store
+from amfast.oncall.repeat_wait import RepeatWait
 from amfast.runtime.clock import Clock
 
 PATIENCE_US: Final = 30_000_000
@@ -65,6 +66,7 @@ class _Watch:
 
     expectation: Expectation
     report: LastReport
+    wait: RepeatWait
     listening_since_us: int
     """Since then, this node or a member before it would have received a report at any moment."""
     repeat_due_us: int = NEVER_US
@@ -148,7 +150,8 @@ class Heartbeats:
         watch = self._watches.get(expectation.name)
         if watch is None or watch.expectation.matchers != expectation.matchers:
             report = LastReport(expectation, self._open_time, self._clock)
-            return _Watch(expectation, report, self._clock.monotonic_us())
+            wait = RepeatWait(self._open_time(expectation, "listened"), self._clock)
+            return _Watch(expectation, report, wait, self._clock.monotonic_us())
         watch.expectation = expectation
         return watch
 
@@ -157,6 +160,7 @@ class Heartbeats:
         # Prometheus repeats a resolved alert for a while. One that ended before the watch began starts no clock.
         if watch is not None and beat.at_us >= watch.listening_since_us:
             watch.report.note_posted(beat.at_us, watch.expectation.within_ns)
+            watch.wait.reset()
             due_us = min(beat.ends_us, beat.at_us + self._repeated_us + _LATE_REPEAT_US)
             watch.repeat_due_us = max(watch.repeat_due_us, due_us)
 
@@ -164,6 +168,7 @@ class Heartbeats:
         name, now_us = watch.expectation.name, self._clock.monotonic_us()
         if watch.is_alive(asked_us):
             watch.doubted_us = None
+            watch.wait.reset()
             return False
         # A node that cannot know yet must not resolve what it or a peer has raised.
         if name in self.alerts.firing or answers.is_missed(name):
@@ -173,7 +178,8 @@ class Heartbeats:
             return False
         # Reports may have been lost while no node listened, so the sender gets the time to repeat.
         has_gap = watch.report.known_us < watch.listening_since_us
-        if has_gap and now_us < watch.listening_since_us + self._repeated_us:
+        is_gap_recent = has_gap and now_us < watch.listening_since_us + self._repeated_us
+        if is_gap_recent and watch.wait.go_on() < self._repeated_us:
             return False
         if watch.doubted_us is None:
             watch.doubted_us = now_us

@@ -22,7 +22,7 @@ _LAG_NS_MAX: Final = 60 * 10**9
 
 
 class LoggedTime(Protocol):
-    """A wall time that is on disk and shared by the cluster. The node that writes last wins."""
+    """A wall time or a duration that is on disk and shared by the cluster. The node that writes last wins."""
 
     def read_ns(self) -> int | None: ...
 

@@ -209,3 +209,44 @@ def test_an_alert_that_is_no_heartbeat_is_looked_at_once_however_often_it_is_rep
             nodes.post({"alertname": "Down", "instance": "db1"}, ends_in_s=240)
             nodes.pass_s(5)
         assert looked_at.count("db1") == 1
+
+
+@pytest.mark.parametrize("is_reported", [True, False], ids=["reported", "never reported"])
+@pytest.mark.parametrize(("count", "every_s"), [(1, 100), (1, 40), (2, 100)])
+def test_a_heartbeat_is_missed_although_the_nodes_never_live_for_two_minutes(count, every_s, is_reported):
+    with Nodes(CONFIG, count, extra=EXTRA) as nodes:
+        if is_reported:
+            report_without_end(nodes)
+        for time_s in range(every_s, 601, every_s):
+            nodes.until(time_s)
+            crash_all(nodes)
+        assert states(nodes) == ["firing"]
+
+
+def test_a_short_life_between_two_downtimes_does_not_use_up_the_two_minutes():
+    with Nodes(CONFIG, 2, extra=EXTRA) as nodes:
+        beat(nodes, 150)
+        for _ in range(2):
+            restart_all(nodes, down_s=850)
+            nodes.pass_s(40)
+        beat(nodes, nodes.now_s + 240)
+        assert got(nodes) == []
+
+
+def test_each_report_renews_the_two_minutes_for_the_next_downtime():
+    with Nodes(CONFIG, extra=EXTRA) as nodes:
+        for _ in range(3):
+            report_without_end(nodes)
+            restart_all(nodes, down_s=850)
+            nodes.pass_s(110)
+        assert got(nodes) == []
+
+
+def test_nodes_that_wait_side_by_side_count_that_time_once():
+    with Nodes(CONFIG, 2, extra=EXTRA) as nodes:
+        beat(nodes, 150)
+        restart_all(nodes, down_s=850)
+        nodes.pass_s(60)
+        nodes.restart(1)
+        nodes.until(1200)
+        assert got(nodes) == [("firing", 1000 + 120 + GROUP_WAIT_S)]
