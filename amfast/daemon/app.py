@@ -379,6 +379,7 @@ class App:
             cluster_settled=self._settled,
             last_peer_wait_s=self._last_peer_wait_s,
             is_on_call=self.on_call.is_on_call,
+            release_ended=self.on_call.release_ended,
             external_url=external_url,
             restored=RestoredAlerts(restored.pauses, self._missed.doubted_ns, self._missed.left_out_ns),
             cold_start=None if restored.saved_at_ns else self._cold_start(),

@@ -75,6 +75,7 @@ class OnCall:
         ask_peers = no_peers if self._peers is None else self._peers.view
         self._acknowledgements = Acknowledgements(silences, self._matching, clock)
         self._incident_ends = IncidentEnds(silences, incidents, self._matching, ask_peers, clock)
+        self.release_ended = self._incident_ends.check_alerts
         self._series = Series(silences, clock, logger("silences"))
         self.series_edits = SeriesEdits(silences, self._series, clock)
 

@@ -87,8 +87,10 @@ class _PlannedSilences:
             range(len(alerts)), tuple(Span(one.starts_at_ns, one.ends_at_ns) for one in planned)
         )
 
-    async def acknowledged(self, _alerts: Alerts, _now_ns: int) -> tuple[list[int], dict[int, int]]:
-        return [], {}
+    async def acknowledged(
+        self, _alerts: Alerts, _now_ns: int
+    ) -> tuple[dict[int, tuple[str, ...]], dict[int, int]]:
+        return {}, {}
 
 
 async def first_notification_ns(
@@ -111,6 +113,7 @@ async def first_notification_ns(
         nflog=pipeline.context.nflog.part((), later_clock),
         restored=NOTHING_RESTORED,
         cold_start=None,
+        release_ended=None,
     )
     stop_watching_peers(context)
     integrations = [delivery.integration for delivery in pipeline.deliveries]

@@ -227,9 +227,11 @@ class RecordingSilences:
         """Whether any stored silence is an acknowledgement."""
         return bool(self._silences.kinds.acknowledgements)
 
-    async def acknowledged(self, alerts: Alerts, now_ns: int) -> tuple[list[int], dict[int, int]]:
-        """The positions of the alerts that only acknowledgements silence, and by position when the last one ended."""
-        silences, positions, ends_ns = self._silences, [], {}
+    async def acknowledged(
+        self, alerts: Alerts, now_ns: int
+    ) -> tuple[dict[int, tuple[str, ...]], dict[int, int]]:
+        """By position, the acknowledgements of alerts that nothing else silences, and else when the last ended."""
+        silences, acknowledged_by, ends_ns = self._silences, {}, {}
         while (wait := silences.settled_matchers()) is not None:
             await wait()
         for some in batches(await self._matching(alerts, self._searches.deadline_us())):
@@ -238,11 +240,11 @@ class RecordingSilences:
                     continue
                 if active := silences.active(matching, now_ns):
                     if silences.kinds.are_acknowledgements(active):
-                        positions.append(position)
+                        acknowledged_by[position] = active
                 elif end_ns := _last_end_ns(silences.stored(its), now_ns):
                     ends_ns[position] = end_ns
             await self._clock.pause()
-        return positions, ends_ns
+        return acknowledged_by, ends_ns
 
     async def next_change_ns(self, alerts: Alerts, since_ns: int) -> int | None:
         """The first time after ``since_ns`` at which a silence of one of the alerts begins or ends."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import random
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
@@ -18,6 +18,9 @@ from amfast.notify.outbox import Outbox
 from amfast.notify.restored_alerts import NOTHING_RESTORED, RestoredAlerts
 from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import Tracing
+
+ReleaseEnded = Callable[[Iterable[tuple[Labels, Sequence[str]]]], Awaitable[bool]]
+"""See :meth:`amfast.oncall.incident_ends.IncidentEnds.check_alerts`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +41,8 @@ class DeliveryContext:
     """The peer wait of the last node of the cluster."""
     is_on_call: Callable[[Labels], bool] = lambda _labels: False
     """Whether an alert can escalate, or somebody has acknowledged it in an earlier incident."""
+    release_ended: ReleaseEnded | None = None
+    """This is None in a dry run, which must change no acknowledgement."""
     tracing: Tracing = field(default_factory=Tracing)
     recording: Recording = field(default_factory=Recording)
     restored: RestoredAlerts = NOTHING_RESTORED

@@ -38,8 +38,10 @@ class Silencer(Muter, Protocol):
         """Whether any stored silence is an acknowledgement."""
         ...
 
-    async def acknowledged(self, alerts: Alerts, now_ns: int, /) -> tuple[list[int], dict[int, int]]:
-        """The positions of the alerts that only acknowledgements silence, and by position when the last one ended."""
+    async def acknowledged(
+        self, alerts: Alerts, now_ns: int, /
+    ) -> tuple[dict[int, tuple[str, ...]], dict[int, int]]:
+        """By position, the acknowledgements of alerts that nothing else silences, and else when the last ended."""
         ...
 
 

@@ -11,7 +11,7 @@ from typing import Final
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.cold_start import ColdStart
-from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.delivery_context import DeliveryContext, ReleaseEnded
 from amfast.notify.min_age import MinAge
 from amfast.notify.stage import Muters, Stage
 
@@ -78,6 +78,13 @@ class Silence(Stage):
     span_name = "notify.MuteStage.Exec"
     reason = "silence"
 
+    def __init__(self, muters: Muters, release_ended: ReleaseEnded | None = None) -> None:
+        super().__init__(muters)
+        self._release_ended = release_ended
+
+    def in_pipeline(self, context: DeliveryContext, _min_age_ns: int) -> Stage:
+        return Silence(self._muters, context.release_ended)
+
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         is_recorded = flush.group_info is not None
         return alerts.without(
@@ -88,11 +95,17 @@ class Silence(Stage):
         return self._with_acknowledged(flush, alerts) if self._muters.silences.has_acknowledgements else None
 
     async def _with_acknowledged(self, flush: Flush, alerts: Alerts) -> Flush:
-        positions, ends_ns = await self._muters.silences.acknowledged(alerts, flush.now_ns)
-        if not positions and not ends_ns:
+        silences, release_ended = self._muters.silences, self._release_ended
+        acknowledged_by, ends_ns = await silences.acknowledged(alerts, flush.now_ns)
+        # The first flush of a new incident may come before the periodic check has released its alert.
+        if release_ended is not None and await release_ended(
+            (alerts.labels_at(position), silence_ids) for position, silence_ids in acknowledged_by.items()
+        ):
+            acknowledged_by, ends_ns = await silences.acknowledged(alerts, flush.now_ns)
+        if not acknowledged_by and not ends_ns:
             return flush
         hashes, resolved = alerts.hashes, frozenset(alerts.resolved)
-        found = frozenset([hashes[position] for position in positions])
+        found = frozenset([hashes[position] for position in acknowledged_by])
         ended = {hashes[at]: end for at, end in ends_ns.items() if hashes[at] not in resolved}
         return flush._replace(acknowledged=Acknowledged(alerts, found, found - resolved, ended))
 

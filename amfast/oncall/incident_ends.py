@@ -6,7 +6,8 @@ still be reported to the others, so then all of them have to answer, or its send
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple, Protocol
 
@@ -72,9 +73,34 @@ class IncidentEnds:
 
     async def check(self) -> None:
         """Release the alerts whose incidents have ended, and end an acknowledgement with its last one."""
-        ended = await self.look()
-        if not ended:
-            return
+        if ended := await self.look():
+            await self._release_certain(ended)
+
+    async def check_alerts(self, alerts: Iterable[tuple[Labels, Sequence[str]]]) -> bool:
+        """Do as :meth:`check` does for the alerts of one flush, and return whether an incident seems to have ended.
+
+        Each alert comes with the ids of its acknowledgements. While all incidents go on, no member is asked.
+        """
+        silences = self._silences
+        by_silence: dict[str, list[int]] = defaultdict(list)
+        for labels, silence_ids in alerts:
+            for silence_id in silence_ids:
+                by_silence[silence_id].append(label_fingerprint(labels))
+            await self._clock.pause()
+        ended = {}
+        for silence_id, fingerprints in by_silence.items():
+            silence = silences.get(silence_id)
+            if silence is not None and silence.named_alerts is not None:
+                watched = self._watched.setdefault(silence_id, {})
+                if over := self._ended_of(fingerprints, watched, silence):
+                    ended[silence_id] = over
+            await self._clock.pause()
+        if ended:
+            await self._release_certain(ended)
+        return bool(ended)
+
+    async def _release_certain(self, ended: Mapping[str, Mapping[int, Incident]]) -> None:
+        """Release the alerts whose incidents have ended here, unless a member knows better."""
         view = await self._ask_peers(sorted({fingerprint for over in ended.values() for fingerprint in over}))
         for silence_id, over in ended.items():
             certain = [
@@ -110,11 +136,7 @@ class IncidentEnds:
             if silence is None or ACKNOWLEDGED not in silence.annotations:
                 continue
             fingerprints = await self._alerts_of(silence, watched)
-            over = {
-                fingerprint: watched[fingerprint]
-                for fingerprint in fingerprints
-                if self._has_ended(fingerprint, watched, silence)
-            }
+            over = self._ended_of(fingerprints, watched, silence)
             # One that names no alerts cannot release some of them.
             if over and (silence.named_alerts is not None or len(over) == len(fingerprints)):
                 ended[silence_id] = over
@@ -130,6 +152,15 @@ class IncidentEnds:
                 if (incident := self._incident_of(fingerprint)) is not None:
                     watched[fingerprint] = incident
         return list(watched)
+
+    def _ended_of(
+        self, fingerprints: Iterable[int], watched: dict[int, Incident], silence: Silence
+    ) -> dict[int, Incident]:
+        return {
+            fingerprint: watched[fingerprint]
+            for fingerprint in fingerprints
+            if self._has_ended(fingerprint, watched, silence)
+        }
 
     def _has_ended(self, fingerprint: int, watched: dict[int, Incident], silence: Silence) -> bool:
         """Bring what is watched of an alert up to date, and say whether that incident is over."""
@@ -173,7 +204,7 @@ class IncidentEnds:
         if named is None:
             if is_over:
                 self._silences.expire(silence_id, is_automatic=True)
-        elif silence.state(now_ns) == "active":
+        elif silence.state(now_ns) == "active" and not named.isdisjoint(fingerprints):
             # The last alert is released too, or the end would count as a deadline and page its next incident twice.
             silence = silence.releasing(fingerprints)
             if is_over:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from amfast.oncall.incident_ends import IncidentEnds
 from tests.support.nodes import Nodes
 from tests.unit.oncall.test_acknowledgements import CONFIG, DB1, DB2, DB3, SELDOM, ack, after, path, states
 
@@ -560,6 +561,22 @@ def test_the_labels_that_silences_must_name_do_not_keep_anybody_from_prolonging_
         assert nodes.request("POST", "/silences", silence)[0] == 200
 
 
+@pytest.mark.parametrize("count", [2, 3])
+@pytest.mark.parametrize("down_s", [1200, 1205, 1210])
+def test_the_first_flush_of_a_new_outage_pages_although_a_member_is_dead(down_s: int, count: int) -> None:
+    with Nodes(QUIET.replace("group_wait: 10s", "group_wait: 0s"), count) as nodes:
+        nodes.post(DB1, ends_in_s=240)
+        nodes.pass_s(60)
+        ack(nodes)
+        nodes.pass_s(2)
+        nodes.crash(1)
+        nodes.pass_s(down_s)
+        nodes.notified.clear()
+        nodes.post(DB1, only=0)
+        nodes.pass_s(17 if count == 3 else 2)
+        assert len(nodes.notified) == 1
+
+
 @pytest.mark.parametrize(("gap_s", "left"), [(30, []), (200, ["db1"])], ids=["still called", "called off"])
 def test_an_alert_in_a_gap_is_acknowledged_while_the_lead_takes_it_for_firing(
     gap_s: int, left: list[str]
@@ -577,3 +594,21 @@ receivers: [{name: page, webhook_configs: &to [{url: "http://page/"}]}, {name: l
         ack(nodes)
         nodes.post(DB1)
         assert active(nodes) == left
+
+
+def test_explain_releases_no_alert(monkeypatch: pytest.MonkeyPatch) -> None:
+    checks = []
+
+    async def check_alerts(_self: IncidentEnds, alerts: object) -> bool:
+        checks.append(alerts)
+        return False
+
+    monkeypatch.setattr(IncidentEnds, "check_alerts", check_alerts)
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        ack(nodes)
+        nodes.pass_s(60)
+        assert checks
+        checks.clear()
+        assert nodes.request("GET", "/explain?filter=instance%3Ddb1")[0] == 200
+        assert not checks
