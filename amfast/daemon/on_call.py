@@ -20,7 +20,7 @@ from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, label_key
-from amfast.model.silence import Silence, SilenceRefused
+from amfast.model.silence import SilenceRefused
 from amfast.notify.delivery import LastWord
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import (
@@ -31,6 +31,7 @@ from amfast.oncall.acknowledgements import (
     NotConfirmed,
     NotNotified,
     OnlyMuted,
+    TakenBack,
 )
 from amfast.oncall.incident_ends import IncidentEnds, no_peers
 from amfast.oncall.series import Planned, Series
@@ -146,10 +147,19 @@ class OnCall:
             sorted(receiver for receiver, hashes in owed.items() if (hashes & notified) - heard[receiver]),
         )
 
-    def rests_of(self, silence_id: str) -> Sequence[Silence]:
-        return self._acknowledgements.rests_of(silence_id)
+    def is_acknowledgement(self, silence_id: str) -> bool:
+        silences = self._queries.mutes.silences
+        return silence_id in silences.kinds.acknowledgements and silences.get(silence_id) is not None
 
-    async def unacknowledge(self, wanted: AlertFilter, user: str = "") -> Sequence[Silence]:
+    async def end_acknowledgement(self, silence_id: str, user: str = "") -> None:
+        await self._acknowledgements.end(silence_id, self._labels_of, user)
+
+    def _labels_of(self, fingerprint: int) -> Labels | None:
+        """The labels of an acknowledged alert, which the table may have removed in a gap of its incident."""
+        alert = self._incidents.alert(fingerprint)
+        return self._incident_ends.labels.get(fingerprint) if alert is None else alert.labels
+
+    async def unacknowledge(self, wanted: AlertFilter, user: str = "") -> Sequence[TakenBack]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
         return await self._acknowledgements.take_back(alerts, user)
 
@@ -160,8 +170,7 @@ class OnCall:
             None, map(silences.get, silences.active(tuple(silences.kinds.acknowledgements)))
         ):
             for fingerprint in silence.named_alerts or ():
-                alert = self._incidents.alert(fingerprint)
-                labels = self._incident_ends.labels.get(fingerprint) if alert is None else alert.labels
+                alert, labels = self._incidents.alert(fingerprint), self._labels_of(fingerprint)
                 is_firing = alert is not None and alert.ends_at_ns > self._clock.now_ns()
                 if labels is not None and not is_firing and self._is_wanted(labels, wanted):
                     in_gaps.append(labels)

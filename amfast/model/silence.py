@@ -19,6 +19,8 @@ NAMED: Final = "amfast_alerts"
 """This annotation has the fingerprints of the alerts that somebody has acknowledged, with spaces between them."""
 RELEASED: Final = "amfast_released"
 """This annotation has those of them whose incidents have ended since."""
+DEADLINE: Final = "amfast_deadline"
+"""An acknowledgement that a later one has ended keeps its deadline in this annotation, in case that one is undone."""
 REPEAT: Final = "amfast_repeat"
 UNTIL: Final = "amfast_until"
 """These two annotations make a silence a window of a series: its schedule, and its last day."""
@@ -69,10 +71,25 @@ class Silence:
     @property
     def acknowledged_at_ns(self) -> int:
         """When somebody acknowledged. That is before the start if the silence is the rest of an earlier one."""
+        return self._time_ns(ACKNOWLEDGED) or self.starts_at_ns
+
+    def _time_ns(self, annotation: str) -> int:
         try:
-            return parse_rfc3339(self.annotations.get(ACKNOWLEDGED, "")).ns or self.starts_at_ns
+            return parse_rfc3339(self.annotations.get(annotation, "")).ns or 0
         except ValueError:
-            return self.starts_at_ns
+            return 0
+
+    def keeping_deadline(self) -> Silence:
+        """The acknowledgement with its end noted in an annotation, before a later one ends it."""
+        annotations = {**self.annotations, DEADLINE: format_ms(Time(self.ends_at_ns))}
+        return replace(self, annotations=dict(sorted(annotations.items())))
+
+    def before_replacement(self) -> Silence | None:
+        """The ended acknowledgement with the deadline that it had; None unless a later one has ended it."""
+        if not (deadline_ns := self._time_ns(DEADLINE)):
+            return None
+        annotations = {name: text for name, text in self.annotations.items() if name != DEADLINE}
+        return replace(self, ends_at_ns=deadline_ns, annotations=annotations)
 
     @property
     def is_undone(self) -> bool:

@@ -307,15 +307,6 @@ class RecordingSilences:
 
 
 def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:
-    """When the last one ended, or 0. One that was undone does not count, nor does the one that it had replaced."""
-    ended = [silence for silence in acknowledgements if silence.ends_at_ns <= now_ns]
-    slips = [(silence.acknowledged_at_ns, silence.ends_at_ns) for silence in ended if silence.is_undone]
-    return max(
-        (
-            silence.ends_at_ns
-            for silence in ended
-            if silence.ends_at_ns > silence.updated_at_ns
-            or not any(made_ns <= silence.ends_at_ns <= undone_ns for made_ns, undone_ns in slips)
-        ),
-        default=0,
-    )
+    """When the last one ended, or 0. One that was undone does not count."""
+    ends_ns = (silence.ends_at_ns for silence in acknowledgements if not silence.is_undone)
+    return max((end_ns for end_ns in ends_ns if end_ns <= now_ns), default=0)

@@ -296,15 +296,20 @@ class Silences:
         """Store a silence as it stands, which every node derives from another at a time. No limit applies."""
         self._change(self._record(silence), is_checked=False, automatic_ns=due_ns)
 
-    def expire(self, silence_id: str, user: str = "", *, is_automatic: bool = False) -> bool:
-        """End a silence now; False when the id is unknown, True also when it had ended before."""
+    def expire(
+        self, silence_id: str, user: str = "", *, is_automatic: bool = False, is_replaced: bool = False
+    ) -> bool:
+        """End a silence now; False when the id is unknown, True also when it had ended before.
+
+        An acknowledgement that ``is_replaced`` by a later one remembers its deadline.
+        """
         silence = self.get(silence_id)
         if silence is None:
             return False
         now_ns = self._clock.now_ns()
         if silence.state(now_ns) != "expired":
             ended = replace(
-                silence,
+                silence.keeping_deadline() if is_replaced else silence,
                 starts_at_ns=min(silence.starts_at_ns, now_ns),
                 ends_at_ns=now_ns,
                 updated_at_ns=_after(silence, now_ns),

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -15,7 +16,7 @@ from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.matching.matcher import Matcher
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key
-from amfast.model.silence import ACKNOWLEDGED, Silence, SilenceRefused
+from amfast.model.silence import ACKNOWLEDGED, UNDO_NS, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.mute.large_silences import compile_sets
 from amfast.mute.silences import Silences
@@ -61,6 +62,14 @@ class Made(NamedTuple):
     """The other people whose acknowledgements the whole request has replaced."""
 
 
+class TakenBack(NamedTuple):
+    """An acknowledgement that somebody has ended."""
+
+    silence: Silence
+    restores: Sequence[str]
+    """The other people whose acknowledgements hold again because of the whole request."""
+
+
 class Acknowledgements:
     """Acknowledgements are silences, so nothing here is replicated, and no node leads."""
 
@@ -80,20 +89,67 @@ class Acknowledgements:
             now_ns = self._clock.now_ns()
             annotations = {ACKNOWLEDGED: format_ms(Time(now_ns))}
             wish = Silence("", (), now_ns, now_ns + at_most_ns, now_ns, author, comment, annotations)
-            made = await self._replace(earlier, await self._covering(wish, alerts, ()), user)
+            made = await self._store(earlier, await self._covering(wish, alerts, ()), user)
+            for silence, _ in earlier:
+                self._silences.expire(silence.id, user, is_replaced=True)
         return made, [silence for silence, _ in earlier]
 
-    async def take_back(self, alerts: Sequence[Labels], user: str = "") -> list[Silence]:
+    async def take_back(self, alerts: Sequence[Labels], user: str = "") -> list[TakenBack]:
         """End the acknowledgements of alerts, and return them. Their other alerts stay acknowledged.
 
         Raises SilenceRefused if a limit forbids the silences for those others.
         """
         async with self._changing:
             earlier = await self._acknowledging(alerts)
-            await self._replace(earlier, [], user)
-        return [silence for silence, _ in earlier]
+            await self._store(earlier, [], user)
+            restores = await self._end(earlier, user)
+        return [TakenBack(silence, restores) for silence, _ in earlier]
 
-    def rests_of(self, silence_id: str) -> list[Silence]:
+    async def end(self, silence_id: str, labels_of: Callable[[int], Labels | None], user: str = "") -> None:
+        """End an acknowledgement with all that is left of it. ``labels_of`` finds an alert by its fingerprint."""
+        async with self._changing:
+            parts = filter(None, (*self._rests_of(silence_id), self._silences.get(silence_id)))
+            await self._end(
+                [(part, list(filter(None, map(labels_of, part.named_alerts or ())))) for part in parts], user
+            )
+
+    async def _end(self, ending: Sequence[tuple[Silence, list[Labels]]], user: str) -> list[str]:
+        """End acknowledgements, of which some alerts are taken back. Returns whose acknowledgements hold again.
+
+        Those are stored first, so that no flush finds their alerts unacknowledged. If a limit refuses one, its alerts
+        page, because nothing may keep a person from taking an acknowledgement back.
+        """
+        authors = set()
+        for silence, alerts in ending:
+            for replaced, its_alerts in await self._replaced_by(silence, alerts):
+                with suppress(SilenceRefused):
+                    await self._store([], await self._covering(_going_on(replaced), its_alerts, ()), user)
+                    authors.add(replaced.created_by)
+        for silence, _ in ending:
+            self._silences.expire(silence.id, user)
+        return sorted(authors)
+
+    async def _replaced_by(
+        self, slip: Silence, alerts: Sequence[Labels]
+    ) -> list[tuple[Silence, list[Labels]]]:
+        """What an acknowledgement has replaced of other people's, if it is undone in time and they would still hold.
+
+        Each comes with its old deadline, and with those of the alerts that it covered.
+        """
+        now_ns, slip_ns = self._clock.now_ns(), slip.acknowledged_at_ns
+        if slip.state(now_ns) != "active" or now_ns - slip_ns >= UNDO_NS:
+            return []
+        return [
+            (replaced, its_alerts)
+            for ended, its_alerts in await self._acknowledging(alerts, with_ended=True)
+            if ended.state(now_ns) == "expired"
+            and ended.acknowledged_at_ns <= slip_ns <= ended.ends_at_ns
+            and ended.created_by != slip.created_by
+            and (replaced := ended.before_replacement()) is not None
+            and replaced.ends_at_ns > now_ns
+        ]
+
+    def _rests_of(self, silence_id: str) -> list[Silence]:
         """The silences in which an acknowledgement goes on, after some of its alerts were taken out of it."""
         silences, first = self._silences, self._silences.get(silence_id)
         if first is None or not first.is_acknowledgement or first.state(self._clock.now_ns()) != "expired":
@@ -109,23 +165,26 @@ class Acknowledgements:
             and (named is None or rest_named <= named)
         ]
 
-    async def _acknowledging(self, alerts: Sequence[Labels]) -> list[tuple[Silence, list[Labels]]]:
+    async def _acknowledging(
+        self, alerts: Sequence[Labels], *, with_ended: bool = False
+    ) -> list[tuple[Silence, list[Labels]]]:
         """The active acknowledgements of some alerts, each with those of the alerts that it covers."""
         silences = self._silences
         covered: dict[str, list[Labels]] = {}
         for labels in alerts if silences.kinds.acknowledgements else ():
             matching, _ = await silences.search(labels, label_key(labels))
-            for silence_id in filter(silences.kinds.acknowledgements.__contains__, silences.active(matching)):
+            silence_ids = matching if with_ended else silences.active(matching)
+            for silence_id in filter(silences.kinds.acknowledgements.__contains__, silence_ids):
                 covered.setdefault(silence_id, []).append(labels)
             await self._clock.pause()
         return [(silence, covered[silence.id]) for silence in filter(None, map(silences.get, covered))]
 
-    async def _replace(
+    async def _store(
         self, earlier: Sequence[tuple[Silence, list[Labels]]], wishes: Sequence[Silence], user: str
     ) -> list[Silence]:
-        """Store new acknowledgements, and release some alerts from earlier ones. A refusal changes nothing.
+        """Store new acknowledgements, and what goes on of earlier ones that are to end. A refusal changes nothing.
 
-        The matchers of a silence cannot change, so its other alerts get a new one.
+        The matchers of a silence cannot change, so the alerts that are not released from it get a new one.
         """
         rests = [rest for silence, released in earlier for rest in await self._rest_of(silence, released)]
         stored: list[Silence] = []
@@ -137,8 +196,6 @@ class Acknowledgements:
             for silence in stored:
                 self._silences.expire(silence.id, user)
             raise
-        for silence, _ in earlier:
-            self._silences.expire(silence.id, user)
         return stored[: len(wishes)]
 
     async def _rest_of(self, silence: Silence, released: Sequence[Labels]) -> list[Silence]:
@@ -153,8 +210,7 @@ class Acknowledgements:
             if (fingerprint := label_fingerprint(labels)) not in gone
             and (named is None or fingerprint in named)
         }
-        since = {ACKNOWLEDGED: format_ms(Time(silence.acknowledged_at_ns))}
-        wish = replace(silence, id="", annotations={**silence.annotations, **since})
+        wish = _going_on(silence)
         rests = await self._covering(wish, list(firing.values()), released)
         # The labels of an alert in a gap of its incident are not at hand, so it keeps the old matchers.
         if in_gap := (named or frozenset()).difference(gone, firing):
@@ -182,6 +238,12 @@ class Acknowledgements:
                 )
             await self._clock.pause()
         return silences
+
+
+def _going_on(silence: Silence) -> Silence:
+    """The wish for a new silence that continues an acknowledgement."""
+    since = {ACKNOWLEDGED: format_ms(Time(silence.acknowledged_at_ns))}
+    return replace(silence, id="", annotations={**silence.annotations, **since})
 
 
 def _act_of(silence: Silence) -> tuple[str, str]:

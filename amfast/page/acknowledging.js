@@ -70,8 +70,9 @@ export async function acknowledge(group, wanted) {
  */
 export async function takeBack(group, wanted) {
   // Nobody is asked for a name here, as nothing may stand in the way of being notified again.
-  await api.unacknowledge(group.id, wanted, recall(AUTHOR));
-  notice("The acknowledgement is taken back. The alerts notify again.");
+  const [{ restores = [] }] = await api.unacknowledge(group.id, wanted, recall(AUTHOR));
+  const outcome = restores.length > 0 ? `That of ${restores.join(", ")} holds again.` : "The alerts notify again.";
+  notice(`The acknowledgement is taken back. ${outcome}`);
   return true;
 }
 

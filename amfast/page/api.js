@@ -431,6 +431,7 @@ export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
  * @param {string} id of a group
  * @param {Wanted} wanted of its alerts
  * @param {string} by the name of who does it, which may be empty
+ * @returns {Promise<{ restores?: string[] }[]>} for each ended silence, the people whose acknowledgements hold again
  */
 export function unacknowledge(id, { matchers, words }, by) {
   return ask(`acknowledgements?${query({ matchers, words }, { id, by })}`, { method: "DELETE" });

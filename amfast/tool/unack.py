@@ -43,6 +43,13 @@ def run(options: Options, call: Call) -> None:
         return
     with formats.expected():
         authors = formats.printable(", ".join(sorted({one["createdBy"] for one in ended})))
+        restored = formats.printable(", ".join(ended[0].get("restores", ())))
+    if restored:
+        call.write(
+            f"No longer acknowledged by {authors}. The earlier acknowledgement by {restored} holds again,\n"
+            "until its deadline. Run unack once more to take that back too.\n"
+        )
+        return
     call.write(
         f"No longer acknowledged by {authors}. The alerts page again at the next flush of their group,\n"
         f"unless they were acknowledged less than {UNDO_NS // NS} seconds ago.\n"

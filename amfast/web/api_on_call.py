@@ -75,7 +75,7 @@ class OnCallApi:
             ended = await self._decisions.unacknowledge(wanted, by)
             if not ended:
                 return json_response(404, "no such alert fires and is acknowledged")
-            return json_response(200, list(map(brief, ended)))
+            return json_response(200, [brief(one.silence) | {"restores": one.restores} for one in ended])
 
         return self._change(request, unacknowledge)
 

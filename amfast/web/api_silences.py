@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from functools import partial
 from heapq import merge
@@ -135,10 +136,16 @@ class SilencesApi:
         _check_id(silence_id)
         if self._series is not None and self._series.may_name_series(silence_id):
             return self._end_series(self._series, silence_id, request.user or "")
-        for rest in () if self._decisions is None else self._decisions.rests_of(silence_id):
-            self._store.expire(rest.id, request.user or "")
+        if self._decisions is not None and self._decisions.is_acknowledgement(silence_id):
+            # The change is completed even if the client does not wait for the response.
+            return asyncio.shield(self._end_acknowledgement(self._decisions, silence_id, request.user or ""))
         is_known = self._store.expire(silence_id, request.user or "")
         return self._once_kept(Response(200)) if is_known else Response(404)
+
+    async def _end_acknowledgement(self, decisions: Decisions, silence_id: str, user: str) -> Response:
+        await decisions.end_acknowledgement(silence_id, user)
+        answer = self._once_kept(Response(200))
+        return answer if isinstance(answer, Response) else await answer
 
     async def _end_series(self, series: SeriesEdits, any_id: str, user: str) -> Response:
         series_id = await in_steps(series.search(any_id), self._clock.pause)

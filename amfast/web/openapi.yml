@@ -237,7 +237,9 @@ paths:
     delete:
       operationId: deleteAcknowledgements
       summary: Take back the acknowledgements of the selected alerts.
-      description: One of `filter`, `search`, `receiver` and `id` is required.
+      description: >-
+        One of `filter`, `search`, `receiver` and `id` is required. If an acknowledgement is taken back within 30 s,
+        those of other people that it has replaced hold again.
       tags: [amfast]
       responses:
         '200':
@@ -715,8 +717,13 @@ components:
         annotations: *labels
     BriefSilence:
       type: object
-      required: [silenceID, matchers, createdBy, comment]
-      properties: &brief {silenceID: *string, matchers: *texts, createdBy: *string, comment: *string}
+      required: [silenceID, matchers, createdBy, comment, restores]
+      properties:
+        <<: &brief {silenceID: *string, matchers: *texts, createdBy: *string, comment: *string}
+        restores:
+          type: array
+          description: The other people whose acknowledgements hold again because of the whole request.
+          items: *string
     Acknowledgement:
       type: object
       required: [silenceID, matchers, createdBy, comment, endsAt, alerts, leftOut, notNotified, replaces, alsoCovers]

@@ -15,7 +15,7 @@ from amfast.model.labels import Labels
 from amfast.model.members import Unasked
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time
-from amfast.oncall.acknowledgements import Made
+from amfast.oncall.acknowledgements import Made, TakenBack
 from amfast.oncall.series import Planned
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.web.message import Part
@@ -211,12 +211,16 @@ class Decisions(Protocol):
         """
         ...
 
-    async def unacknowledge(self, wanted: AlertFilter, user: str, /) -> Sequence[Silence]:
+    async def unacknowledge(self, wanted: AlertFilter, user: str, /) -> Sequence[TakenBack]:
         """End the acknowledgements of the wanted alerts, and return them. Raises SilenceRefused."""
         ...
 
-    def rests_of(self, silence_id: str, /) -> Sequence[Silence]:
-        """The silences in which an acknowledgement goes on, after some of its alerts were taken out of it."""
+    def is_acknowledgement(self, silence_id: str, /) -> bool:
+        """Whether an id is that of a stored acknowledgement, which may have ended."""
+        ...
+
+    async def end_acknowledgement(self, silence_id: str, user: str, /) -> None:
+        """End an acknowledgement, and the silences in which it goes on after some alerts were taken out of it."""
         ...
 
     @property

@@ -60,3 +60,15 @@ def test_a_small_limit_on_the_size_of_silences_divides_an_acknowledgement(
         assert main([url, "unack", "instance=db7"]) == 0
         assert main([url, "ack", "Long"]) == 1
         assert "raise --silences.max-silence-size-bytes" in capsys.readouterr().err
+
+
+def test_unack_says_whose_acknowledgement_holds_again(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with closing(OurAlertmanager(tmp_path, ROUTED)) as node:
+        node.post_alerts(disks(1))
+        url = f"--alertmanager.url={node.url}"
+        for author in ("ada", "bob"):
+            assert main([url, "ack", "Disk", f"--author={author}"]) == 0
+        assert main([url, "unack", "Disk"]) == 0
+        assert "by bob. The earlier acknowledgement by ada holds again" in capsys.readouterr().out

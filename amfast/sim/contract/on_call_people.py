@@ -100,7 +100,8 @@ class People:
         self._world.note(f"take back {wanted.matchers[0]} at {node.index}")
 
         async def take_back() -> None:
-            self.taken_back.update(one.id for one in await node.app.on_call.unacknowledge(wanted))
+            ended = await node.app.on_call.unacknowledge(wanted)
+            self.taken_back.update(one.silence.id for one in ended)
 
         node.process.spawn(take_back())
 

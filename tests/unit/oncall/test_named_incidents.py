@@ -131,7 +131,7 @@ def test_the_undo_of_a_second_acknowledgement_notifies_nobody() -> None:
         ack(nodes, createdBy="bob")
         nodes.pass_s(2)
         assert nodes.request("DELETE", path())[0] == 200
-        assert (after(nodes, 600), active(nodes)) == ([], ["db1"])
+        assert (after(nodes, 600), active(nodes)) == ([], [])
 
 
 def test_a_later_acknowledgement_replaces_the_earlier_one_for_its_alerts_only() -> None:
