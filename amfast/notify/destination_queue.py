@@ -272,8 +272,8 @@ class DestinationQueue:
             left_us = self._ready_us(ticket.pace, now_us, 0 if is_starving else ticket.reserves) - now_us
             if left_us > 0:
                 break
-            if ticket.unanswered and self.failures and self.rates(ticket.pace):
-                ticket = self._least_unanswered(ticket, now_us)
+            if ticket.failures and self.failures:
+                ticket = self._least_failed(ticket, now_us)
             self._line.on_turn(ticket)
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
@@ -285,15 +285,14 @@ class DestinationQueue:
             left_us = min(left_us, _LOOK_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
 
-    def _least_unanswered(self, first: Ticket, now_us: int) -> Ticket:
-        """The ticket that gets the single attempt of a failing destination, if the first in line has had no answer.
+    def _least_failed(self, first: Ticket, now_us: int) -> Ticket:
+        """The ticket that gets the turn of a failing destination, if the first in line has failed there.
 
-        The service may be too slow for some messages only, such as large ones. These would take every turn.
+        The service may fail for some messages only, such as large ones. These would take every turn.
         """
-        in_line = (ticket for ticket in self.tickets if ticket.back_off is None)
-        other = min(in_line, key=attrgetter("unanswered", "reserves", "order_us"))
+        other = self._line.least_failed() or first
         is_ready = self._ready_us(other.pace, now_us, other.reserves) <= now_us
-        return other if is_ready and other.unanswered < first.unanswered else first
+        return other if is_ready and other.failures < first.failures else first
 
     def _try_another(self, suspect: Ticket, now_us: int) -> None:
         """Let one ticket pass the pause that another has caused, to learn whether the service refuses only that one.
@@ -440,7 +439,7 @@ class DestinationQueue:
         self.announced = rate
 
     def on_working(self) -> None:
-        """Take into account that some node has delivered. After an outage, all that have waited for its end go on."""
+        """Take into account that the service works. After an outage, all that have waited for its end go on."""
         if self.failures:
             for ticket in list(self.tickets):
                 ticket.has_outlasted_outage = self.is_down_since(ticket.since_us)
@@ -475,7 +474,8 @@ class DestinationQueue:
             self.error = str(error)
             self._probe_later()
             return False
-        now_us = self.worked_us = self._clock.monotonic_us()
+        self.on_working()  # The first answer after an outage may be a refusal, if a peer has just been quicker.
+        now_us = self.worked_us
         others = len(self.under_way_us)
         self._tolerated = max(min(others, self._tolerated or others), 1)
         if others and not error.after_s:

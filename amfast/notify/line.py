@@ -33,8 +33,8 @@ class Ticket:
     """The rank that it has without its waiting; see ``urgency.py``."""
     refusals: int = 0
     """How often its notification was refused as too many."""
-    unanswered: int = 0
-    """How many attempts of its notification have got no answer."""
+    failures: int = 0
+    """How many attempts of its notification have failed otherwise, or have got no answer."""
     awaits_estimate: bool = False
     """Whether it waits only because a 5xx has named a time. Any success ends that wait."""
     may_probe: bool = False
@@ -55,7 +55,7 @@ class Ticket:
 
 
 _Heap = list[tuple[int, int, int, Ticket]]
-"""Tickets by their rank or 0, their order, and their arrival."""
+"""Tickets by a number that goes before their order, such as the rank, then by their order and their arrival."""
 
 
 class Line:
@@ -67,6 +67,8 @@ class Line:
         self._by_order: _Heap = []
         self._by_rank: _Heap = []
         """These two have the same tickets, those that are not urgent."""
+        self._by_failures: _Heap = []
+        """This has all tickets. Urgent ones go first among those that have failed equally often."""
         self._is_turn_of_rank = True
         self._numbers = count()
         self._urgent_run = 0
@@ -80,7 +82,7 @@ class Line:
         heaps = (
             [(self._urgent, 0)] if ticket.is_urgent else [(self._by_order, 0), (self._by_rank, ticket.rank)]
         )
-        for heap, rank in heaps:
+        for heap, rank in (*heaps, (self._by_failures, 2 * ticket.failures + (not ticket.is_urgent))):
             if len(heap) > 2 * length:
                 heap[:] = [place for place in heap if place[-1] in self._waiting]
                 heapify(heap)
@@ -97,6 +99,10 @@ class Line:
         if ordinary is not None and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us:
             return ordinary, True
         return self._head(self._urgent) or ordinary, False
+
+    def least_failed(self) -> Ticket | None:
+        """The ticket whose notification has failed least often."""
+        return self._head(self._by_failures)
 
     def on_turn(self, ticket: Ticket) -> None:
         """Take into account that the ticket of :meth:`first` gets its turn, before it leaves."""

@@ -65,8 +65,8 @@ class Waiting:
     """The firing alerts of attempts that may have arrived, if the integration has to learn of their end."""
     refusals: int = 0
     """How often it was refused as too many since it last got a new firing alert."""
-    unanswered: int = 0
-    """How many of its attempts have got no answer."""
+    failures: int = 0
+    """How many of its attempts have failed otherwise, or have got no answer."""
 
 
 class DeferredError(NotifyError):

@@ -226,8 +226,8 @@ class Outgoing:
                 self._report.delivered(self.notification)
                 return True
             self._failed_us = self._ticket.began_us
-            if error.is_unanswered:
-                self._context.outbox.note(self.flush, self.due).unanswered += 1
+            if not error.is_too_many:
+                self._context.outbox.note(self.flush, self.due).failures += 1
             if error.may_have_arrived:
                 self._note_unconfirmed()
             if not error.retry:
@@ -302,7 +302,7 @@ class Outgoing:
             order_us, reserves = place_in_line(rank, waiting.since_us)
             ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
             ticket.rank, ticket.refusals, ticket.news_us = rank, waiting.refusals, waiting.news_us
-            ticket.unanswered = waiting.unanswered
+            ticket.failures = waiting.failures
             ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
             ticket.may_probe, self._may_probe = self._may_probe, False
             waiting.outage = self._outage(is_down=queue.is_down_since(since_us))
@@ -443,7 +443,7 @@ class Outgoing:
         waiting = context.outbox.note(self.flush, self.due)
         self._keep_partial()
         if report.is_unanswered:
-            waiting.unanswered += 1
+            waiting.failures += 1
             self._note_unconfirmed()
             if self.failed_attempt_us and self._has_had_no_chance():
                 waiting.outage = NotifyError("no answer", retry=True)

@@ -22,7 +22,7 @@ from tests.unit.notify.test_waiting import DOWN, giving_up, never_arrived
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("outage_s", [100, 210])
+@pytest.mark.parametrize("outage_s", [70, 85, 100, 130, 170, 210])
 def test_critical_alerts_stay_first_when_a_service_that_is_back_asks_for_a_pause(outage_s, nodes) -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
@@ -245,6 +245,34 @@ def test_groups_that_always_time_out_leave_turns_to_others_under_a_pace(severity
                 cluster.post(*alerts(1, slow + number, severity=severity))
                 await clock.sleep(15)
                 assert slow + number in groups(hook)
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize(("status", "after_s", "failing"), [(504, 29, 8), (500, 5, 8), (500, 0.5, 30)])
+@pytest.mark.parametrize("severity", ["critical", "warning"])
+def test_groups_that_always_get_an_error_leave_turns_to_others(
+    severity, status, after_s, failing, nodes
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook, broken = Hook(), Hook()
+        broken.outage = as_text(status, "too large for me")
+        services = {"chat": hook, "broken": broken}
+        async with Cluster(
+            clock, config(WEBHOOK), services, nodes, "receivers: {one: {pace: 300/5m}}"
+        ) as cluster:
+            cluster.latency_s[broken] = after_s
+            for node in cluster.nodes:
+                node.request = lambda method, url, request=node.request, **more: request(
+                    method, "http://broken/" if b"large" in more["body"] else url, **more
+                )
+            cluster.post(*alerts(failing, severity="critical", size="large"))
+            for number, pause_s in enumerate((100, 100, 200)):
+                await clock.sleep(pause_s)
+                cluster.post(*alerts(1, failing + number, severity=severity))
+                await clock.sleep(15)
+                assert failing + number in groups(hook)
 
     run_virtual(main)
 
