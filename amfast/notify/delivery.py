@@ -79,8 +79,6 @@ class Delivery:
         context, key = self._context, self.key(flush)
         if await self.take_over(flush):
             flush, alerts = await renew(flush, alerts)
-        if flush.number == 1:
-            context.outbox.renamed_groups.inherit_missed(key, flush, alerts)
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
             flush, due = await self._stagger(flush, due, renew, stagger_s)

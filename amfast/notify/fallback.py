@@ -123,7 +123,6 @@ class Fallback:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
         renamed_groups = self._context.outbox.renamed_groups
         for delivery in self.deliveries if flush.number == 1 else ():
-            renamed_groups.inherit_missed(delivery.key(flush), flush, alerts)
             if delivery.integration.send_resolved:
                 renamed_groups.inherit_older(delivery.key(flush), flush, alerts)
         watched = [_Watched(delivery, flush, alerts, self._context) for delivery in self._first_deliveries]

@@ -18,7 +18,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.notify.missed import key_of_lost
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key, PendingResolved
+from amfast.notify.pending_resolved import Key, PendingResolved, to_be_reminded_of
 from amfast.notify.receiver_data import texts_in, with_texts
 
 _KEPT_NS: Final = 3600 * 10**9
@@ -45,8 +45,7 @@ def take_handed_over(nflog: NotificationLog, key: Key, flush: Flush, unmuted: Al
         if entry is not None and entry.timestamp_ns > stopped_ns:
             return  # Another node has dealt with the group since.
     for name, debts in _debts(nflog).items():
-        # An unannounced alert that fires needs no reminder, and one that is muted is owed to nobody.
-        candidates = unmuted.resolved if debts is nflog.unannounced else alerts.hashes
+        candidates = to_be_reminded_of(flush, unmuted) if debts is nflog.unannounced else alerts.hashes
         listed = only(alerts, _hashes_in(handed_over.receiver_data, name).intersection(candidates))
         starts = zip(listed.hashes, listed, strict=True)
         owed = [alert_hash for alert_hash, alert in starts if alert.starts_at.ns < stopped_ns]

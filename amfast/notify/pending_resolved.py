@@ -6,6 +6,8 @@ from collections.abc import Collection, Iterator
 from typing import Final, TypeAlias
 
 from amfast._ext.containers.large import LargeDict
+from amfast.dispatch.flush import Flush
+from amfast.model.flush_alerts import Alerts
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import portions
 
@@ -14,6 +16,14 @@ KEPT_US: Final = 86_400 * 1_000_000
 _NOTHING: frozenset[int] = frozenset()
 Key: TypeAlias = tuple[bytes, str, str, int]
 """Group, receiver, integration and its number, as the log has them."""
+
+
+def to_be_reminded_of(flush: Flush, unmuted: Alerts) -> Collection[int]:
+    """The alerts that a new group has to be told are unannounced, if they are.
+
+    One that fires is about to be sent anyway, unless a quiet time puts it off. One that is muted is owed to nobody.
+    """
+    return flush.muted if flush.is_quiet_time else unmuted.resolved
 
 
 class PendingResolved(dict[Key, frozenset[int]]):

@@ -58,6 +58,7 @@ class Pipeline:
         deliveries = self.deliveries
         for delivery in self._all if flush.number == 1 else ():
             take_handed_over(context.nflog, delivery.key(flush), flush, alerts)
+            context.outbox.renamed_groups.inherit_missed(delivery.key(flush), flush, alerts)
         if not deliveries or not (alerts or any(one.has_muted_news(flush) for one in self._all)):
             for delivery in self._all:
                 await delivery.take_over(flush)

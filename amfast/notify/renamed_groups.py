@@ -13,7 +13,7 @@ from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.ages import Reading, read_readings, write_readings
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
+from amfast.notify.pending_resolved import Key, to_be_reminded_of
 from amfast.notify.relapses import RECOVERED, key_of_recoveries
 from amfast.runtime.clock import Clock
 
@@ -51,13 +51,14 @@ class RenamedGroups:
             self._unannounced_before.setdefault(key[1:], set()).update(hashes)
 
     def inherit_missed(self, key: Key, flush: Flush, alerts: Alerts) -> None:
-        """Take over the alerts that ended in line before the reload."""
+        """Take over the alerts that ended in line before the reload, or that a quiet time has put off."""
         if not (before := self._unannounced_before.get(key[1:])):
             return
         unannounced, entry = self._nflog.unannounced, self._nflog.peek(key)
-        ended = before.intersection(alerts.resolved).difference(() if entry is None else entry.resolved)
+        owed = before.intersection(to_be_reminded_of(flush, alerts))
+        owed.difference_update(() if entry is None else entry.resolved)
         before.difference_update(alerts.hashes, flush.muted)
-        unannounced.keep(key, unannounced.of(key) | ended, flush.next_us)
+        unannounced.keep(key, unannounced.of(key) | owed, flush.next_us)
 
     def inherit_older(self, key: Key, flush: Flush, alerts: Alerts) -> None:
         """Do as :meth:`inherit_heard` does, for the alerts that were there before the reload."""

@@ -85,6 +85,37 @@ def test_alerts_that_ended_in_line_are_reported_once_although_all_disks_are_lost
     assert resolved == [f'{{}}:{{alertname="{name}"}}' for name in "ABC"]
 
 
+QUIET_FROM_0802 = """
+route:
+  receiver: page
+  group_by: [alertname]
+  group_wait: 1s
+  group_interval: 1m
+  routes: [{matchers: [team=db], mute_time_intervals: [quiet]}]
+receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
+time_intervals: [{name: quiet, time_intervals: [{times: [{start_time: '08:02', end_time: '09:00'}]}]}]
+"""
+
+
+@pytest.mark.parametrize("ends_s", [100, 3000])
+@pytest.mark.parametrize("change", ["rollout", "two rollouts", "new group keys"])
+def test_what_a_quiet_time_has_put_off_outlives_a_change_within_it(change, ends_s):
+    alerts = [{"alertname": name, "team": "db"} for name in "ABC"]
+    with Nodes(QUIET_FROM_0802, 3, extra=PACED) as nodes:
+        nodes.post(*alerts, ends_in_s=ends_s)
+        for at_s in (600, 2500) if change == "two rollouts" else (600,):
+            nodes.until(at_s)
+            if change == "new group keys":
+                nodes.config = nodes.config.replace("team=db", "'team=~db|web'")
+                nodes.reload()
+                continue
+            for index in (2, 1, 0):
+                nodes.replace(index)
+                nodes.pass_s(10)
+        nodes.until(3600 + 1000)
+        assert len({sent.group.rpartition(":")[2] for sent in nodes.notified}) == 3
+
+
 WITH_FALLBACK = CONFIG.replace("]}]", "]}, {name: sms, webhook_configs: [{url: 'http://sms/'}]}]").replace(
     "group_wait: 1s", "group_wait: 1s, group_interval: 20s"
 )
