@@ -109,6 +109,8 @@ class DestinationQueue:
         self._next_trial_us = 0
         self.failures = 0
         """How many attempts have failed since the destination last worked."""
+        self._fails_for_several = False
+        """Whether they were attempts of more than one notification, and not refusals for good."""
         self.error = ""
         self._down_us = 0
         """When the first of those failed attempts began."""
@@ -140,9 +142,15 @@ class DestinationQueue:
     def has_urgent(self) -> bool:
         return self._line.has_urgent
 
-    def is_down_since(self, time_us: int) -> bool:
-        """Whether attempts have failed from about a time on, and none has worked since."""
-        return self.failures > 0 and self.worked_us < time_us and self._down_us <= time_us + _NOTICED_US
+    def is_down_for(self, ticket: Ticket) -> bool:
+        """Whether attempts have failed from about the time when a ticket came, and none has worked since.
+
+        The failures of a single other message do not count, as the service may dislike only that one.
+        """
+        is_shown = self.failures > 0 and (ticket.failures > 0 or self._fails_for_several)
+        return (
+            is_shown and self.worked_us < ticket.since_us and self._down_us <= ticket.since_us + _NOTICED_US
+        )
 
     def counts_unanswered(self, ticket: Ticket) -> bool:
         """Whether an attempt that has ended without an answer counts against the rates.
@@ -273,7 +281,8 @@ class DestinationQueue:
             if left_us > 0:
                 break
             if ticket.failures and self.failures:
-                ticket = self._least_failed(ticket, now_us)
+                other = self._line.in_place_of(ticket)
+                ticket = other if self._ready_us(other.pace, now_us, other.reserves) <= now_us else ticket
             self._line.on_turn(ticket)
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
@@ -284,15 +293,6 @@ class DestinationQueue:
         if is_paused or self.service is not None or self._traffic.peer_wait_s():
             left_us = min(left_us, _LOOK_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
-
-    def _least_failed(self, first: Ticket, now_us: int) -> Ticket:
-        """The ticket that gets the turn of a failing destination, if the first in line has failed there.
-
-        The service may fail for some messages only, such as large ones. These would take every turn.
-        """
-        other = self._line.least_failed() or first
-        is_ready = self._ready_us(other.pace, now_us, other.reserves) <= now_us
-        return other if is_ready and other.failures < first.failures else first
 
     def _try_another(self, suspect: Ticket, now_us: int) -> None:
         """Let one ticket pass the pause that another has caused, to learn whether the service refuses only that one.
@@ -442,12 +442,12 @@ class DestinationQueue:
         """Take into account that the service works. After an outage, all that have waited for its end go on."""
         if self.failures:
             for ticket in list(self.tickets):
-                ticket.has_outlasted_outage = self.is_down_since(ticket.since_us)
+                ticket.has_outlasted_outage = self.is_down_for(ticket)
                 if ticket.has_outlasted_outage or ticket.awaits_estimate:
                     self._take_out(ticket, has_turn=False)
                     if self.window.period_us:
                         self.await_refill(after_s=(1 + STAGGER) * self._traffic.peer_wait_s())
-            self.failures, self.error, self._drops = 0, "", 0
+            self.failures, self.error, self._drops, self._fails_for_several = 0, "", 0, False
             self.reconsider()
         self.worked_us = self._clock.monotonic_us()
 
@@ -470,6 +470,7 @@ class DestinationQueue:
             return False
         if not error.is_too_many:
             self._down_us = min(self._down_us, began_us) if self.failures else began_us
+            self._fails_for_several |= error.retry and self.failures > (ticket.failures if ticket else 0)
             self.failures += 1
             self.error = str(error)
             self._probe_later()

@@ -67,8 +67,9 @@ class Line:
         self._by_order: _Heap = []
         self._by_rank: _Heap = []
         """These two have the same tickets, those that are not urgent."""
-        self._by_failures: _Heap = []
-        """This has all tickets. Urgent ones go first among those that have failed equally often."""
+        self._urgent_by_failures: _Heap = []
+        self._others_by_failures: _Heap = []
+        self._has_given_way = False
         self._is_turn_of_rank = True
         self._numbers = count()
         self._urgent_run = 0
@@ -82,7 +83,8 @@ class Line:
         heaps = (
             [(self._urgent, 0)] if ticket.is_urgent else [(self._by_order, 0), (self._by_rank, ticket.rank)]
         )
-        for heap, rank in (*heaps, (self._by_failures, 2 * ticket.failures + (not ticket.is_urgent))):
+        by_failures = self._urgent_by_failures if ticket.is_urgent else self._others_by_failures
+        for heap, rank in (*heaps, (by_failures, ticket.failures)):
             if len(heap) > 2 * length:
                 heap[:] = [place for place in heap if place[-1] in self._waiting]
                 heapify(heap)
@@ -100,9 +102,17 @@ class Line:
             return ordinary, True
         return self._head(self._urgent) or ordinary, False
 
-    def least_failed(self) -> Ticket | None:
-        """The ticket whose notification has failed least often."""
-        return self._head(self._by_failures)
+    def in_place_of(self, first: Ticket) -> Ticket:
+        """The ticket that gets the turn at a failing destination, if the one of :meth:`first` has failed there.
+
+        The service may fail for some messages only, such as large ones, and these would take every turn. But it may
+        also fail by chance, so a ticket that matters less gets only every second turn.
+        """
+        if first.is_urgent:
+            first = self._head(self._urgent_by_failures) or first
+        other = self._head(self._others_by_failures) or first
+        self._has_given_way = other.failures < first.failures and not self._has_given_way
+        return other if self._has_given_way else first
 
     def on_turn(self, ticket: Ticket) -> None:
         """Take into account that the ticket of :meth:`first` gets its turn, before it leaves."""

@@ -305,13 +305,11 @@ class Outgoing:
             ticket.failures = waiting.failures
             ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
             ticket.may_probe, self._may_probe = self._may_probe, False
-            waiting.outage = self._outage(is_down=queue.is_down_since(since_us))
+            waiting.outage = self._outage(is_down=queue.is_down_for(ticket))
             has_turn = await queue.turn(
                 ticket, max(self._not_before_us, waiting.not_before_us, waiting.estimate_us)
             )
-            waiting.outage = self._outage(
-                is_down=ticket.has_outlasted_outage or queue.is_down_since(since_us)
-            )
+            waiting.outage = self._outage(is_down=ticket.has_outlasted_outage or queue.is_down_for(ticket))
             if has_turn or self._ended is not None:
                 return has_turn
             waiting.estimate_us = 0

@@ -277,6 +277,42 @@ def test_groups_that_always_get_an_error_leave_turns_to_others(
     run_virtual(main)
 
 
+def test_a_critical_alert_that_has_failed_keeps_every_second_turn_among_fresh_warnings() -> None:
+    hopeless, unlucky = (Ticket(UNPACED, reserves=0, failures=failures) for failures in (9, 1))
+    line, warning = Line(waiting := set()), Ticket(UNPACED)
+    for ticket in (hopeless, unlucky, warning):
+        waiting.add(ticket)
+        line.add(ticket, 3)
+    assert [line.in_place_of(hopeless) for _ in range(4)] == [warning, unlucky, warning, unlucky]
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("status", [400, 500])
+def test_one_message_that_fails_does_not_make_an_outage_of_the_wait_of_others(status, nodes) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook, broken = Hook(), Hook()
+        broken.outage = as_text(status, "too large for me")
+        services = {"chat": hook, "broken": broken}
+        async with Cluster(
+            clock, config(WEBHOOK), services, nodes, "receivers: {one: {pace: 25/5m}}"
+        ) as cluster:
+            for node in cluster.nodes:
+                node.request = lambda method, url, request=node.request, **more: request(
+                    method, "http://broken/" if b"large" in more["body"] else url, **more
+                )
+            cluster.post(*alerts(20))
+            await clock.sleep(10)
+            cluster.post(*alerts(1, 100, severity="critical", size="large"))
+            await clock.sleep(20)
+            cluster.post(*alerts(5, 20))
+            await clock.sleep(170)
+            cluster.post(*alerts(5, 20), is_resolved=True)
+            await clock.sleep(900)
+            assert (sorted(set(groups(hook))), never_arrived(cluster)) == (list(range(25)), [])
+
+    run_virtual(main)
+
+
 @pytest.mark.parametrize("nodes", [1, 3])
 @pytest.mark.parametrize("ends_s", [20, 200])
 @pytest.mark.parametrize("integration", [WEBHOOK, SLACK])
