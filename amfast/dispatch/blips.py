@@ -1,40 +1,63 @@
 """Notices alerts that flap in step with their group's flushes, so that no flush sees them firing.
 
 A job that fails for three minutes of every five does that under a ``group_interval`` of five minutes. Each flush then
-finds a *blip*: an alert that has begun and ended since the flush before.
+finds a *blip*: an alert that has begun and ended since the flush before. Under an interval of one minute, flushes
+without the alert may lie between two blips of one incident.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.snapshot import SnapshotAlerts
 from amfast._ext.alerts.table import StoredAlert
+from amfast.model.incident import QUIET_S
+from amfast.model.timestamp import NS
 
 
 class Blips(NamedTuple):
-    """The hashes of the blips of a group's last flush."""
+    """The recent blips of a group, by their hashes."""
 
-    found: frozenset[int] = frozenset()
+    found_ns: Mapping[int, int] = MappingProxyType({})
+    """When a flush has last found each. Times decide and not flushes, as a replay skips those without a change."""
     in_step: frozenset[int] = frozenset()
-    """Those that the flush before had found too."""
-    next_flush_ns: int = 0
-    """When the next regular flush is due. That would forget them, but a replay skips it if nothing has changed."""
+    """Those that were found twice, by two flushes in a row or within one incident, until a regular flush sees them."""
+    interval_ns: int = 0
+    caught_ns: int = 0
+    """When the group was last flushed out of turn for one of them. A regular flush has to come before the next."""
 
     def after_flush(self, alerts: SnapshotAlerts, now_ns: int, interval_ns: int) -> Blips:
         """What is known after a flush of these alerts."""
-        if not alerts.resolved:
-            return NO_BLIPS
+        is_out_of_turn = abs(now_ns - self.caught_ns) < NS
+        firing = frozenset(alerts.firing if self.found_ns and not is_out_of_turn else ())
+        found_ns = {
+            hashed: at_ns
+            for hashed, at_ns in self.found_ns.items()
+            if hashed not in firing and now_ns - at_ns < 2 * max(interval_ns, QUIET_S * NS)
+        }
+        in_step = found_ns.keys() & self.in_step
         resolved = alerts.only_resolved()
-        starts = zip(resolved.hashes, resolved.starts_ns(0, len(resolved)), strict=True)
-        found = frozenset(hashed for hashed, starts_ns in starts if starts_ns > now_ns - interval_ns)
-        before = self.found if now_ns < self.next_flush_ns + interval_ns // 2 else frozenset()
-        return Blips(found, found & before, now_ns + interval_ns) if found else NO_BLIPS
+        times_ns = resolved.starts_ns(0, len(resolved)), resolved.incidents_ns(0, len(resolved))
+        for hashed, starts_ns, incident_ns in zip(resolved.hashes, *times_ns, strict=True):
+            if starts_ns <= now_ns - interval_ns:
+                continue
+            before_ns, found_ns[hashed] = found_ns.get(hashed, 0), now_ns
+            if now_ns - before_ns < interval_ns * 3 // 2 or 0 < incident_ns < before_ns:
+                in_step.add(hashed)
+            else:
+                in_step.discard(hashed)
+        return Blips(found_ns, frozenset(in_step), interval_ns, self.caught_ns) if found_ns else NO_BLIPS
 
     def is_in_step(self, alert: StoredAlert, now_ns: int) -> bool:
-        """Whether the last two flushes have found an alert as a blip."""
-        return bool(self.in_step) and now_ns < self.next_flush_ns and alert_hash(alert.labels) in self.in_step
+        """Whether an alert that fires is likely to become one more blip of a row."""
+        if not self.in_step or (hashed := alert_hash(alert.labels)) not in self.in_step:
+            return False
+        found_ns = self.found_ns[hashed]
+        is_next = now_ns < found_ns + self.interval_ns or 0 < alert.incident_began_ns < found_ns
+        return is_next and found_ns > self.caught_ns + NS
 
 
 NO_BLIPS: Final = Blips()

@@ -48,8 +48,8 @@ class Escalation(NamedTuple):
     A mute may end at any time, and its alert then has to age by what it lacks. One flush in that time is enough.
     """
 
-    in_gap: frozenset[int] = frozenset()
-    """The hashes of the alerts that were old enough but did not fire, beside one that has passed."""
+    in_gap: Mapping[int, int] = MappingProxyType({})
+    """When a flush last found alerts that were old enough but did not fire, beside one that has passed; by hash."""
 
     def is_quiet(self, now_ns: int, min_age_ns: int) -> bool:
         """Whether the next escalation is a first one, because none has passed for ``min_age``."""

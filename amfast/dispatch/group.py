@@ -443,7 +443,7 @@ class Group:
         clock = self._shared.context.clock
         now_ns = clock.now_ns()
         if not self.is_halted and alert.ends_at_ns > now_ns and self._blips.is_in_step(alert, now_ns):
-            self._blips = NO_BLIPS  # The count begins anew, so an interval has one such flush at most.
+            self._blips = self._blips._replace(caught_ns=now_ns)
             self.flush_by(clock.monotonic_us())
 
     def _move_flushes_to(self, time_us: int) -> None:
@@ -519,7 +519,7 @@ class Group:
         if context.on_flushed is not None:
             await context.on_flushed(self, flush, alerts)
         is_pager = self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns
-        if is_pager and (alerts.resolved or self._blips.found):
+        if is_pager and (alerts.resolved or self._blips.found_ns):
             self._blips = self._blips.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
             self._await(self._awaited)
         for other in self._running:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from amfast.dispatch.flush import MARGIN_US, Background, Escalation, Flush, spacing_ns
+from amfast.dispatch.flush import MARGIN_US, NO_ESCALATION, Background, Escalation, Flush, spacing_ns
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
+from amfast.model.incident import QUIET_S
 from amfast.model.news import only
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.timestamp import NS
@@ -63,13 +64,7 @@ class MinAge(Stage):
             acknowledged = flush.acknowledged.hashes | before.acknowledged.difference(alerts.hashes)
         passed_ns = flush.now_ns if has_passed else before.passed_ns
         watch_ns = 0 if background.notified else self._watch_ns(readings)
-        in_gap = frozenset[int]()
-        if has_passed:
-            in_gap = frozenset(
-                alert_hash
-                for alert_hash in readings.keys() & alerts.resolved
-                if readings[alert_hash].advanced(now_ns, downtimes) >= self._min_age_ns
-            )
+        in_gap = self._in_gap(flush, alerts, readings) if has_passed else NO_ESCALATION.in_gap
         flush.group.escalation = Escalation(
             now_ns, has_passed, bool(young), passed_ns, acknowledged, watch_ns, in_gap
         )
@@ -84,6 +79,20 @@ class MinAge(Stage):
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:
         """A regular flush takes the alerts that have become old enough."""
         return flush.now_ns if flush.group.escalation.has_young else None
+
+    def _in_gap(self, flush: Flush, alerts: Alerts, readings: Mapping[int, Reading]) -> Mapping[int, int]:
+        """See :attr:`amfast.dispatch.flush.Escalation.in_gap`. The group forgets such an alert before its gap ends."""
+        now_ns, downtimes = flush.now_ns, self._context.restored.downtimes
+        before = flush.group.escalation.in_gap
+        in_gap = {
+            alert_hash: before[alert_hash]
+            for alert_hash in before.keys() - alerts.firing
+            if now_ns - before[alert_hash] < QUIET_S * NS
+        }
+        for alert_hash in readings.keys() & alerts.resolved:
+            if readings[alert_hash].advanced(now_ns, downtimes) >= self._min_age_ns:
+                in_gap[alert_hash] = now_ns
+        return in_gap
 
     def _watch_ns(self, readings: Mapping[int, Reading]) -> int:
         """See :attr:`amfast.dispatch.flush.Escalation.watch_ns`."""

@@ -281,6 +281,20 @@ def test_the_pager_hears_of_an_alert_that_rests_at_every_flush_if_somebody_is_on
         assert (2 in [fires for _, fires, _ in got(nodes, "pager")]) == is_paged
 
 
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("period_s", [120, 180, 300])
+def test_pager_and_lead_hear_of_an_alert_that_only_some_flushes_find_resolved(period_s, count):
+    with firing(CONFIG.replace("7m", "1m"), count, EXTRA.replace("15m", "2m")) as nodes:
+        nodes.until(473)
+        for _ in range(8):
+            nodes.post(B, ends_in_s=45)
+            nodes.pass_s(period_s)
+        paged, escalated = (
+            [fires for _, fires, _ in got(nodes, name)].count(2) for name in ("pager", "lead")
+        )
+        assert paged == 6 >= escalated > 0
+
+
 @pytest.mark.parametrize("event", ["route edit", "reload", "restart"])
 def test_an_inhibition_that_goes_on_is_not_counted_after_an_event(event):
     with firing() as nodes:
