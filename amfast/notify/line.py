@@ -67,9 +67,10 @@ class Line:
         self._by_order: _Heap = []
         self._by_rank: _Heap = []
         """These two have the same tickets, those that are not urgent."""
-        self._urgent_by_failures: _Heap = []
-        self._others_by_failures: _Heap = []
-        self._has_given_way = False
+        self._by_failures: _Heap = []
+        """This has all tickets. Urgent ones go first among those that have failed equally often."""
+        self._stand_in: Ticket | None = None
+        """The ticket that got the last turn of :meth:`in_place_of`, unless the first in line did."""
         self._is_turn_of_rank = True
         self._numbers = count()
         self._urgent_run = 0
@@ -83,8 +84,7 @@ class Line:
         heaps = (
             [(self._urgent, 0)] if ticket.is_urgent else [(self._by_order, 0), (self._by_rank, ticket.rank)]
         )
-        by_failures = self._urgent_by_failures if ticket.is_urgent else self._others_by_failures
-        for heap, rank in (*heaps, (by_failures, ticket.failures)):
+        for heap, rank in (*heaps, (self._by_failures, 2 * ticket.failures + (not ticket.is_urgent))):
             if len(heap) > 2 * length:
                 heap[:] = [place for place in heap if place[-1] in self._waiting]
                 heapify(heap)
@@ -105,14 +105,13 @@ class Line:
     def in_place_of(self, first: Ticket) -> Ticket:
         """The ticket that gets the turn at a failing destination, if the one of :meth:`first` has failed there.
 
-        The service may fail for some messages only, such as large ones, and these would take every turn. But it may
-        also fail by chance, so a ticket that matters less gets only every second turn.
+        The service may fail for some messages only, such as large ones, and these would take every turn. But the first
+        may also have failed by chance or in an outage. So it takes turns with the ticket that has failed least often,
+        and gives way twice in a row only if the second has failed less often still.
         """
-        if first.is_urgent:
-            first = self._head(self._urgent_by_failures) or first
-        other = self._head(self._others_by_failures) or first
-        self._has_given_way = other.failures < first.failures and not self._has_given_way
-        return other if self._has_given_way else first
+        other, last = self._head(self._by_failures) or first, self._stand_in or first
+        self._stand_in = other if other.failures < min(first.failures, last.failures) else None
+        return self._stand_in or first
 
     def on_turn(self, ticket: Ticket) -> None:
         """Take into account that the ticket of :meth:`first` gets its turn, before it leaves."""

@@ -249,6 +249,13 @@ def test_groups_that_always_time_out_leave_turns_to_others_under_a_pace(severity
     run_virtual(main)
 
 
+def send_large_ones_to_broken(cluster: Cluster) -> None:
+    for node in cluster.nodes:
+        node.request = lambda method, url, request=node.request, **more: request(
+            method, "http://broken/" if b"large" in more["body"] else url, **more
+        )
+
+
 @pytest.mark.parametrize("nodes", [1, 3])
 @pytest.mark.parametrize(("status", "after_s", "failing"), [(504, 29, 8), (500, 5, 8), (500, 0.5, 30)])
 @pytest.mark.parametrize("severity", ["critical", "warning"])
@@ -263,10 +270,7 @@ def test_groups_that_always_get_an_error_leave_turns_to_others(
             clock, config(WEBHOOK), services, nodes, "receivers: {one: {pace: 300/5m}}"
         ) as cluster:
             cluster.latency_s[broken] = after_s
-            for node in cluster.nodes:
-                node.request = lambda method, url, request=node.request, **more: request(
-                    method, "http://broken/" if b"large" in more["body"] else url, **more
-                )
+            send_large_ones_to_broken(cluster)
             cluster.post(*alerts(failing, severity="critical", size="large"))
             for number, pause_s in enumerate((100, 100, 200)):
                 await clock.sleep(pause_s)
@@ -278,12 +282,32 @@ def test_groups_that_always_get_an_error_leave_turns_to_others(
 
 
 def test_a_critical_alert_that_has_failed_keeps_every_second_turn_among_fresh_warnings() -> None:
-    hopeless, unlucky = (Ticket(UNPACED, reserves=0, failures=failures) for failures in (9, 1))
-    line, warning = Line(waiting := set()), Ticket(UNPACED)
-    for ticket in (hopeless, unlucky, warning):
+    line, critical, warning = Line(waiting := set()), Ticket(UNPACED, reserves=0, failures=9), Ticket(UNPACED)
+    for ticket in (critical, warning):
         waiting.add(ticket)
-        line.add(ticket, 3)
-    assert [line.in_place_of(hopeless) for _ in range(4)] == [warning, unlucky, warning, unlucky]
+        line.add(ticket, 2)
+    assert [line.in_place_of(critical) for _ in range(4)] == [warning, critical, warning, critical]
+
+
+@pytest.mark.parametrize("outage_s", [15, 60])
+def test_what_has_failed_in_an_outage_is_not_kept_behind_younger_groups_that_always_fail(outage_s) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook, broken = Hook(), Hook()
+        hook.outage, broken.outage = DOWN, as_text(504, "too large for me")
+        services = {"chat": hook, "broken": broken}
+        async with Cluster(
+            clock, config(WEBHOOK), services, 1, "receivers: {one: {pace: 300/5m}}"
+        ) as cluster:
+            cluster.latency_s[broken] = 29
+            send_large_ones_to_broken(cluster)
+            cluster.post(*alerts(1, 100, severity="critical"))
+            await clock.sleep(outage_s)
+            cluster.post(*alerts(8, severity="critical", size="large"))
+            hook.outage = None
+            await clock.sleep(40)
+            assert groups(hook) == [100]
+
+    run_virtual(main)
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
@@ -296,10 +320,7 @@ def test_one_message_that_fails_does_not_make_an_outage_of_the_wait_of_others(st
         async with Cluster(
             clock, config(WEBHOOK), services, nodes, "receivers: {one: {pace: 25/5m}}"
         ) as cluster:
-            for node in cluster.nodes:
-                node.request = lambda method, url, request=node.request, **more: request(
-                    method, "http://broken/" if b"large" in more["body"] else url, **more
-                )
+            send_large_ones_to_broken(cluster)
             cluster.post(*alerts(20))
             await clock.sleep(10)
             cluster.post(*alerts(1, 100, severity="critical", size="large"))
