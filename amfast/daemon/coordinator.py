@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -367,12 +368,13 @@ class Coordinator:
             ]
         if without := used - targets.keys():
             raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(without))}")
+        colliding = _with_colliding_fallback(config, root)
         pipelines = {
             one.name: pipeline(
                 stages,
                 targets[one.name],
                 self._parts.context,
-                _fallback(one, targets),
+                _fallback(one, targets, has_own_key=one.name in colliding),
                 one.extra.min_age_ns,
             )
             for one in config.receivers
@@ -447,10 +449,25 @@ class Coordinator:
                 yield from dispatcher.metrics()
 
 
-def _fallback(receiver: Receiver, targets: Mapping[str, Sequence[Target]]) -> FallbackSettings | None:
+def _fallback(
+    receiver: Receiver, targets: Mapping[str, Sequence[Target]], *, has_own_key: bool
+) -> FallbackSettings | None:
     """Only the integrations of the other receiver are taken, so a fallback of the fallback is not followed."""
     name, after_ns = receiver.extra.fallback, receiver.extra.fallback_after_ns
-    return FallbackSettings(receiver.name, name, after_ns, targets[name]) if targets.get(name) else None
+    if not targets.get(name):
+        return None
+    return FallbackSettings(receiver.name, name, after_ns, targets[name], has_own_key)
+
+
+def _with_colliding_fallback(config: Config, root: Route) -> set[str]:
+    """The receivers whose fallback can get the same group key from another route, as its receiver or its fallback."""
+    fallbacks = {receiver.name: receiver.extra.fallback for receiver in config.receivers}
+    senders: dict[tuple[str, str], set[str]] = defaultdict(set)
+    for route in root.walk():
+        name = route.options.receiver
+        for notified in filter(None, (name, fallbacks.get(name))):
+            senders[route.key, notified].add(name)
+    return {name for (_, notified), names in senders.items() if len(names) > 1 for name in names - {notified}}
 
 
 def _render_labels(

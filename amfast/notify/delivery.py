@@ -53,6 +53,8 @@ class Target(NamedTuple):
     """The receiver's name in the notification log, if it is notified as a fallback."""
     only_changes: bool = False
     """Whether its messages list only what has changed."""
+    key_suffix: str = ""
+    """Its messages have this behind the key of their group."""
 
 
 class Delivery:
@@ -64,6 +66,7 @@ class Delivery:
         self.destination = target.destination or Destination(integration.kind, b"%d" % id(self))
         self.logged_as = target.logged_as
         self._only_changes = target.only_changes
+        self._key_suffix = target.key_suffix
         self._channel = Channel(integration, self.destination, self.attempts)
         self._context = context
         self.on_lost: OnLost | None = None
@@ -420,7 +423,7 @@ class Delivery:
             known_resolved = (*known_resolved, *self._old_recoveries(due.key, due.sent_alerts, due.entry))
         return Notification(
             flush.receiver,
-            flush.group_key,
+            flush.group_key + self._key_suffix,
             flush.group_labels,
             flush.route_labels,
             due.sent_alerts,

@@ -63,6 +63,11 @@ class FallbackSettings(NamedTuple):
     after_ns: int
     targets: Sequence[Target]
     """The integrations of ``receiver``."""
+    has_own_key: bool = False
+    """Whether its messages need another group key than the route gives, because it gets that key in another way too.
+
+    A service that keeps one incident for a key would close it when the alerts of either way are resolved.
+    """
 
 
 def notified_and_owner(logged_as: str) -> tuple[str, str]:
@@ -112,8 +117,10 @@ class Fallback:
         self.settings = settings
         self._context = context
         self._first_deliveries = first
+        role = f"{_OF}{settings.owner})"
+        logged_as, key_suffix = settings.receiver + role, role if settings.has_own_key else ""
         self.deliveries = tuple(
-            delivery(target._replace(logged_as=f"{settings.receiver}{_OF}{settings.owner})"), context)
+            delivery(target._replace(logged_as=logged_as, key_suffix=key_suffix), context)
             for target in settings.targets
         )
         for first_delivery in first:

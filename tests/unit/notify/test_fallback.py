@@ -433,3 +433,34 @@ def test_a_fallback_that_notifies_nobody_is_a_warning(name: str, warning: str) -
         first, "am.yml", extra=f"receivers: {{pager: {{fallback: {name}, fallback_after: 1m}}}}"
     ).warnings
     assert warning in found
+
+
+@pytest.mark.parametrize(
+    ("routes", "extra", "keys"),
+    [
+        ("[{receiver: pager}]", "", ["{}/{}:{}"]),
+        ("[{receiver: pager, continue: true}, {receiver: sms, matchers: [i=b]}]", "", ["{}/{}:{}"]),
+        (
+            "[{receiver: pager, continue: true}, {receiver: sms}]",
+            "",
+            ["{}/{}:{}", "{}/{}:{} (fallback of pager)"],
+        ),
+        (
+            "[{receiver: pager, continue: true}, {receiver: third}]",
+            ", third: {fallback: sms}",
+            ["{}/{}:{} (fallback of pager)", "{}/{}:{} (fallback of third)"],
+        ),
+    ],
+)
+def test_a_fallback_that_gets_a_group_in_two_ways_has_two_keys_so_that_one_end_closes_no_other(
+    routes, extra, keys
+):
+    async def main(clock: VirtualClock) -> None:
+        site = Site(clock, config=CONFIG.replace("1h}", f"1h, routes: {routes}}}"))
+        site.extra, site.third.outage = f"receivers: {{pager: {{fallback: sms}}{extra}}}", DOWN
+        async with site:
+            site.post(A)
+            await clock.sleep(900)
+            assert sorted(one.message["groupKey"] for one in site.sms.arrived) == keys
+
+    run_virtual(main)
