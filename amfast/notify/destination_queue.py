@@ -123,6 +123,8 @@ class DestinationQueue:
         """When the latest attempt began, and when the latest new critical alert came."""
         self.worked_us = 0
         """When the service last took a message of any node, or refused one only as too many."""
+        self._taken_us = self._refusing_since_us = 0
+        """When it last took a message, and since when all answers have been such refusals."""
         self._own_success_us = 0, 0
         """When the last attempt of this node that has succeeded began, and when it ended."""
         self.peer_busy_us = self.peer_urgent_us = 0
@@ -143,14 +145,19 @@ class DestinationQueue:
         return self._line.has_urgent
 
     def is_down_for(self, ticket: Ticket) -> bool:
-        """Whether attempts have failed from about the time when a ticket came, and none has worked since.
+        """Whether a ticket has had no chance since it came, because the service is down.
 
-        The failures of a single other message do not count, as the service may dislike only that one.
+        The failures of a single other message do not count, as the service may dislike only that one. A service that
+        keeps answering "too many" is back, but if errors follow, that was a limiter in front of it.
         """
-        is_shown = self.failures > 0 and (ticket.failures > 0 or self._fails_for_several)
-        return (
-            is_shown and self.worked_us < ticket.since_us and self._down_us <= ticket.since_us + _NOTICED_US
-        )
+        is_back = 0 < self._refusing_since_us < self._clock.monotonic_us() - _NOTICED_US
+        is_shown = ticket.failures > 0 or self._fails_for_several
+        return is_shown and not is_back and self._has_come_in_outage(ticket)
+
+    def _has_come_in_outage(self, ticket: Ticket) -> bool:
+        """Whether attempts have failed from about the time when a ticket came, and none has succeeded since."""
+        is_in_time = self._down_us <= ticket.since_us + _NOTICED_US
+        return self.failures > 0 and is_in_time and self._taken_us < ticket.since_us
 
     def counts_unanswered(self, ticket: Ticket) -> bool:
         """Whether an attempt that has ended without an answer counts against the rates.
@@ -439,17 +446,19 @@ class DestinationQueue:
         self.announced = rate
 
     def on_working(self) -> None:
-        """Take into account that the service works. After an outage, all that have waited for its end go on."""
+        """Take into account that some node has delivered. After an outage, all that have waited for its end go on."""
         if self.failures:
             for ticket in list(self.tickets):
                 ticket.has_outlasted_outage = self.is_down_for(ticket)
-                if ticket.has_outlasted_outage or ticket.awaits_estimate:
+                is_held = ticket.back_off is not None and self._has_come_in_outage(ticket)
+                if ticket.has_outlasted_outage or is_held or ticket.awaits_estimate:
                     self._take_out(ticket, has_turn=False)
                     if self.window.period_us:
                         self.await_refill(after_s=(1 + STAGGER) * self._traffic.peer_wait_s())
             self.failures, self.error, self._drops, self._fails_for_several = 0, "", 0, False
             self.reconsider()
-        self.worked_us = self._clock.monotonic_us()
+        self.worked_us = self._taken_us = self._clock.monotonic_us()
+        self._refusing_since_us = 0
 
     def on_peer_backlog(self, busy_us: int, urgent_us: int) -> None:
         """Take a peer's times for :attr:`peer_busy_us` and :attr:`peer_urgent_us`.
@@ -472,11 +481,11 @@ class DestinationQueue:
             self._down_us = min(self._down_us, began_us) if self.failures else began_us
             self._fails_for_several |= error.retry and self.failures > (ticket.failures if ticket else 0)
             self.failures += 1
-            self.error = str(error)
+            self.error, self._refusing_since_us = str(error), 0
             self._probe_later()
             return False
-        self.on_working()  # The first answer after an outage may be a refusal, if a peer has just been quicker.
-        now_us = self.worked_us
+        now_us = self.worked_us = self._clock.monotonic_us()
+        self._refusing_since_us = self._refusing_since_us or now_us
         others = len(self.under_way_us)
         self._tolerated = max(min(others, self._tolerated or others), 1)
         if others and not error.after_s:

@@ -356,3 +356,26 @@ def test_what_waits_in_line_when_a_quiet_time_begins_is_sent_after_it(integratio
                 assert node.metric("alertmanager_dispatcher_aggregation_groups") == 0
 
     run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize(("refusing_s", "heard"), [(10, 0), (500, 20)], ids=["within the outage", "after it"])
+def test_a_limiter_before_a_dead_service_does_not_make_its_outage_a_wait_in_line(refusing_s, heard, nodes):
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
+            hook.outage = DOWN
+            cluster.post(*alerts(21))
+            await clock.sleep(100)
+            hook.outage = as_text(429, "slow down")
+            await clock.sleep(10)
+            hook.outage = DOWN if refusing_s == 10 else hook.outage
+            await clock.sleep(90)
+            cluster.post(*alerts(20), is_resolved=True)
+            await clock.sleep(400)
+            hook.outage = None
+            await clock.sleep(600)
+            assert 20 in groups(hook)
+            assert len(set(groups(hook)) - {20}) == heard
+
+    run_virtual(main)
