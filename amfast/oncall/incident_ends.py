@@ -2,6 +2,9 @@
 
 A node does that only if it has seen the incident, and no member knows better. An alert that has merely expired here may
 still be reported to the others, so then all of them have to answer, or its sender has to say that it has begun anew.
+
+The acknowledged incident is the last one that began before the acknowledgement was made. A node that was away, or has
+missed reports, may know only an earlier one, whose end says nothing.
 """
 
 from __future__ import annotations
@@ -103,11 +106,16 @@ class IncidentEnds:
         """Release the alerts whose incidents have ended here, unless a member knows better."""
         view = await self._ask_peers(sorted({fingerprint for over in ended.values() for fingerprint in over}))
         for silence_id, over in ended.items():
+            if (silence := self._silences.get(silence_id)) is None:
+                continue
+            made_ns = silence.acknowledged_at_ns
             certain = [
-                fingerprint for fingerprint in over if self._is_certain(fingerprint, over[fingerprint], view)
+                fingerprint
+                for fingerprint, seen in over.items()
+                if self._is_certain(fingerprint, seen, made_ns, view)
             ]
             if certain:
-                self._release(silence_id, certain)
+                self._release(silence, certain)
             await self._clock.pause()
 
     def next_end_s(self) -> float:
@@ -165,11 +173,11 @@ class IncidentEnds:
     def _has_ended(self, fingerprint: int, watched: dict[int, Incident], silence: Silence) -> bool:
         """Bring what is watched of an alert up to date, and say whether that incident is over."""
         seen, latest = watched.get(fingerprint), self._incident_of(fingerprint)
+        made_ns = silence.acknowledged_at_ns
         if seen is None and latest is not None and self._began_after(fingerprint, latest, silence):
             # The acknowledged incident has ended unseen, such as just before a stop.
-            made_ns = silence.acknowledged_at_ns
             seen = watched[fingerprint] = Incident(made_ns, made_ns, was_resolved=False)
-        if seen is not None and latest is not None and not _is_same(seen, latest.began_ns):
+        if seen is not None and latest is not None and _is_next(latest.began_ns, seen, made_ns):
             return True
         if latest is not None:
             seen = watched[fingerprint] = latest
@@ -187,23 +195,27 @@ class IncidentEnds:
     def _is_quiet(self, fired_until_ns: int) -> bool:
         return fired_until_ns + LINGER_S * NS <= self._clock.now_ns()
 
-    def _is_certain(self, fingerprint: int, seen: Incident, view: PeersView) -> bool:
+    def _is_certain(self, fingerprint: int, seen: Incident, made_ns: int, view: PeersView) -> bool:
+        """Whether the incident that was acknowledged at ``made_ns`` is over, given that the one seen here is."""
+        if seen.fired_until_ns + LINGER_S * NS <= made_ns:
+            # Whoever acknowledged knew more: the alert has fired since, and this node has not seen that end.
+            seen = seen._replace(fired_until_ns=made_ns, was_resolved=False)
         theirs = view.incidents.get(fingerprint)
         alert = self._alert(fingerprint)
         has_begun_anew = alert is not None and alert.starts_at_ns > seen.fired_until_ns
         if theirs is None or not (seen.was_resolved or has_begun_anew or view.is_complete):
             return False
-        return all(self._is_quiet(until_ns) for began_ns, until_ns in theirs if _is_same(seen, began_ns))
+        return all(
+            _is_next(began_ns, seen, made_ns) or self._is_quiet(until_ns) for began_ns, until_ns in theirs
+        )
 
-    def _release(self, silence_id: str, fingerprints: Collection[int]) -> None:
-        if (silence := self._silences.get(silence_id)) is None:
-            return
+    def _release(self, silence: Silence, fingerprints: Collection[int]) -> None:
         named = silence.named_alerts
-        covered = frozenset(self._watched.get(silence_id, ())) if named is None else named
+        covered = frozenset(self._watched.get(silence.id, ())) if named is None else named
         now_ns, is_over = self._clock.now_ns(), covered.issubset(fingerprints)
         if named is None:
             if is_over:
-                self._silences.expire(silence_id, is_automatic=True)
+                self._silences.expire(silence.id, is_automatic=True)
         elif silence.state(now_ns) == "active" and not named.isdisjoint(fingerprints):
             # The last alert is released too, or the end would count as a deadline and page its next incident twice.
             silence = silence.releasing(fingerprints)
@@ -214,6 +226,9 @@ class IncidentEnds:
             self._silences.add(silence, now_ns)
 
 
-def _is_same(incident: Incident, began_ns: int) -> bool:
-    """Whether a start is that of an incident. Nodes see it a little apart, but the next cannot begin that soon."""
-    return began_ns < incident.began_ns + LINGER_S * NS
+def _is_next(began_ns: int, seen: Incident, made_ns: int) -> bool:
+    """Whether a start is that of an incident after the one that was acknowledged at ``made_ns``.
+
+    Nodes see the start of one incident a little apart, but the next cannot begin that soon.
+    """
+    return began_ns > made_ns and began_ns >= seen.began_ns + LINGER_S * NS
