@@ -12,6 +12,8 @@ from amfast.cli.declare import flag, words
 from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import format_duration
 from amfast.model.errors import AmfastError
+from amfast.model.silence import UNDO_NS
+from amfast.model.timestamp import NS
 from amfast.tool import formats, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
@@ -116,7 +118,10 @@ def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
         if count:
             yield f"Left out {_alerts(count)} that {'is' if count == 1 else 'are'} {state}, and may page after that."
     if others := answer.get("replaces"):
-        yield f"This replaces the acknowledgement of {', '.join(others)}. unack does not bring that back."
+        yield (
+            f"This replaces the acknowledgement of {', '.join(others)}, "
+            f"which holds again if you run unack within {UNDO_NS // NS} seconds."
+        )
     not_notified = answer.get("notNotified", {})
     if receivers := not_notified.get("receivers"):
         yield f"Not notified so far, and not while this lasts: {', '.join(receivers)}."

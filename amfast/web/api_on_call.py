@@ -14,7 +14,7 @@ from amfast.model.silence import Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import AT_MOST_NS, Made, NotConfirmed, OnlyMuted
 from amfast.web import json_in
-from amfast.web.errors import body_unreadable, required
+from amfast.web.errors import RequestRefused, body_unreadable, required
 from amfast.web.filters import BadParameter
 from amfast.web.json_out import json_response
 from amfast.web.large_queries import Answer, LargeQueries
@@ -119,7 +119,7 @@ def _read_wish(body: bytes, user: str) -> _Wish:
     except DurationError as error:
         raise body_unreadable("acknowledgement", f"atMost: {error}") from None
     if not NS <= at_most_ns <= LONGEST_NS:
-        raise body_unreadable("acknowledgement", "atMost must be between 1s and 366d")
+        raise RequestRefused(400, 400, "an acknowledgement must last between 1s and 366d")
     if not (author := given["createdBy"] or user):
         raise required("createdBy")
     return _Wish(author, given["comment"] or "Acknowledged", at_most_ns)

@@ -70,5 +70,16 @@ def test_unack_says_whose_acknowledgement_holds_again(
         url = f"--alertmanager.url={node.url}"
         for author in ("ada", "bob"):
             assert main([url, "ack", "Disk", f"--author={author}"]) == 0
+        assert "of ada, which holds again if you run unack within 30 seconds." in capsys.readouterr().out
         assert main([url, "unack", "Disk"]) == 0
         assert "by bob. The earlier acknowledgement by ada holds again" in capsys.readouterr().out
+
+
+def test_a_deadline_that_is_too_far_away_is_refused_in_plain_words(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with closing(OurAlertmanager(tmp_path, ROUTED)) as node:
+        assert main([f"--alertmanager.url={node.url}", "ack", "Disk", "--at-most=400d"]) == 1
+    said = capsys.readouterr().err
+    assert "an acknowledgement must last between 1s and 366d" in said
+    assert "parsing" not in said
