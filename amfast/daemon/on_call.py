@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapp
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from amfast._ext.alerts.fingerprint import alert_hash
+from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
 from amfast.config.extra import Extra
@@ -47,13 +47,13 @@ _HEARTBEAT_NAMES: Final = ("Watchdog", "DeadMansSwitch")
 """The usual rule sets give their heartbeat one of these names."""
 
 
-class _GroupWords(NamedTuple):
-    """What the receiver of one group has last got of some of its alerts, which are given by their hashes."""
+class _Routed(NamedTuple):
+    """One group with some of its alerts, which are given by their hashes."""
 
+    group_key: str
     receiver: str
     pipeline: Pipeline
     hashes: set[int]
-    words: Sequence[tuple[int, LastWord]]
 
 
 class OnCall:
@@ -133,12 +133,19 @@ class OnCall:
         return [Made(silence, left_out, not_notified, others) for silence in made]
 
     async def _not_notified(self, alerts: Sequence[Labels]) -> NotNotified:
-        """Find the first notifications that an acknowledgement would cancel."""
+        """Find the first notifications that an acknowledgement would cancel, also those of a next outage."""
         by_hash = {alert_hash(labels): labels for labels in alerts}
         heard: dict[str, set[int]] = defaultdict(set)
         owed: dict[str, set[int]] = defaultdict(set)
-        async for receiver, pipeline, hashes, words in self._words_by_group(by_hash):
-            heard[receiver].update(hashed for hashed, _ in words)
+        starts = {}
+        for hashed, labels in by_hash.items():
+            alert = self._incidents.alert(label_fingerprint(labels))
+            starts[hashed] = (0, 0) if alert is None else (alert.incident_began_ns, alert.starts_at_ns)
+            await self._clock.pause()
+        async for group_key, receiver, pipeline, hashes in self._by_group(by_hash):
+            heard[receiver].update(
+                pipeline.told_of(group_key, receiver, {one: starts[one] for one in hashes})
+            )
             if pipeline.deliveries and not pipeline.min_age_ns:
                 owed[receiver].update(hashes)
         notified = set[int]().union(*heard.values())
@@ -263,14 +270,14 @@ class OnCall:
         """
         last_words: dict[int, set[LastWord]] = defaultdict(set)
         escalated = set()
-        async for group in self._words_by_group(alerts):
-            for hashed, word in group.words:
+        async for group_key, receiver, pipeline, hashes in self._by_group(alerts):
+            for hashed, word in pipeline.last_words(group_key, receiver, frozenset(hashes)):
                 last_words[hashed].add(word)
-                if word == "firing" and group.pipeline.min_age_ns:
+                if word == "firing" and pipeline.min_age_ns:
                     escalated.add(hashed)
         return last_words, escalated
 
-    async def _words_by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_GroupWords]:
+    async def _by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_Routed]:
         """Route alerts that are given by their hashes, so that each entry of the log is read once."""
         dispatcher = self._queries.dispatcher
         if dispatcher is None:
@@ -283,8 +290,7 @@ class OnCall:
         for (route, values), hashes in by_group.items():
             if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline):
                 group_key, receiver = route.group_key(route.group_labels(values)), route.options.receiver
-                words = list(pipeline.last_words(group_key, receiver, frozenset(hashes)))
-                yield _GroupWords(receiver, pipeline, hashes, words)
+                yield _Routed(group_key, receiver, pipeline, hashes)
             await self._clock.pause()
 
     async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Iterable
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
 from functools import partial
 from typing import Final, Literal, NamedTuple
 
@@ -241,6 +241,23 @@ class Delivery:
         words.update(dict.fromkeys(firing, "firing"))
         words.update(dict.fromkeys(resolved, "resolved"))
         return words
+
+    def outdated(self, group_key: str, receiver: str, starts: Mapping[int, tuple[int, int]]) -> set[int]:
+        """The alerts whose present incidents began after the integration was last told that they fire.
+
+        ``starts`` gives by hash when the incident began, and the start that its sender names.
+        """
+        context, key = self._context, self.key_of(group_key, receiver)
+        if (entry := context.nflog.peek(key)) is None:
+            return set()
+        told_ns = dict.fromkeys(starts.keys() & entry.firing, entry.timestamp_ns)
+        if not self.integration.send_resolved:
+            told_ns |= recovered_ns(context.nflog, key, frozenset(starts))
+        return {
+            alert_hash
+            for alert_hash, at_ns in told_ns.items()
+            if context.restored.is_new_incident(*starts[alert_hash], at_ns, context.started_ns)
+        }
 
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""

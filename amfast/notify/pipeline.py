@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from typing import ClassVar
 
 from amfast.dispatch.flush import STAGGER, Background, Flush
@@ -94,6 +94,12 @@ class Pipeline:
         """What the integrations and the fallback have last got of some alerts, each with the alert's hash."""
         for delivery in self._all:
             yield from delivery.last_words(group_key, receiver, hashes).items()
+
+    def told_of(self, group_key: str, receiver: str, starts: Mapping[int, tuple[int, int]]) -> Iterator[int]:
+        """The alerts with a last word that is not outdated. See :meth:`Delivery.outdated`."""
+        for delivery in self._all:
+            words = delivery.last_words(group_key, receiver, frozenset(starts))
+            yield from words.keys() - delivery.outdated(group_key, receiver, starts)
 
     def is_on_call(self, labels: Labels) -> bool:
         return self.context.is_on_call(labels)

@@ -462,6 +462,24 @@ def test_the_answer_names_the_alerts_that_nobody_was_notified_of() -> None:
             nodes.pass_s(200)
 
 
+@pytest.mark.parametrize(
+    ("config", "gap_s", "named", "pages"),
+    [(QUIET, 200, [], []), (QUIET, 400, [DB1], []), (SELDOM, 400, [], [("12", "")])],
+    ids=["relapse", "next outage", "next outage after a resolution"],
+)
+def test_the_answer_names_an_alert_of_which_only_an_earlier_incident_was_notified(
+    config: str, gap_s: int, named: list[object], pages: list[object]
+) -> None:
+    with Nodes(config) as nodes:
+        nodes.post(DB1, DB2)
+        nodes.pass_s(60)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(gap_s)
+        nodes.post(DB1)
+        assert ack(nodes)[0]["notNotified"] == {"alerts": len(named), "examples": named, "receivers": []}
+        assert after(nodes, 200) == pages
+
+
 @pytest.mark.parametrize("between_s", [0, 130], ids=["at once", "after a flush"])
 def test_a_relapse_is_notified_after_a_reload_has_renamed_the_group(between_s: int) -> None:
     with Nodes(SELDOM) as nodes:
