@@ -191,8 +191,8 @@ def _varying(examples: Sequence[Mapping[str, str]], names: Iterable[str]) -> dic
     return {"name": usable[0], "values": values[usable[0]]} if usable else None
 
 
-def _latest(acknowledgements: Iterable[Silence]) -> dict[str, str]:
-    """Who has acknowledged last, since when, and the first deadline of any of the acknowledgements."""
+def _latest(acknowledgements: Iterable[Silence]) -> dict[str, object]:
+    """Who has acknowledged last and since when, with all authors and the first deadline of any of them."""
     found = list(acknowledgements)
     latest = max(found, key=lambda one: (one.starts_at_ns, one.id))
     return {
@@ -201,6 +201,7 @@ def _latest(acknowledgements: Iterable[Silence]) -> dict[str, str]:
         "comment": latest.comment,
         "since": format_ms(Time(latest.acknowledged_at_ns)),
         "endsAt": format_ms(Time(min(one.ends_at_ns for one in found))),
+        "authors": sorted({one.created_by for one in found}),
     }
 
 

@@ -70,9 +70,12 @@ export async function acknowledge(group, wanted) {
  */
 export async function takeBack(group, wanted) {
   // Nobody is asked for a name here, as nothing may stand in the way of being notified again.
-  const [{ restores = [] }] = await api.unacknowledge(group.id, wanted, recall(AUTHOR));
+  const ended = await api.unacknowledge(group.id, wanted, recall(AUTHOR));
+  const [{ restores = [] }] = ended;
+  const authors = [...new Set(ended.map(({ createdBy }) => createdBy))].sort();
+  const [noun, verb] = authors.length > 1 ? ["acknowledgements", "are"] : ["acknowledgement", "is"];
   const outcome = restores.length > 0 ? `That of ${restores.join(", ")} holds again.` : "The alerts notify again.";
-  notice(`The acknowledgement is taken back. ${outcome}`);
+  notice(`The ${noun} of ${authors.join(", ")} ${verb} taken back. ${outcome}`);
   return true;
 }
 

@@ -23,7 +23,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {{ name: string, values: string[] }} [varying]
  * @property {{ integration: string, reason: string }[]} [undelivered]
  * @property {{ minAge: string, at: string | null }} [escalation]
- * @property {{ silenceID: string, createdBy: string, comment: string, since: string, endsAt: string }} [acknowledgement]
+ * @property {{ createdBy: string, since: string, endsAt: string, authors?: string[] }} [acknowledgement]
  */
 /**
  * A group with its worst alerts, and how many alerts each silence mutes, or each alert that inhibits others.
@@ -431,7 +431,7 @@ export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
  * @param {string} id of a group
  * @param {Wanted} wanted of its alerts
  * @param {string} by the name of who does it, which may be empty
- * @returns {Promise<{ restores?: string[] }[]>} for each ended silence, the people whose acknowledgements hold again
+ * @returns {Promise<{ createdBy: string, restores?: string[] }[]>} the ended silences, and whose hold again
  */
 export function unacknowledge(id, { matchers, words }, by) {
   return ask(`acknowledgements?${query({ matchers, words }, { id, by })}`, { method: "DELETE" });

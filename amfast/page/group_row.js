@@ -160,6 +160,9 @@ export function notes(group, wanted, escalation) {
   const { alerts, acknowledgement: taken, receiver, undelivered = [] } = group;
   const at = (/** @type {string} */ time) => formatTime(new Date(time));
   const held = alerts.active === 0 && !taken && STATES.find((state) => alerts[state]);
+  const authors = taken ? (taken.authors ?? [taken.createdBy]) : [];
+  const isShared = authors.length > 1;
+  const back = isShared ? "Take back all" : "Take back";
   const lines = [
     ...undelivered.map(({ integration, reason }) =>
       h(
@@ -174,11 +177,11 @@ export function notes(group, wanted, escalation) {
         "span",
         { class: "acknowledged" },
         alerts.active > 0 ? `${withCommas(alerts.acknowledged ?? 0)} acknowledged by ` : "Acknowledged by ",
-        h("b", {}, taken.createdBy),
-        ` since ${at(taken.since)}. `,
-        `Notifies again at ${at(taken.endsAt)}`,
+        h("b", {}, authors.join(", ")),
+        isShared ? ". The first ends at " : ` since ${at(taken.since)}. Notifies again at `,
+        at(taken.endsAt),
         escalation ? `, and escalates to ${escalation.receiver} within ${escalation.minAge} of that. ` : ". ",
-        h("button", { class: "back", onclick: acting("takeBack", group, wanted) }, "Take back"),
+        h("button", { class: "back", onclick: acting("takeBack", group, wanted) }, back),
       ),
     escalation?.at &&
       alerts.active > 0 &&

@@ -663,8 +663,15 @@ components:
         inhibitedBy: {$ref: '#/components/schemas/Counts'}
         acknowledgement:
           type: object
-          required: [silenceID, createdBy, comment, since, endsAt]
-          properties: {silenceID: *string, createdBy: *string, comment: *string, since: *time, endsAt: *time}
+          required: [silenceID, createdBy, comment, since, endsAt, authors]
+          description: The group's latest acknowledgement, with the first deadline and the authors of all of them.
+          properties:
+            silenceID: *string
+            createdBy: *string
+            comment: *string
+            since: *time
+            endsAt: *time
+            authors: *texts
     Suggestions:
       type: object
       required: [names, labels]

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
+from amfast.tool.__main__ import main
 from tests.e2e.api import alert, call, matcher, silence
 from tests.e2e.polling import eventually
 from tests.e2e.sink import Answer
@@ -86,6 +87,22 @@ def test_one_tap_acknowledges_for_all_three_nodes_and_another_takes_it_back(
     one.get_by_role("link", name="History").click()
     for words in ("the acknowledgement of ada was taken back by cy", "1 alert acknowledged by ada"):
         expect(one.locator(".entries")).to_contain_text(words)
+    assert visitor.errors == []
+
+
+def test_a_row_names_all_who_are_on_it_and_taking_back_says_whose_it_ends(
+    nodes: Installation, visitor: Visitor
+) -> None:
+    nodes.post_alerts([alert("shared", host=host) for host in ("db1", "db2")])
+    page = visitor.open(nodes.url)
+    expect(page.locator(".row")).to_contain_text("2 alerts")
+    for name, host in (("ada", "db1"), ("bob", "db2")):
+        assert (
+            main([f"--alertmanager.url={nodes.url}", "ack", "case=shared", f"host={host}", "-a", name]) == 0
+        )
+    expect(page.locator(".row")).to_contain_text(re.compile("Acknowledged by ada, bob. The first ends at "))
+    page.get_by_role("button", name="Take back all").click()
+    expect(page.get_by_text("The acknowledgements of ada, bob are taken back.")).to_be_visible()
     assert visitor.errors == []
 
 

@@ -192,6 +192,14 @@ def test_the_summary_keeps_acknowledged_alerts_that_other_clients_see_as_silence
     assert alert["status"]["silencedBy"] == [made["silenceID"]]
 
 
+def test_the_summary_names_all_who_have_acknowledged_alerts_of_a_group(paged: Nodes) -> None:
+    paged.post(DB3)
+    for name, host in (("cy", "db1"), ("ada", "db2"), ("cy", "db3")):
+        ack(paged, f"instance={host}", createdBy=name)
+    (group,) = paged.request("GET", "/alerts/groups/summary")[1]["groups"]
+    assert group["acknowledgement"]["authors"] == ["ada", "cy"]
+
+
 def test_a_group_is_acknowledged_by_its_id(paged: Nodes) -> None:
     paged.post({"alertname": "Other"})
     groups = paged.request("GET", "/alerts/groups/summary?filter=alertname=HostDown")[1]["groups"]
