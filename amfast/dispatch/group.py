@@ -511,6 +511,10 @@ class Group:
         running.snapshot, alerts = snapshot, snapshot.alerts()
         if self._undelivered:
             flush = flush._replace(lingering=self._undelivered)
+        is_pager = self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns
+        if is_pager and (alerts.resolved or self._blips.found_ns):
+            self._blips = self._blips.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
+            self._await(self._awaited)
         pending = await self._shared.pipeline(flush, alerts)
         if self.escalation is not NO_ESCALATION and (
             watch_us := self.watch_after(context.clock.monotonic_us() + MARGIN_US, self.escalation)
@@ -518,10 +522,6 @@ class Group:
             self.flush_by(watch_us)
         if context.on_flushed is not None:
             await context.on_flushed(self, flush, alerts)
-        is_pager = self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns
-        if is_pager and (alerts.resolved or self._blips.found_ns):
-            self._blips = self._blips.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
-            self._await(self._awaited)
         for other in self._running:
             if other is not running:
                 other.held += self.members.stored()

@@ -21,6 +21,13 @@ def with_acknowledged(alerts: Alerts, acknowledged: Acknowledged, notified: Iter
     return among.without([position for position, one in enumerate(among.hashes) if one not in kept])
 
 
+def reminders(flush: Flush, notified_ns: int) -> frozenset[int]:
+    """The firing alerts whose acknowledgement has ended since a time. Nobody works on them, so they are news again."""
+    ends_ns = {} if flush.acknowledged is None else flush.acknowledged.ends_ns
+    ended = frozenset(alert_hash for alert_hash, ended_ns in ends_ns.items() if ended_ns > notified_ns)
+    return ended.difference(flush.muted) if ended else ended
+
+
 def repeat_after_ns(flush: Flush) -> int:
     """The age from which a notification is repeated. One that is older than the end of an acknowledgement is."""
     ends_ns = {} if flush.acknowledged is None else flush.acknowledged.ends_ns

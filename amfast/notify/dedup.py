@@ -35,6 +35,8 @@ class Due(NamedTuple):
     """Whether the repeat interval is over, whatever else the reason is."""
     returned: frozenset[int] = frozenset()
     """The hashes of alerts that the entry has as firing, but from an earlier incident."""
+    reminders: frozenset[int] = frozenset()
+    """The hashes of the firing alerts whose acknowledgement has ended since the entry."""
 
     def known_firing(self) -> Sequence[int]:
         """The hashes of the alerts whose present firing was notified."""

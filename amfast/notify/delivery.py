@@ -13,7 +13,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.acknowledged import repeat_after_ns, with_acknowledged
+from amfast.notify.acknowledged import reminders, repeat_after_ns, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
@@ -22,7 +22,7 @@ from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.partial import forget_partial
 from amfast.notify.pending_resolved import Key
-from amfast.notify.receiver_data import ALL_LISTED_AT, all_listed_ns, texts_in, with_texts
+from amfast.notify.receiver_data import ALL_LISTED_AT, KEY_SUFFIX, all_listed_ns, texts_in, with_texts
 from amfast.notify.relapses import note_recoveries, overlooked, recovered_ns, relapsed
 from amfast.notify.urgency import News, news_of
 
@@ -309,9 +309,11 @@ class Delivery:
         if reason is None or not restored.allows(reason, alerts):
             return None
         sent_alerts = self._sent_alerts(flush, alerts, entry, missed) if resolved else alerts
-        return Due(
-            key, entry, alerts, firing, resolved, reason, sent_alerts, missed, age_ns > interval_ns, returned
-        )
+        is_repeat_due = age_ns > interval_ns
+        due = Due(key, entry, alerts, firing, resolved, reason, sent_alerts, missed, is_repeat_due, returned)
+        if acknowledged is None or entry is None or not is_repeat_due:
+            return due
+        return due._replace(reminders=reminders(flush, flush.now_ns - age_ns))
 
     def _without_resent(self, key: Key, alerts: Alerts, entry: EntryFields | None) -> Collection[int]:
         """The resolved alerts, except those whose present end an earlier message than the last one has had.
@@ -426,6 +428,8 @@ class Delivery:
         data, kept = _receiver_data(due), notification.kept
         if notification.has_left_out and due.entry is not None:
             kept = {**kept, ALL_LISTED_AT: str(all_listed_ns(due.entry))}
+        if key_suffix := self._key_suffix_of(due):
+            kept = {**kept, KEY_SUFFIX: key_suffix}
         at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us, sent_us)
         if notification.alerts:
             self._record(flush, due, notification, at_ns)
@@ -435,12 +439,13 @@ class Delivery:
         data = _receiver_data(due)
         kept = texts_in(data) if data else {}
         kept.pop(ALL_LISTED_AT, None)
+        kept.pop(KEY_SUFFIX, None)
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:
             known_resolved = (*known_resolved, *self._old_recoveries(due.key, due.sent_alerts, due.entry))
         return Notification(
             flush.receiver,
-            flush.group_key + self._key_suffix,
+            flush.group_key + self._key_suffix_of(due),
             flush.group_labels,
             flush.route_labels,
             due.sent_alerts,
@@ -453,6 +458,11 @@ class Delivery:
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,
         )
+
+    def _key_suffix_of(self, due: Due) -> str:
+        if self.logged_as and due.entry is not None and due.entry.firing and due.reason != FIRST:
+            return texts_in(due.entry.receiver_data).get(KEY_SUFFIX, "")
+        return self._key_suffix
 
     async def _refresh(
         self, renew: Renew, flush: Flush, before: Due

@@ -50,6 +50,8 @@ _OWN_RUN_US: Final = 5_000_000
 """A node that can send again this soon after its own success is the one that works on the destination."""
 _NOTICED_US: Final = 2_000_000
 """A destination that is down shows that within this time. What has waited longer before has waited for its turn."""
+_FAILURE_VALID_US: Final = 100_000_000
+"""A failed attempt shows for this long that a service is down. That is longer than any back-off."""
 _REFILL_US: Final = 250_000
 _DROPS_COUNTED: Final = 2
 _UNANSWERED_PART: Final = 3
@@ -111,6 +113,8 @@ class DestinationQueue:
         """How many attempts have failed since the destination last worked."""
         self._fails_for_several = False
         """Whether they were attempts of more than one notification, and not refusals for good."""
+        self._last_failure_us = 0, 0
+        """When the latest of them began, and when one last ended."""
         self.error = ""
         self._down_us = 0
         """When the first of those failed attempts began."""
@@ -150,9 +154,15 @@ class DestinationQueue:
         The failures of a single other message do not count, as the service may dislike only that one. A service that
         keeps answering "too many" is back, but if errors follow, that was a limiter in front of it.
         """
-        is_back = 0 < self._refusing_since_us < self._clock.monotonic_us() - _NOTICED_US
-        is_shown = ticket.failures > 0 or self._fails_for_several
-        return is_shown and not is_back and self._has_come_in_outage(ticket)
+        now_us, (began_us, ended_us) = self._clock.monotonic_us(), self._last_failure_us
+        if 0 < self._refusing_since_us < now_us - _NOTICED_US:
+            return False
+        # While a rate allows no attempt, nobody knows whether the outage goes on.
+        is_outdated = self.rates(ticket.pace) and now_us - ended_us > _FAILURE_VALID_US
+        is_shown = ticket.failures > 0 or (
+            self._fails_for_several and began_us >= ticket.since_us - _NOTICED_US
+        )
+        return is_shown and not is_outdated and self._has_come_in_outage(ticket)
 
     def _has_come_in_outage(self, ticket: Ticket) -> bool:
         """Whether attempts have failed from about the time when a ticket came, and none has succeeded since."""
@@ -481,6 +491,7 @@ class DestinationQueue:
             self._down_us = min(self._down_us, began_us) if self.failures else began_us
             self._fails_for_several |= error.retry and self.failures > (ticket.failures if ticket else 0)
             self.failures += 1
+            self._last_failure_us = max(self._last_failure_us[0], began_us), self._clock.monotonic_us()
             self.error, self._refusing_since_us = str(error), 0
             self._probe_later()
             return False

@@ -139,7 +139,9 @@ class Outgoing:
         if self.is_delivered or context.nflog.peek(self.due.key) is not self.due.entry:
             return None
         is_only_late = not self.queue.failures and not self._report.is_unanswered
-        has_news = self.due.missed or self.due.newly_firing()
+        if is_only_late and error is None and self._is_left_to_peers():
+            return None
+        has_news = self.due.missed or self.due.newly_firing() or self.due.reminders
         if is_only_late and (error is None or error.is_too_many) and not has_news:
             return None  # The service works, and has heard of all alerts.
         waiting = context.outbox.waiting.get(self.due.key)
@@ -158,6 +160,11 @@ class Outgoing:
             self.queue.error or f"it waits for {'the rate limit of the service' if is_paced else 'its turn'}"
         )
         return Failure(since_us, why, "no answer" if self.queue.error else "pace")
+
+    def _is_left_to_peers(self) -> bool:
+        """Whether it waits for nothing but an earlier node's word on alerts that have ended in the peer wait."""
+        waiting = self._context.outbox.waiting.get(self.due.key)
+        return waiting is not None and waiting.not_before_us > self._context.clock.monotonic_us()
 
     def _is_final(self, error: NotifyError) -> bool:
         """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""

@@ -14,6 +14,8 @@ from amfast._ext.codec.pb import EntryFields, decode_part, encode_part
 
 ALL_LISTED_AT: Final = "only_changes.all_listed_ns"
 """After a message that listed only changes, this text has the time of the last one that listed all alerts."""
+KEY_SUFFIX: Final = "fallback.key_suffix"
+"""What the messages of an open incident have behind the key of their group. A reload must not change that."""
 _TIME_DIGITS_MAX: Final = 20
 _FIELD: Final = b"\x42"
 """The tag of each field of the entry."""

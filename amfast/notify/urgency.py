@@ -55,8 +55,8 @@ def ranking(due: Due) -> Generator[None, None, int]:
 
 def news_of(due: Due) -> tuple[News, Collection[int]]:
     """The most urgent news of a notification, and the hashes of the alerts that it is about."""
-    if newly_firing := due.newly_firing():
-        return News.FIRING, newly_firing
+    if firing := due.newly_firing() | due.reminders:
+        return News.FIRING, firing
     if due.reason == REPEAT:
         return News.REPEATED, frozenset(due.firing)
     resolved = frozenset(due.sent_alerts.resolved)

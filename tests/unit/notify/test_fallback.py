@@ -464,3 +464,21 @@ def test_a_fallback_that_gets_a_group_in_two_ways_has_two_keys_so_that_one_end_c
             assert sorted(one.message["groupKey"] for one in site.sms.arrived) == keys
 
     run_virtual(main)
+
+
+@pytest.mark.parametrize("is_added", [True, False])
+def test_the_resolution_has_the_key_of_the_firing_although_a_reload_changes_the_other_way(is_added):
+    async def main(clock: VirtualClock) -> None:
+        one_way = CONFIG.replace("1h}", "1h, routes: [{receiver: pager}]}")
+        two_ways = one_way.replace("pager}]", "pager}, {receiver: sms}]")
+        async with Site(clock, config=one_way if is_added else two_ways) as site:
+            site.post(A)
+            await clock.sleep(200)
+            site.config = two_ways if is_added else one_way
+            await site.nodes[0].coordinator.apply(site.load())
+            site.post(A, is_resolved=True)
+            await clock.sleep(700)
+            assert site.sms.texts == ["firing a", "resolved a"]
+            assert len({one.message["groupKey"] for one in site.sms.arrived}) == 1
+
+    run_virtual(main)

@@ -379,3 +379,24 @@ def test_a_limiter_before_a_dead_service_does_not_make_its_outage_a_wait_in_line
             assert len(set(groups(hook)) - {20}) == heard
 
     run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("begins_s", [1, 40])
+def test_a_rate_that_lost_requests_have_used_up_does_not_prolong_their_outage(begins_s, nodes):
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(
+            clock, config(WEBHOOK), {"chat": hook}, nodes, "receivers: {one: {pace: 25/5m}}"
+        ) as cluster:
+            answering, cluster.nodes[0].request = cluster.nodes[0].request, giving_up(clock, after_s=20)
+            cluster.post(*alerts(20))
+            await clock.sleep(begins_s)
+            cluster.nodes[0].request = answering
+            cluster.post(*alerts(5, 20))
+            await clock.sleep(60 if begins_s > 20 else 200)
+            cluster.post(*alerts(5, 20), is_resolved=True)
+            await clock.sleep(2400)
+            assert (sorted(set(groups(hook))), never_arrived(cluster)) == (list(range(25)), [])
+
+    run_virtual(main)

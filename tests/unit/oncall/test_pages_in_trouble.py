@@ -1,0 +1,42 @@
+"""What on-call features owe is sent also while a service fails or others wait for it, and nothing else is."""
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
+
+FALLBACK = "receivers: {lead: {min_age: 15m}, pager: {fallback: sms, fallback_after: 2m}}"
+ONLY_PAGER = CONFIG.replace("7m", "5m").replace(", continue: true}, {receiver: lead}", "}")
+
+
+@pytest.mark.parametrize("mode", ["fails", "hangs"])
+def test_the_fallback_hears_of_an_alert_that_rests_at_every_flush_of_a_dead_pager(mode):
+    with firing(CONFIG.replace("7m", "5m"), extra=FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = mode
+        nodes.until(580)
+        flap(nodes, B, 180, 300, 5)
+        assert 2 in [fires for _, fires, _ in got(nodes, "sms")]
+
+
+@pytest.mark.parametrize("ends_s", [1195, 1215, 1235])
+def test_an_alert_that_ends_in_the_peer_wait_of_a_late_node_calls_no_fallback(ends_s):
+    with firing(ONLY_PAGER, 3, "receivers: {pager: {fallback: sms, fallback_after: 2m}}") as nodes:
+        nodes.until(590)
+        nodes.replace(2)
+        nodes.until(1160)
+        nodes.post(B, ends_in_s=ends_s - 1160)
+        nodes.until(2000)
+        assert got(nodes, "sms") == []
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_the_page_at_the_end_of_an_acknowledgement_passes_a_line_of_warnings(count):
+    config = ONLY_PAGER.replace("5m", "1m")
+    with Nodes(config, count, "pager lead sms", "receivers: {pager: {pace: 25/5m}}") as nodes:
+        nodes.post({**A, "severity": "critical"})
+        nodes.until(200)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada", "atMost": "10m"})
+        nodes.until(700)
+        nodes.post(*[{"alertname": f"Warning{number}", "severity": "warning"} for number in range(60)])
+        nodes.until(880)
+        assert sum("Down" in sent.group for sent in nodes.notified) == 2
