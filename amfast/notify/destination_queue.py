@@ -16,6 +16,7 @@ from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
 from amfast.notify.line import Line, Ticket
+from amfast.notify.outage import NOTICED_US, Outage
 from amfast.notify.rate_window import Process, RateWindow
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import MANY
@@ -48,10 +49,6 @@ _ARRIVAL_US: Final = 500_000
 """A service counts arrivals, not departures. Until its answer, a request is taken to arrive after this time."""
 _OWN_RUN_US: Final = 5_000_000
 """A node that can send again this soon after its own success is the one that works on the destination."""
-_NOTICED_US: Final = 2_000_000
-"""A destination that is down shows that within this time. What has waited longer before has waited for its turn."""
-_FAILURE_VALID_US: Final = 100_000_000
-"""A failed attempt shows for this long that a service is down. That is longer than any back-off."""
 _REFILL_US: Final = 250_000
 _DROPS_COUNTED: Final = 2
 _UNANSWERED_PART: Final = 3
@@ -109,15 +106,7 @@ class DestinationQueue:
         """The ticket that has just been refused again; see :meth:`_try_another`."""
         self._trial: Ticket | None = None
         self._next_trial_us = 0
-        self.failures = 0
-        """How many attempts have failed since the destination last worked."""
-        self._fails_for_several = False
-        """Whether they were attempts of more than one notification, and not refusals for good."""
-        self._last_failure_us = 0, 0
-        """When the latest of them began, and when one last ended."""
-        self.error = ""
-        self._down_us = 0
-        """When the first of those failed attempts began."""
+        self.outage = Outage()
         self._left_us = 0
         """When a ticket last left the queue, or its attempt ended."""
         self._dead_turn_us = 0
@@ -127,8 +116,6 @@ class DestinationQueue:
         """When the latest attempt began, and when the latest new critical alert came."""
         self.worked_us = 0
         """When the service last took a message of any node, or refused one only as too many."""
-        self._taken_us = self._refusing_since_us = 0
-        """When it last took a message, and since when all answers have been such refusals."""
         self._own_success_us = 0, 0
         """When the last attempt of this node that has succeeded began, and when it ended."""
         self.peer_busy_us = self.peer_urgent_us = 0
@@ -142,32 +129,16 @@ class DestinationQueue:
 
     @property
     def is_dead(self) -> bool:
-        return self.failures >= FREE
+        return self.outage.failures >= FREE
 
     @property
     def has_urgent(self) -> bool:
         return self._line.has_urgent
 
     def is_down_for(self, ticket: Ticket) -> bool:
-        """Whether a ticket has had no chance since it came, because the service is down.
-
-        The failures of a single other message do not count, as the service may dislike only that one. A service that
-        keeps answering "too many" is back, but if errors follow, that was a limiter in front of it.
-        """
-        now_us, (began_us, ended_us) = self._clock.monotonic_us(), self._last_failure_us
-        if 0 < self._refusing_since_us < now_us - _NOTICED_US:
-            return False
-        # While a rate allows no attempt, nobody knows whether the outage goes on.
-        is_outdated = self.rates(ticket.pace) and now_us - ended_us > _FAILURE_VALID_US
-        is_shown = ticket.failures > 0 or (
-            self._fails_for_several and began_us >= ticket.since_us - _NOTICED_US
-        )
-        return is_shown and not is_outdated and self._has_come_in_outage(ticket)
-
-    def _has_come_in_outage(self, ticket: Ticket) -> bool:
-        """Whether attempts have failed from about the time when a ticket came, and none has succeeded since."""
-        is_in_time = self._down_us <= ticket.since_us + _NOTICED_US
-        return self.failures > 0 and is_in_time and self._taken_us < ticket.since_us
+        """See :meth:`amfast.notify.outage.Outage.has_held_up`."""
+        has_rate = bool(self.rates(ticket.pace))
+        return self.outage.has_held_up(ticket, self._clock.monotonic_us(), has_rate=has_rate)
 
     def counts_unanswered(self, ticket: Ticket) -> bool:
         """Whether an attempt that has ended without an answer counts against the rates.
@@ -177,7 +148,10 @@ class DestinationQueue:
         """
         if self._drops and any(_retry_spacing_us(rate) > _RETRY_MAX_US for rate in self.rates(ticket.pace)):
             return False
-        return self.failures < _DROPS_COUNTED or self._clock.monotonic_us() - ticket.began_us >= _NOTICED_US
+        return (
+            self.outage.failures < _DROPS_COUNTED
+            or self._clock.monotonic_us() - ticket.began_us >= NOTICED_US
+        )
 
     def hangs_from_us(self) -> int:
         """The time from which this node counts as getting no answers; 0 if its last attempt has got one."""
@@ -270,7 +244,7 @@ class DestinationQueue:
         """End the back-off of the most urgent ticket, as nothing has tried the failing destination for a while."""
         backing_off = [ticket for ticket in self.tickets if ticket.may_probe and ticket.back_off is not None]
         ticket = min(backing_off, key=attrgetter("reserves", "order_us"), default=None)
-        if self.failures and ticket is not None and ticket.back_off is not None:
+        if self.outage.failures and ticket is not None and ticket.back_off is not None:
             ticket.back_off.cancel()
             self._line_up(ticket)
             self._probe_later()
@@ -297,7 +271,7 @@ class DestinationQueue:
             left_us = self._ready_us(ticket.pace, now_us, 0 if is_starving else ticket.reserves) - now_us
             if left_us > 0:
                 break
-            if ticket.failures and self.failures:
+            if ticket.failures and self.outage.failures:
                 other = self._line.in_place_of(ticket)
                 ticket = other if self._ready_us(other.pace, now_us, other.reserves) <= now_us else ticket
             self._line.on_turn(ticket)
@@ -378,7 +352,7 @@ class DestinationQueue:
         room_us = max(self._refilled_us, self._dead_turn_us if self.is_dead else 0)
         until_announced = _UNTIL_ANNOUNCED if pace.is_announced and not self.worked_us else 0
         # All nodes try during an outage. If each filled the rate, they would exceed it together at its end.
-        while_down = 1 if self.failures and self.rates(pace) else 0
+        while_down = 1 if self.outage.failures and self.rates(pace) else 0
         for most in (pace.at_once, int(self._tolerated), until_announced, while_down):
             if 0 < most <= len(under_way_us):
                 room_us = max(room_us, under_way_us[-most] + HUNG_US)
@@ -457,25 +431,25 @@ class DestinationQueue:
 
     def on_working(self) -> None:
         """Take into account that some node has delivered. After an outage, all that have waited for its end go on."""
-        if self.failures:
+        if self.outage.failures:
             for ticket in list(self.tickets):
                 ticket.has_outlasted_outage = self.is_down_for(ticket)
-                is_held = ticket.back_off is not None and self._has_come_in_outage(ticket)
+                is_held = ticket.back_off is not None and self.outage.spans(ticket)
                 if ticket.has_outlasted_outage or is_held or ticket.awaits_estimate:
                     self._take_out(ticket, has_turn=False)
                     if self.window.period_us:
                         self.await_refill(after_s=(1 + STAGGER) * self._traffic.peer_wait_s())
-            self.failures, self.error, self._drops, self._fails_for_several = 0, "", 0, False
+            self._drops = 0
             self.reconsider()
-        self.worked_us = self._taken_us = self._clock.monotonic_us()
-        self._refusing_since_us = 0
+        self.worked_us = self._clock.monotonic_us()
+        self.outage = Outage(taken_us=self.worked_us)
 
     def on_peer_backlog(self, busy_us: int, urgent_us: int) -> None:
         """Take a peer's times for :attr:`peer_busy_us` and :attr:`peer_urgent_us`.
 
         If a template chooses the destination, nothing else tells this node that it works again after an outage.
         """
-        if self.failures and busy_us > max(self._down_us, self.peer_busy_us):
+        if self.outage.failures and busy_us > max(self.outage.first_began_us, self.peer_busy_us):
             self.on_working()
         self.peer_busy_us = max(self.peer_busy_us, busy_us)
         self.peer_urgent_us = max(self.peer_urgent_us, urgent_us)
@@ -487,16 +461,11 @@ class DestinationQueue:
             self._line.on_failed(ticket)
         if error.is_unanswered and ticket is not None and self._is_overtaken(ticket):
             return False
+        self.outage.on_failed(error, ticket, self._clock.monotonic_us())
         if not error.is_too_many:
-            self._down_us = min(self._down_us, began_us) if self.failures else began_us
-            self._fails_for_several |= error.retry and self.failures > (ticket.failures if ticket else 0)
-            self.failures += 1
-            self._last_failure_us = max(self._last_failure_us[0], began_us), self._clock.monotonic_us()
-            self.error, self._refusing_since_us = str(error), 0
             self._probe_later()
             return False
         now_us = self.worked_us = self._clock.monotonic_us()
-        self._refusing_since_us = self._refusing_since_us or now_us
         others = len(self.under_way_us)
         self._tolerated = max(min(others, self._tolerated or others), 1)
         if others and not error.after_s:

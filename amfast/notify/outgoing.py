@@ -138,12 +138,14 @@ class Outgoing:
         context, error = self._context, self._error
         if self.is_delivered or context.nflog.peek(self.due.key) is not self.due.entry:
             return None
-        is_only_late = not self.queue.failures and not self._report.is_unanswered
-        if is_only_late and error is None and self._is_left_to_peers():
-            return None
+        is_only_late = not self.queue.outage.failures and not self._report.is_unanswered
         has_news = self.due.missed or self.due.newly_firing() or self.due.reminders
-        if is_only_late and (error is None or error.is_too_many) and not has_news:
-            return None  # The service works, and has heard of all alerts.
+        if (
+            is_only_late
+            and (error is None or error.is_too_many)
+            and (not has_news or self._is_left_to_peers())
+        ):
+            return None  # The service works, and has heard of all alerts or is about to.
         waiting = context.outbox.waiting.get(self.due.key)
         since_us = self._began_us if waiting is None else waiting.since_us
         if error is not None and self._report.is_failing:
@@ -157,9 +159,10 @@ class Outgoing:
             return Failure(since_us, "no answer", "no answer")
         is_paced = self.queue.is_limited(self._destination.pace)
         why = (
-            self.queue.error or f"it waits for {'the rate limit of the service' if is_paced else 'its turn'}"
+            self.queue.outage.error
+            or f"it waits for {'the rate limit of the service' if is_paced else 'its turn'}"
         )
-        return Failure(since_us, why, "no answer" if self.queue.error else "pace")
+        return Failure(since_us, why, "no answer" if self.queue.outage.error else "pace")
 
     def _is_left_to_peers(self) -> bool:
         """Whether it waits for nothing but an earlier node's word on alerts that have ended in the peer wait."""
@@ -340,7 +343,7 @@ class Outgoing:
         """See :attr:`amfast.notify.outbox.Waiting.outage`."""
         if not (is_down or (self._error is not None and self._error.is_partial)):
             return None
-        return self._error or NotifyError(self.queue.error or "the service was down", retry=True)
+        return self._error or NotifyError(self.queue.outage.error or "the service was down", retry=True)
 
     def _defer_if_replaced(self) -> None:
         if self._ended is not None or self.flush.group.is_halted:
