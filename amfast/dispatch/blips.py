@@ -7,6 +7,7 @@ without the alert may lie between two blips of one incident.
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final, NamedTuple
@@ -36,7 +37,7 @@ class Blips(NamedTuple):
         found_ns = {
             hashed: at_ns
             for hashed, at_ns in self.found_ns.items()
-            if hashed not in firing and now_ns - at_ns < 2 * max(interval_ns, QUIET_S * NS)
+            if hashed not in firing and now_ns - at_ns < _kept_ns(interval_ns)
         }
         in_step = found_ns.keys() & self.in_step
         resolved = alerts.only_resolved()
@@ -51,6 +52,10 @@ class Blips(NamedTuple):
                 in_step.discard(hashed)
         return Blips(found_ns, frozenset(in_step), interval_ns, self.caught_ns) if found_ns else NO_BLIPS
 
+    def matters(self, now_ns: int) -> bool:
+        """Whether a further blip could still be counted with one of these."""
+        return any(now_ns - at_ns < _kept_ns(self.interval_ns) for at_ns in self.found_ns.values())
+
     def is_in_step(self, alert: StoredAlert, now_ns: int) -> bool:
         """Whether an alert that fires is likely to become one more blip of a row."""
         if not self.in_step or (hashed := alert_hash(alert.labels)) not in self.in_step:
@@ -61,3 +66,17 @@ class Blips(NamedTuple):
 
 
 NO_BLIPS: Final = Blips()
+
+
+class EndedGroups(OrderedDict[str, Blips]):
+    """The blips of a route's groups that have ended, by their keys. Flapping alerts may all rest at the same flush."""
+
+    def keep(self, key: str, blips: Blips, now_ns: int) -> None:
+        """Keep the blips of a group for its next life, and forget those that are too old to matter."""
+        self[key] = blips
+        while self and not self[oldest := next(iter(self))].matters(now_ns):
+            del self[oldest]
+
+
+def _kept_ns(interval_ns: int) -> int:
+    return 2 * max(interval_ns, QUIET_S * NS)

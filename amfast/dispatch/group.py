@@ -20,7 +20,7 @@ from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
-from amfast.dispatch.blips import NO_BLIPS
+from amfast.dispatch.blips import NO_BLIPS, EndedGroups
 from amfast.dispatch.flush import (
     MARGIN_US,
     NO_ESCALATION,
@@ -113,6 +113,7 @@ class GroupRoute:
     details: GroupDetails
     context: GroupContext
     interval_us: int
+    ended: EndedGroups = field(default_factory=EndedGroups)
 
 
 @dataclass(slots=True, eq=False)
@@ -284,7 +285,7 @@ class Group:
 
         With ``at_once`` the group flushes now, unless it still waits for its first flush, and then keeps its phase.
         """
-        self.escalation = old.escalation
+        self.escalation, self._blips = old.escalation, old._blips
         if old.route.options != self.route.options or (due_us := old.next_due_us()) is None:
             return
         if self.route.active_time_intervals or self.route.mute_time_intervals:
@@ -320,6 +321,9 @@ class Group:
             # The start is no longer needed, and there may be tens of thousands of groups.
             self.state, self._first_starts_ns = GroupState.RESTING, 0
             self.timer.start(self)
+            if self._shared.ended:
+                self._blips = self._shared.ended.pop(self.key, self._blips)
+                self._await(self._awaited)
 
     def next_due_us(self) -> int | None:
         """When a successor has to flush. A flush that is under way, was cut off or has failed is made again."""
@@ -645,6 +649,8 @@ class Group:
             self.timer.stop()
             self.timer.due_us = self.members.on_alert = None
             self.members.close()
+            if self._blips is not NO_BLIPS:
+                self._shared.ended.keep(self.key, self._blips, self._shared.context.clock.now_ns())
             self._shared.context.on_empty(self)
         elif is_latest and self.state is GroupState.OVERDUE:
             self._begin_flush(self._shared.context.clock.monotonic_us())

@@ -40,3 +40,17 @@ def test_the_page_at_the_end_of_an_acknowledgement_passes_a_line_of_warnings(cou
         nodes.post(*[{"alertname": f"Warning{number}", "severity": "warning"} for number in range(60)])
         nodes.until(880)
         assert sum("Down" in sent.group for sent in nodes.notified) == 2
+
+
+@pytest.mark.parametrize("is_reloaded", [False, True])
+def test_an_alert_that_flaps_a_minute_after_another_pages_although_its_group_ends(is_reloaded):
+    with Nodes(CONFIG.replace("7m", "5m"), 1, "pager lead sms", FALLBACK) as nodes:
+        for _ in range(6):
+            nodes.post(A, ends_in_s=240)
+            nodes.pass_s(45)
+            if is_reloaded:
+                nodes.reload()
+            nodes.pass_s(15)
+            nodes.post(B, ends_in_s=240)
+            nodes.pass_s(360)
+        assert [fires for _, fires, _ in got(nodes, "pager")].count(2) == 4
