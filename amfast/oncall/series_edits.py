@@ -257,7 +257,16 @@ class SeriesEdits:
         if posted.starts_at_ns > now_ns and is_scheduled(posted):
             if series.current is not None and series.current.has_run_out:
                 return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: series.id}), user)
-            return coming[-1].id  # The series makes this window at its time, unless somebody has skipped it.
+            latest = coming[-1]
+            if (
+                posted.id
+                and now_ns < latest.starts_at_ns < posted.starts_at_ns
+                and mute_alike(latest, posted)
+            ):
+                # An export has only the next window, so the ones before this were skipped.
+                moved = replace(latest, starts_at_ns=posted.starts_at_ns, ends_at_ns=posted.ends_at_ns)
+                self._silences.set(_on_day(moved, day_of(posted)), user)
+            return latest.id  # Otherwise the series makes this window at its time, unless it was skipped.
         if keeps_id:
             return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
         return (

@@ -176,6 +176,19 @@ def test_an_import_brings_an_ended_series_back_once(nodes: Nodes) -> None:
     assert listed(nodes) == [(series_id, ["15", "16", "17"])]
 
 
+@pytest.mark.parametrize("order", [1, -1])
+def test_an_import_of_an_ended_series_keeps_what_was_skipped(nodes: Nodes, order: int) -> None:
+    series_id = post(nodes, wish())
+    for _ in range(2):
+        nodes.request("POST", "/series/skip", {"id": series_id})
+    exported = coming(nodes)
+    nodes.request("DELETE", f"/silence/{series_id}")
+    for window in exported[::order] * 2:
+        post(nodes, window)
+    nodes.pass_s(20)
+    assert listed(nodes) == [(series_id, ["15", "18", "19"])]
+
+
 def test_a_series_that_has_run_out_can_be_planned_again_with_a_later_last_day(nodes: Nodes) -> None:
     series_id = post(nodes, wish(until="2027-01-15"))
     nodes.pass_s(100)
