@@ -453,8 +453,10 @@ class Group:
     def _move_flushes_to(self, time_us: int) -> None:
         """Flush while an alert fires that was in a gap at the last flush. In step with them it would never escalate.
 
-        The receiver's last notification has to be a whole interval old by then.
+        The receiver's last notification has to be a whole interval old by then, and a running flush may send one.
         """
+        if self._running:
+            return
         shared, clock = self._shared, self._shared.context.clock
         notified_ns = shared.pipeline.notified_ns(self.key, self.members.receiver)
         rested_us = clock.monotonic_us() + (notified_ns - clock.now_ns()) // 1000 + shared.interval_us

@@ -23,7 +23,7 @@ from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.partial import forget_partial
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import ALL_LISTED_AT, KEY_SUFFIX, all_listed_ns, texts_in, with_texts
-from amfast.notify.relapses import note_recoveries, overlooked, recovered_ns, relapsed
+from amfast.notify.relapses import note_recoveries, overlooked, owed_to_fallback, recovered_ns, relapsed
 from amfast.notify.urgency import News, news_of
 
 _NOTHING: frozenset[int] = frozenset()
@@ -144,7 +144,8 @@ class Delivery:
             self._settle(flush, key)
         self._inherit_acknowledged(flush)
         if self.integration.send_resolved and (flush.muted or key in nflog.pending_resolved):
-            nflog.keep_pending(key, flush.muted, alerts.hashes, flush.next_us)
+            others = nflog.pending_resolved.of(key) if flush.is_escalation else alerts.hashes
+            nflog.keep_pending(key, flush.muted, others, flush.next_us)
         return self._pending(key)
 
     def _inherit_acknowledged(self, flush: Flush) -> None:
@@ -161,8 +162,10 @@ class Delivery:
 
     def relapsed(self, flush: Flush) -> frozenset[int]:
         """See :func:`amfast.notify.relapses.relapsed`."""
-        if flush.acknowledged is None or not self.integration.send_resolved:
+        if flush.acknowledged is None:
             return _NOTHING
+        if not self.integration.send_resolved:
+            return owed_to_fallback(self._context.nflog, self.key(flush), flush.acknowledged)
         self._inherit_acknowledged(flush)
         is_first = not (self.logged_as or flush.is_escalation)
         return relapsed(self._context.nflog, self.key(flush), flush.acknowledged, is_first=is_first)
@@ -487,6 +490,10 @@ class Delivery:
             nflog.note_collision(latest, sent_us)
         if self.logged_as:
             interval_ns = max(interval_ns, FALLBACK_KEPT_NS)
+        if flush.is_escalation and due.entry is not None and self.integration.send_resolved:
+            # After a crash the group may lack a notified alert. Its resolution would count as never notified.
+            absent = frozenset(due.entry.firing).difference(due.firing, due.resolved)
+            nflog.pending_resolved.keep(due.key, nflog.pending_resolved.of(due.key) | absent, flush.next_us)
         firing = due.firing
         if (acknowledged := flush.acknowledged) is not None and self.integration.send_resolved:
             note_recoveries(nflog, due, acknowledged, flush.now_ns)

@@ -324,7 +324,7 @@ class DestinationQueue:
             self._begin(trial, now_us)
             self._take_out(trial, has_turn=True)
 
-    def _ready_us(self, pace: Pace, now_us: int, reserves: int, *, is_trial: bool = False) -> int:
+    def _ready_us(self, pace: Pace, now_us: int, reserves: float, *, is_trial: bool = False) -> int:
         """The time from which an attempt may begin."""
         peer_us = self.peer_busy_us if reserves else self.peer_urgent_us
         ready_us = peer_us if is_trial else max(self.paused_until_us, peer_us)

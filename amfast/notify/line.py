@@ -23,7 +23,7 @@ class Ticket:
     pace: Pace
     order_us: int = 0
     """The earliest goes first."""
-    reserves: int = 1
+    reserves: float = 1
     """How many reserves of a rate it has to leave; 0 for a new critical alert."""
     since_us: int = 0
     """When the notification first came to this queue."""

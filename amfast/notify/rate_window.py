@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, insort
 from collections.abc import Sequence
+from math import ceil
 from typing import Final
 
 from amfast.model.rate import Rate
@@ -33,10 +34,10 @@ class RateWindow:
         # Up to half of the arrivals may be taken back, because their attempts fail.
         self._kept = max(self._kept, 2 * rate.messages)
 
-    def free_us(self, rate: Rate, reserves: int = 0) -> int:
+    def free_us(self, rate: Rate, reserves: float = 0) -> int:
         """The time from which the rate has room for a message beside so many reserves. It is 0 at first."""
         self.keep_for(rate)
-        room = max(rate.messages - reserves * max(rate.messages // RESERVED_PART, 1), 1)
+        room = max(rate.messages - ceil(reserves * max(rate.messages // RESERVED_PART, 1)), 1)
         latest_us = self.own_us[-room:]
         for arrivals_us in self.peers_us.values():
             latest_us += arrivals_us[-room:]

@@ -48,17 +48,19 @@ def relapsed(
     Only a receiver that ``is_first`` to be notified gets every incident. A lead and a fallback are owed no relapse of
     an earlier one.
     """
-    entry = nflog.peek(key)
-    owed = (acknowledged.owed & acknowledged.firing).difference(
-        () if entry is None else entry.firing, nflog.omitted(key)
-    )
-    owed |= overlooked(nflog, key, acknowledged)
+    owed = owed_to_fallback(nflog, key, acknowledged) | overlooked(nflog, key, acknowledged)
     sent_ns = recovered_ns(nflog, key, acknowledged.firing)
     if is_first or not sent_ns:
         return owed.union(sent_ns)
     alerts = only(acknowledged.among, frozenset(sent_ns))
     incidents = zip(alerts.hashes, alerts.incidents_ns(0, len(alerts)), strict=True)
     return owed.union(alert_hash for alert_hash, began_ns in incidents if began_ns <= sent_ns[alert_hash])
+
+
+def owed_to_fallback(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
+    """The relapses that a failing receiver has not got, and of which its fallback does not know either."""
+    entry, owed = nflog.peek(key), acknowledged.owed & acknowledged.firing
+    return owed.difference(() if entry is None else entry.firing, nflog.omitted(key))
 
 
 def overlooked(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:

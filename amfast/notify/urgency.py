@@ -28,12 +28,16 @@ class News(IntEnum):
     """Alerts have ended before the receiver was notified of them."""
 
 
-def place_in_line(rank: int, since_us: int) -> tuple[int, int]:
+def place_in_line(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple[int, float]:
     """The order of a notification that has waited since a time, and how many reserves of a rate it has to leave.
 
     One reserve is for new critical alerts. Alerts that are over leave another, or their backlog would fill all windows.
+    Critical alerts whose acknowledgement has ended go before all but new ones. They leave those half of the reserve,
+    because one acknowledgement may end for many groups at once.
     """
     order_us = since_us + rank * AGEING_US
+    if is_reminder and rank == NEW_AND_CRITICAL:
+        return order_us - _LAST_US, 0.5
     if rank >= News.MISSED * URGENCIES:
         return order_us + _LAST_US, 2
     return order_us, 0 if rank == NEW_AND_CRITICAL else 1

@@ -25,7 +25,7 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
         ("restarts", 47),
         ("restarts", 354),
         ("oncall", 3247),
-        *[("oncall", seed) for seed in (6, 13, 14, 43, 117, 118, 211, 251, 507, 522, 532, 539)],
+        *[("oncall", seed) for seed in (6, 13, 14, 43, 117, 118, 211, 251, 507, 522, 532, 539, 638, 1078)],
         *[
             ("oncall", seed)
             for seed in (

@@ -54,3 +54,36 @@ def test_an_alert_that_flaps_a_minute_after_another_pages_although_its_group_end
             nodes.post(B, ends_in_s=240)
             nodes.pass_s(360)
         assert [fires for _, fires, _ in got(nodes, "pager")].count(2) == 4
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_new_critical_alert_finds_room_when_many_acknowledgements_end_together(count):
+    config = ONLY_PAGER.replace("5m", "1m")
+    with Nodes(config, count, "pager lead sms", "receivers: {pager: {pace: 25/5m}}") as nodes:
+        nodes.post(*[{"alertname": f"Old{number}", "severity": "critical"} for number in range(40)])
+        nodes.until(500)
+        nodes.request(
+            "POST", "/acknowledgements?filter=severity%3Dcritical", {"createdBy": "ada", "atMost": "10m"}
+        )
+        nodes.until(1200)
+        nodes.post({**A, "severity": "critical"})
+        nodes.pass_s(35)
+        assert "Down" in nodes.notified[-1].group
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("send_resolved", ["true", "false"])
+def test_the_fallback_gets_the_relapse_of_an_acknowledged_alert_that_a_dead_pager_takes_for_resolved(
+    send_resolved, count
+):
+    config = ONLY_PAGER.replace('sms/"', f'sms/", send_resolved: {send_resolved}')
+    with firing(config, count, FALLBACK) as nodes:
+        nodes.until(300)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        nodes.until(480)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(600)
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A)
+        nodes.until(2000)
+        assert [fires for _, fires, _ in got(nodes, "sms")] == [1]
