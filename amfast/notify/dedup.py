@@ -38,6 +38,11 @@ class Due(NamedTuple):
     reminders: frozenset[int] = frozenset()
     """The hashes of the firing alerts whose acknowledgement has ended since the entry."""
 
+    @property
+    def is_only_reminder(self) -> bool:
+        """Whether an acknowledgement has ended, and no alert is new."""
+        return bool(self.reminders) and not self.newly_firing()
+
     def known_firing(self) -> Sequence[int]:
         """The hashes of the alerts whose present firing was notified."""
         firing = () if self.entry is None else self.entry.firing

@@ -309,14 +309,28 @@ class Delivery:
             reason = SOME_RESOLVED if firing else ALL_RESOLVED
         if reason is None:
             nflog.forget_omitted(key)
-        if reason is None or not restored.allows(reason, alerts):
+            return None
+        reminded = _NOTHING if entry is None else reminders(flush, flush.now_ns - age_ns)
+        if not restored.allows(reason, alerts):
+            if reminded and self._context.clock.now_ns() < restored.doubted_until_ns:
+                # The page is due, and lacks only the first report of its alerts since the start.
+                flush.group.flush_by(self._context.clock.monotonic_us() + _LOOK_AGAIN_US)
             return None
         sent_alerts = self._sent_alerts(flush, alerts, entry, missed) if resolved else alerts
         is_repeat_due = age_ns > interval_ns
-        due = Due(key, entry, alerts, firing, resolved, reason, sent_alerts, missed, is_repeat_due, returned)
-        if acknowledged is None or entry is None or not is_repeat_due:
-            return due
-        return due._replace(reminders=reminders(flush, flush.now_ns - age_ns))
+        return Due(
+            key,
+            entry,
+            alerts,
+            firing,
+            resolved,
+            reason,
+            sent_alerts,
+            missed,
+            is_repeat_due,
+            returned,
+            reminded,
+        )
 
     def _without_resent(self, key: Key, alerts: Alerts, entry: EntryFields | None) -> Collection[int]:
         """The resolved alerts, except those whose present end an earlier message than the last one has had.

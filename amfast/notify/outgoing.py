@@ -309,8 +309,7 @@ class Outgoing:
                 self._report.go_on(attempt)
                 waiting.retrying = None
             since_us = waiting.queued_us = waiting.queued_us or self._began_us
-            is_reminder = bool(self.due.reminders) and not self.due.newly_firing()
-            order_us, reserves = place_in_line(rank, waiting.since_us, is_reminder=is_reminder)
+            order_us, reserves = place_in_line(rank, waiting.since_us, is_reminder=self.due.is_only_reminder)
             ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
             ticket.rank, ticket.refusals, ticket.news_us = rank, waiting.refusals, waiting.news_us
             ticket.failures = waiting.failures

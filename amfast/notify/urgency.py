@@ -54,6 +54,8 @@ def ranking(due: Due) -> Generator[None, None, int]:
             urgency = min(urgency, urgency_of(alerts.labels_at(position).get("severity", "")))
             if urgency == 0:
                 break
+    if urgency and due.is_only_reminder:
+        urgency += 1  # A new alert of the same severity goes first.
     return news * URGENCIES + urgency
 
 

@@ -87,3 +87,32 @@ def test_the_fallback_gets_the_relapse_of_an_acknowledged_alert_that_a_dead_page
         nodes.post(A)
         nodes.until(2000)
         assert [fires for _, fires, _ in got(nodes, "sms")] == [1]
+
+
+def test_the_page_at_the_end_of_an_acknowledgement_waits_only_for_the_first_report_after_a_restart():
+    with Nodes(ONLY_PAGER, 1, "pager lead sms") as nodes:
+        for at_s in range(200, 1200, 60):
+            nodes.until(at_s)
+            nodes.post(A, ends_in_s=240, began_s=at_s - 200)
+            if at_s == 260:
+                nodes.request(
+                    "POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada", "atMost": "9m"}
+                )
+            if at_s == 800:
+                nodes.pass_s(25)
+                nodes.restart(0)
+        assert [second for second, _, _ in got(nodes, "pager")] == [230, pytest.approx(865, abs=6)]
+
+
+def test_a_new_warning_passes_warnings_whose_acknowledgement_has_ended():
+    config = ONLY_PAGER.replace("5m", "1m")
+    with Nodes(config, 1, "pager lead sms", "receivers: {pager: {pace: 25/5m}}") as nodes:
+        nodes.post(*[{"alertname": f"Old{number}", "severity": "warning"} for number in range(60)])
+        nodes.until(1000)
+        nodes.request(
+            "POST", "/acknowledgements?filter=severity%3Dwarning", {"createdBy": "ada", "atMost": "10m"}
+        )
+        nodes.until(1700)
+        nodes.post({**A, "severity": "warning"})
+        nodes.pass_s(300)
+        assert any("Down" in sent.group for sent in nodes.notified)
