@@ -78,6 +78,10 @@ class _Awaited(Enum):
     """Alertmanager may not have this group, or would have sent all that it has."""
     NEW_LIFE = auto()
     """The group would have ended, if it had not resolutions to deliver. The next alert gives it a new phase."""
+    NONE_YET = auto()
+    """The group was resumed after a restart, and has not flushed since."""
+    MISSED = auto()
+    """Its first flush since may have lacked an alert that was lost with the last process, or posted during the stop."""
 
 
 _STOPPED: Final = GroupState.HALTED, GroupState.INTERRUPTED
@@ -306,8 +310,8 @@ class Group:
 
         If the saved alerts ``may_have_ended`` during the stop, a new one waits only for ``group_wait``.
         """
-        if may_have_ended and not self._shared.pipeline.min_age_ns:
-            self._await(_Awaited.ANY)
+        if not self._shared.pipeline.min_age_ns:
+            self._await(_Awaited.ANY if may_have_ended else _Awaited.NONE_YET)
         longest_us = max(self.pager.group_wait_ns, self.route.options.group_interval_ns) // 1000
         self.timer.set_phase(min(due_us, self._shared.context.clock.monotonic_us() + longest_us))
 
@@ -432,7 +436,7 @@ class Group:
             self._await(_Awaited.NONE)
             if self.due_us is not None and not self.is_halted:
                 self.timer.set_phase(waited_us)
-        elif awaited is _Awaited.ANY or (awaited is _Awaited.RELAPSE and not has_joined):
+        elif self._is_awaited(alert, has_joined=has_joined):
             self._await(_Awaited.NONE)
             self.flush_by(waited_us)
         elif self._blips.is_in_step(alert, now_ns) and self._shared.pipeline.is_on_call(alert.labels):
@@ -441,6 +445,13 @@ class Group:
             self._flush_when_old_enough(alert, now_ns)
         elif self.escalation.in_gap and alert_hash(alert.labels) in self.escalation.in_gap:
             self._move_flushes_to(waited_us)
+
+    def _is_awaited(self, alert: StoredAlert, *, has_joined: bool) -> bool:
+        if self._awaited is _Awaited.MISSED and self.flushed_us is not None:
+            clock = self._shared.context.clock
+            flushed_ns = clock.now_ns() - (clock.monotonic_us() - self.flushed_us) * 1000
+            return has_joined and alert.starts_at_ns < flushed_ns
+        return self._awaited is _Awaited.ANY or (self._awaited is _Awaited.RELAPSE and not has_joined)
 
     def _flush_if_still_firing(self, alert: StoredAlert) -> None:
         """Flush out of turn for an alert that no regular flush would see firing."""
@@ -496,7 +507,8 @@ class Group:
         self.state = GroupState.PREPARING
         self._flushes += 1
         self.timer.forget_asked()
-        self._await(_Awaited.NONE)
+        is_resumed = self._flushes == 1 and self._awaited in (_Awaited.ANY, _Awaited.NONE_YET)
+        self._await(_Awaited.MISSED if is_resumed else _Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us)
@@ -540,7 +552,8 @@ class Group:
         )
         alerts = snapshot.alerts()
         has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
-        if has_ended and self._awaited is _Awaited.NONE and not (self.is_halted or self.escalation.has_begun):
+        is_calm = self._awaited in (_Awaited.NONE, _Awaited.MISSED)
+        if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
             self._await(_Awaited.RELAPSE if alerts.firing else _Awaited.ANY)
         return renewed._replace(lingering=flush.lingering), alerts

@@ -116,3 +116,16 @@ def test_a_new_warning_passes_warnings_whose_acknowledgement_has_ended():
         nodes.post({**A, "severity": "warning"})
         nodes.pass_s(300)
         assert any("Down" in sent.group for sent in nodes.notified)
+
+
+def test_an_alert_that_a_crash_has_taken_from_its_group_does_not_wait_for_another_interval():
+    with firing(ONLY_PAGER, extra="") as nodes:
+        nodes.until(810)
+        nodes.post(B, ends_in_s=240)
+        nodes.pass_s(5)
+        nodes.crash(0)
+        nodes.start(0)
+        nodes.until(885)
+        nodes.post(B, ends_in_s=240, began_s=75)
+        nodes.until(1200)
+        assert got(nodes, "pager")[:2] == [(230, 1, 0), (915, 2, 0)]
