@@ -36,6 +36,7 @@ from amfast.oncall.windows import (
     following,
     has_first_times,
     is_past_last_day,
+    is_plain_successor,
     is_scheduled,
     last_day_covered,
     mute_alike,
@@ -101,11 +102,14 @@ class SeriesEdits:
         running = self._having(series_id, "active")
         if not running:
             raise SilenceRefused("no window of this series is running")
-        ends_at_ns = self._clock.now_ns() + _SOONEST_END_NS
         for window in running:
-            if window.ends_at_ns > ends_at_ns:
-                self._silences.set(replace(window, ends_at_ns=ends_at_ns), user)
+            self._finish(window, user)
         return WindowChange(series_id, running[0], next(iter(self._having(series_id, "pending")), None))
+
+    def _finish(self, window: Silence, user: str) -> None:
+        ends_at_ns = self._clock.now_ns() + _SOONEST_END_NS
+        if window.ends_at_ns > ends_at_ns:
+            self._silences.set(replace(window, ends_at_ns=ends_at_ns), user)
 
     def skip(self, series_id: str, user: str = "") -> WindowChange:
         """Leave out the next window that has not begun. Raises SilenceNotFound, SilenceRefused."""
@@ -171,6 +175,16 @@ class SeriesEdits:
             ends_at_ns=max(posted.ends_at_ns, now_ns + _SOONEST_END_NS),
             annotations={**schedule, **posted.annotations},
         )
+        pending = [window for window in series.coming(now_ns) if window.state(now_ns) == "pending"]
+        if old.state(now_ns) == "active":
+            if edited.starts_at_ns <= max(now_ns, old.starts_at_ns):
+                # The past cannot be changed, and another start would only begin a new chain.
+                edited = replace(edited, starts_at_ns=old.starts_at_ns)
+            elif pending and not any(is_plain_successor(pending[0], window) for window in (old, edited)):
+                # A series has one pending window, and that one holds what people have planned for the later ones.
+                silence_id = self._set_single(edited, user)
+                self._finish(old, user)
+                return silence_id
         if old.state(now_ns) == "pending" and is_past_last_day(edited):
             self._silences.expire(old.id, user)
             return old.id
@@ -182,7 +196,6 @@ class SeriesEdits:
         if edited.annotations[REPEAT] != old.annotations[REPEAT]:
             # Otherwise the successor could be a window of the new schedule that runs beside this one.
             edited = _on_day(edited, last_day_covered(edited, now_ns))
-        pending = [window for window in series.coming(now_ns) if window.state(now_ns) == "pending"]
         silence_id = self._silences.set(_placed(edited, {**place, ORIGIN: series.id}), user)
         if silence_id != old.id and old.state(now_ns) == "active" and pending:
             self._replace_successor(silence_id, pending[0], user)

@@ -24,7 +24,7 @@ from itertools import takewhile
 from typing import Final
 
 from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
-from amfast.model.silence import DAY, ORIGIN, REPEAT, SERIES, WINDOW, Silence
+from amfast.model.silence import DAY, OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
 from amfast.model.timestamp import NS
 
 _NAMESPACE: Final = uuid.UUID("7d0c5a4e-52b1-4c0e-9d7b-6f0a3c1e8b42")
@@ -108,6 +108,19 @@ def following(silence: Silence) -> Iterator[Window]:
     for window in _windows_after(silence, silence.starts_at_ns):
         if window.starts_at_ns > silence.starts_at_ns and window.day.isoformat() > day:
             yield window
+
+
+def is_plain_successor(later: Silence, window: Silence) -> bool:
+    """Whether the nodes would make the later window from this one, so that nothing is lost if they make it again."""
+    scheduled = next(following(window), None)
+    has_its_times = scheduled is not None and scheduled[1:] == (later.starts_at_ns, later.ends_at_ns)
+    return has_its_times and mute_alike(later, window) and _passed_on(later) == _passed_on(window)
+
+
+def _passed_on(window: Silence) -> tuple[str, str, dict[str, str]]:
+    """What a window gives its successor beside the matchers and the repetition."""
+    own = {name: text for name, text in window.annotations.items() if name == UNTIL or name not in OF_SERIES}
+    return window.created_by, window.comment, own
 
 
 def _windows_after(silence: Silence, after_ns: int) -> Iterator[Window]:

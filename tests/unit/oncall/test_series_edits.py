@@ -463,3 +463,77 @@ def test_another_schedule_of_which_only_a_running_window_is_left_is_refused(node
     status, answer = nodes.request("POST", "/silences", wish(until="2027-01-15") | {"id": series_id})
     assert (status, "no window is left" in answer) == (400, True)
     assert spans(nodes) == ["pending 19 to 04:00"]
+
+
+DB1 = {"name": "instance", "value": "db1", "isRegex": False}
+CHANGES_TO_NEXT: dict[str, Callable[[Nodes], object]] = {
+    "skipped": lambda nodes: nodes.request("POST", "/series/skip", {"id": coming(nodes)[-1]["id"]}),
+    "moved": lambda nodes: move_next(nodes, "16T12:00", "16T13:00"),
+    "rescheduled": lambda nodes: post(nodes, wish("sun 03:00-04:00 UTC") | {"id": coming(nodes)[-1]["id"]}),
+    "narrowed": lambda nodes: post(nodes, coming(nodes)[-1] | {"matchers": [*wish()["matchers"], DB1]}),
+    "commented": lambda nodes: post(nodes, coming(nodes)[-1] | {"comment": "edited"}),
+    "made the last": lambda nodes: post(nodes, coming(nodes)[-1] | {"annotations": {UNTIL: "2027-01-16"}}),
+}
+PUT_OFF = {"startsAt": "2027-01-15T10:00:00Z", "endsAt": "2027-01-15T11:00:00Z"}
+
+
+def plan_and_change_next(nodes: Nodes, change: str) -> str:
+    series_id = post(nodes, wish("daily 07:00-09:00 UTC"))
+    nodes.pass_s(5)
+    CHANGES_TO_NEXT[change](nodes)
+    nodes.pass_s(5)
+    return series_id
+
+
+def future(nodes: Nodes) -> list[object]:
+    """Each series with its times after today, and what the silences that begin after today mute and say."""
+    times = [
+        (series["id"], [window for window in series["windows"] if window["startsAt"] > "2027-01-16"][:3])
+        for series in nodes.request("GET", "/series?windows=5")[1]
+    ]
+    later = [silence for silence in coming(nodes) if silence["startsAt"] > "2027-01-16"]
+    return [*times, *((silence["matchers"], silence["comment"]) for silence in later)]
+
+
+@pytest.mark.parametrize("start", ["07:00", "08:00"])
+@pytest.mark.parametrize("change", CHANGES_TO_NEXT)
+def test_a_start_in_the_past_changes_neither_the_running_window_nor_the_next(
+    nodes: Nodes, change: str, start: str
+) -> None:
+    nodes.pass_s(5)
+    series_id = plan_and_change_next(nodes, change)
+    before = future(nodes)
+    assert post(nodes, coming(nodes)[0] | {"startsAt": f"2027-01-15T{start}:00Z"}) == series_id
+    nodes.pass_s(20)
+    assert future(nodes) == before
+
+
+@pytest.mark.parametrize("change", CHANGES_TO_NEXT)
+def test_putting_off_the_running_window_keeps_what_was_done_to_the_next(nodes: Nodes, change: str) -> None:
+    plan_and_change_next(nodes, change)
+    before = future(nodes)
+    post(nodes, coming(nodes)[0] | PUT_OFF)
+    nodes.pass_s(20)
+    assert [span for span in spans(nodes) if " 15 " in span] == ["pending 15 to 11:00"]
+    assert future(nodes) == before
+
+
+def test_a_window_that_is_put_off_stays_in_its_series_if_nobody_has_changed_the_next(nodes: Nodes) -> None:
+    series_id = post(nodes, wish())
+    post(nodes, coming(nodes)[0] | PUT_OFF)
+    assert spans(nodes) == ["pending 15 to 11:00"]
+    assert listed(nodes) == [(series_id, ["15", "16", "17"])]
+
+
+def test_a_window_that_is_put_off_stays_in_its_series_if_it_gets_the_change_of_the_next(nodes: Nodes) -> None:
+    series_id = plan_and_change_next(nodes, "commented")
+    post(nodes, coming(nodes)[0] | PUT_OFF | {"comment": "edited"})
+    assert listed(nodes) == [(series_id, ["15", "16", "17"])]
+
+
+def test_a_window_goes_on_running_if_the_rules_refuse_its_later_times() -> None:
+    with Nodes(CONFIG, extra="silences: {max_duration: 3h}") as nodes:
+        plan_and_change_next(nodes, "skipped")
+        too_long = coming(nodes)[0] | PUT_OFF | {"endsAt": "2027-01-15T20:00:00Z"}
+        assert nodes.request("POST", "/silences", too_long)[0] == 400
+        assert spans(nodes) == ["active 15 to 09:00", "pending 17 to 09:00"]
