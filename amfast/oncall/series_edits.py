@@ -219,11 +219,15 @@ class SeriesEdits:
         origin = (known or posted).origin
         going_on = [series for series in stored if series.coming(now_ns)]
         series = next((series for series in going_on if _is_of(series, posted, origin, now_ns)), None)
+        if series is not None and _supersedes_next(series, posted, now_ns):
+            return self._edit(series, series.coming(now_ns)[-1], posted, user)
         if known is not None and not is_scheduled(posted):
             # Whoever takes back the finish of a window posts the end that it had, which a person may have chosen.
-            if series is not None and _was_finished(known):
-                return self._put_in_front(series, posted, user)
-            return self._set_single(posted, user)
+            return (
+                self._put_in_front(series, posted, user)
+                if series is not None and _was_finished(known)
+                else self._set_single(posted, user)
+            )
         twin = next((other for other in going_on if mute_alike(other.coming(now_ns)[-1], posted)), None)
         if series is None and twin is not None:
             return self._add_again(twin, posted, user)
@@ -344,6 +348,23 @@ def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> b
         mute_alike(window, posted) and (series.id == origin or _described(window) == _described(posted))
         for window in series.coming(now_ns)
     )
+
+
+def _supersedes_next(series: StoredSeries, posted: Silence, now_ns: int) -> bool:
+    """Whether an imported window is the pending one of a series, or knows better than that what comes next.
+
+    An export may be older than the series here. It must not undo what people have done since.
+    """
+    *earlier, latest = series.coming(now_ns)
+    if not posted.id or posted.state(now_ns) != "pending" or latest.state(now_ns) != "pending":
+        return False
+    if (posted.starts_at_ns, posted.ends_at_ns) == (latest.starts_at_ns, latest.ends_at_ns):
+        return mute_alike(latest, posted)
+    # Another schedule and other matchers begin a chain, which is always younger than the first of the series.
+    if place_of(latest)[0] == series.id != place_of(posted)[0] and not mute_alike(latest, posted):
+        return True
+    # The import of a running window makes the node guess the next one, which nobody has touched since.
+    return any(window.starts_at_ns == window.updated_at_ns == latest.updated_at_ns - 1 for window in earlier)
 
 
 def _described(window: Silence) -> tuple[str, str, str | None]:

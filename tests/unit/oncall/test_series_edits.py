@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
@@ -537,3 +538,67 @@ def test_a_window_goes_on_running_if_the_rules_refuse_its_later_times() -> None:
         too_long = coming(nodes)[0] | PUT_OFF | {"endsAt": "2027-01-15T20:00:00Z"}
         assert nodes.request("POST", "/silences", too_long)[0] == 400
         assert spans(nodes) == ["active 15 to 09:00", "pending 17 to 09:00"]
+
+
+@contextmanager
+def other_cluster() -> Iterator[Nodes]:
+    """All simulated nodes draw the same IDs, so this one first uses up those that an importing node will draw."""
+    with Nodes(CONFIG) as nodes:
+        for _ in range(5):
+            nodes.expire(post(nodes, wish() | PUT_OFF | {"annotations": {}}))
+        yield nodes
+
+
+@pytest.mark.parametrize("ends", ["09:00", "09:30"])
+@pytest.mark.parametrize("change", CHANGES_TO_NEXT)
+def test_each_import_on_a_new_node_gives_what_was_done_to_the_next_window(change: str, ends: str) -> None:
+    with other_cluster() as source:
+        plan_and_change_next(source, change)
+        post(source, coming(source)[0] | {"endsAt": f"2027-01-15T{ends}:00Z"})
+        exported, expected = coming(source), (spans(source), future(source))
+    with Nodes(CONFIG) as nodes:
+        for _ in range(2):
+            nodes.pass_s(60)
+            for window in exported:
+                post(nodes, window)
+            nodes.pass_s(20)
+            assert (spans(nodes), future(nodes)) == expected
+
+
+@pytest.mark.parametrize("change", CHANGES_TO_NEXT)
+def test_each_import_of_an_ended_series_gives_what_was_done_to_the_next_window(
+    nodes: Nodes, change: str
+) -> None:
+    series_id = plan_and_change_next(nodes, change)
+    exported, expected = coming(nodes), (spans(nodes), future(nodes))
+    nodes.request("DELETE", f"/silence/{series_id}")
+    for _ in range(2):
+        nodes.pass_s(60)
+        for window in exported:
+            post(nodes, window)
+        nodes.pass_s(20)
+        assert (spans(nodes), future(nodes)) == expected
+
+
+@pytest.mark.parametrize("change", ["rescheduled", "narrowed"])
+def test_an_import_gives_the_change_also_when_the_running_window_has_passed(change: str) -> None:
+    with other_cluster() as source:
+        plan_and_change_next(source, change)
+        (passed, pending), expected = coming(source), future(source)
+    with Nodes(CONFIG) as nodes:
+        nodes.pass_s(3700)
+        post(nodes, passed | {"startsAt": None, "endsAt": None})
+        post(nodes, pending)
+        nodes.pass_s(20)
+        assert future(nodes) == expected
+
+
+def test_an_import_of_an_older_export_does_not_bring_the_old_schedule_back(nodes: Nodes) -> None:
+    series_id = post(nodes, wish("daily 07:00-09:00 UTC"))
+    exported = coming(nodes)
+    post(nodes, wish("sun 03:00-04:00 UTC") | {"id": series_id})
+    expected = future(nodes)
+    for window in exported:
+        post(nodes, window)
+    nodes.pass_s(20)
+    assert future(nodes) == expected
