@@ -29,15 +29,17 @@ class Blips(NamedTuple):
     interval_ns: int = 0
     caught_ns: int = 0
     """When the group was last flushed out of turn for one of them. A regular flush has to come before the next."""
+    caught: frozenset[int] = frozenset()
+    """Those that such a flush has seen firing. The others need not wait, or the same one would always be first."""
 
     def after_flush(self, alerts: SnapshotAlerts, now_ns: int, interval_ns: int) -> Blips:
         """What is known after a flush of these alerts."""
         is_out_of_turn = abs(now_ns - self.caught_ns) < NS
-        firing = frozenset(alerts.firing if self.found_ns and not is_out_of_turn else ())
+        firing = frozenset(alerts.firing if self.found_ns else ())
         found_ns = {
             hashed: at_ns
             for hashed, at_ns in self.found_ns.items()
-            if hashed not in firing and now_ns - at_ns < _kept_ns(interval_ns)
+            if (is_out_of_turn or hashed not in firing) and now_ns - at_ns < _kept_ns(interval_ns)
         }
         in_step = found_ns.keys() & self.in_step
         resolved = alerts.only_resolved()
@@ -50,7 +52,10 @@ class Blips(NamedTuple):
                 in_step.add(hashed)
             else:
                 in_step.discard(hashed)
-        return Blips(found_ns, frozenset(in_step), interval_ns, self.caught_ns) if found_ns else NO_BLIPS
+        if not found_ns:
+            return NO_BLIPS
+        caught = (self.caught | firing).intersection(in_step)
+        return Blips(found_ns, frozenset(in_step), interval_ns, self.caught_ns, caught)
 
     def matters(self, now_ns: int) -> bool:
         """Whether a further blip could still be counted with one of these."""
@@ -62,7 +67,7 @@ class Blips(NamedTuple):
             return False
         found_ns = self.found_ns[hashed]
         is_next = now_ns < found_ns + self.interval_ns or 0 < alert.incident_began_ns < found_ns
-        return is_next and found_ns > self.caught_ns + NS
+        return is_next and (hashed not in self.caught or found_ns > self.caught_ns + NS)
 
 
 NO_BLIPS: Final = Blips()

@@ -27,6 +27,7 @@ class Outage:
     failures: int = 0
     error: str = ""
     first_began_us: int = 0
+    first_ended_us: int = 0
     last_began_us: int = 0
     last_ended_us: int = 0
     is_of_several: bool = False
@@ -41,6 +42,7 @@ class Outage:
             return
         began_us, own_failures = (0, 0) if ticket is None else (ticket.began_us, ticket.failures)
         self.first_began_us = min(self.first_began_us, began_us) if self.failures else began_us
+        self.first_ended_us = self.first_ended_us or now_us
         self.last_began_us, self.last_ended_us = max(self.last_began_us, began_us), now_us
         self.is_of_several |= error.retry and self.failures > own_failures
         self.failures += 1
@@ -56,8 +58,9 @@ class Outage:
         # A service that keeps answering "too many" is back. If errors follow, that was a limiter in front of it.
         if 0 < self.refusing_since_us < now_us - NOTICED_US:
             return False
-        # While a rate allows no attempt, nobody knows whether the outage goes on.
-        if has_rate and now_us - self.last_ended_us > _FAILURE_VALID_US:
+        # While a rate allows no attempt, nobody knows whether the outage goes on, or was more than a moment.
+        is_confirmed = self.last_began_us >= self.first_ended_us
+        if has_rate and (not is_confirmed or now_us - self.last_ended_us > _FAILURE_VALID_US):
             return False
         # The failures of a single other message do not count, as the service may dislike only that one.
         have_others_failed = self.is_of_several and self.last_began_us >= ticket.since_us - NOTICED_US

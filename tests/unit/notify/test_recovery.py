@@ -400,3 +400,21 @@ def test_a_rate_that_lost_requests_have_used_up_does_not_prolong_their_outage(be
             assert (sorted(set(groups(hook))), never_arrived(cluster)) == (list(range(25)), [])
 
     run_virtual(main)
+
+
+def test_one_burst_of_lost_requests_that_no_retry_could_follow_is_no_outage():
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(
+            clock, config(WEBHOOK, "1m"), {"chat": hook}, 1, "receivers: {one: {pace: 25/5m}}"
+        ) as cluster:
+            answering, cluster.nodes[0].request = cluster.nodes[0].request, giving_up(clock, after_s=20)
+            cluster.post(*alerts(25))
+            await clock.sleep(1)
+            cluster.nodes[0].request = answering
+            await clock.sleep(49)
+            cluster.post(*alerts(25), is_resolved=True)
+            await clock.sleep(1200)
+            assert (sorted(set(groups(hook))), never_arrived(cluster)) == (list(range(25)), [])
+
+    run_virtual(main)

@@ -129,3 +129,14 @@ def test_an_alert_that_a_crash_has_taken_from_its_group_does_not_wait_for_anothe
         nodes.post(B, ends_in_s=240, began_s=75)
         nodes.until(1200)
         assert got(nodes, "pager")[:2] == [(230, 1, 0), (915, 2, 0)]
+
+
+def test_the_pager_hears_of_each_of_several_alerts_that_flap_one_after_another():
+    with firing(CONFIG.replace("7m", "5m"), extra=FALLBACK) as nodes:
+        nodes.until(240)
+        for _ in range(4):
+            for host in "bcd":
+                nodes.post({**B, "host": host}, ends_in_s=60)
+                nodes.pass_s(100)
+        paged = {alert for sent in nodes.notified if sent.receiver == "pager" for alert in sent.firing}
+        assert len(paged) == 4
