@@ -28,6 +28,8 @@ from amfast.runtime.clock import Clock, Timer
 
 DAY_US: Final = 86_400 * 1_000_000
 _SWEPT_FROM: Final = 1000
+_JOINED_US: Final = 10_000_000
+"""By this time after its start, a node has got the entries that its peers wrote before."""
 _REPORT_SPACING_S: Final = 0.1
 """A burst of attempts is reported to the peers with its first one, and then once in this time."""
 
@@ -108,6 +110,7 @@ class Outbox:
         self, clock: Clock, nflog: NotificationLog, rng: random.Random, peer_wait_s: Callable[[], float]
     ) -> None:
         self._clock = clock
+        self._started_us = clock.monotonic_us()
         self._nflog = nflog
         self._random = rng
         self._process = 0
@@ -304,7 +307,8 @@ class Outbox:
     def _take_rate_use(self, entry: EntryFields) -> None:
         with suppress(ValueError):  # No version writes a key that is not hexadecimal.
             queue = self._known_as(entry.integration, bytes.fromhex(entry.group_key.decode())).queue
-            use, name = rate_log.read_use(entry, self._clock), writer_of(entry).name
+            is_news = self._clock.monotonic_us() - self._started_us > _JOINED_US
+            use, name = rate_log.read_use(entry, self._clock, is_news=is_news), writer_of(entry).name
             queue.window.peers_us.pop((name, 0), None)
             withdrawn = len(queue.window.peers_us.get((name, entry.idx), ())) - len(use.arrivals_us)
             if not use.is_hanging:

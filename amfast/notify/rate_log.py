@@ -26,6 +26,9 @@ _COUNT_BITS: Final = 9
 """A listed number is a wall time in milliseconds, followed by this many bits for its count of arrivals."""
 _LISTED_MAX: Final = 3 * _EXACT_ARRIVALS
 _DIGITS_MAX: Final = 15
+_GOSSIP_US: Final = 2_000_000
+"""An entry normally reaches all peers within this time."""
+_CLOCKS_APART_MAX_US: Final = 120_000_000
 
 
 class RateUse(NamedTuple):
@@ -67,8 +70,14 @@ def record_use(
     nflog.record(key, (), listed, max(period_us * 1000, _KEPT_MIN_NS), with_texts(b"", texts))
 
 
-def read_use(entry: EntryFields, clock: Clock) -> RateUse:
-    """Read an entry, whatever a peer has put into it. No time in it counts as later than the entry has come."""
+def read_use(entry: EntryFields, clock: Clock, *, is_news: bool) -> RateUse:
+    """Read an entry, whatever a peer has put into it. No time in it counts as later than the entry has come.
+
+    One that ``is_news`` has come while the node runs. If it seems old, the peer's clock is probably behind, and its
+    messages would seem to leave the window too soon. If it only came late, they now count for too long, which is safe.
+    """
+    age_us = (clock.now_ns() - entry.timestamp_ns) // 1000
+    behind_us = age_us if is_news and _GOSSIP_US < age_us <= _CLOCKS_APART_MAX_US else 0
     texts = texts_in(entry.receiver_data)
     numbers = {
         name: int(text) for name, text in texts.items() if text.isdecimal() and len(text) <= _DIGITS_MAX
@@ -82,7 +91,7 @@ def read_use(entry: EntryFields, clock: Clock) -> RateUse:
     arrivals_us: list[int] = []
     for number in sorted(entry.resolved)[-_LISTED_MAX:]:
         wall_ms, count = divmod(number, 1 << _COUNT_BITS)
-        arrivals_us += [monotonic_us(wall_ms)] * count
+        arrivals_us += [monotonic_us(wall_ms) + behind_us] * count
     announced = None
     if numbers.get("messages") and numbers.get("seconds"):
         announced = Rate(numbers["messages"], numbers["seconds"])

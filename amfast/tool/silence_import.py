@@ -76,7 +76,10 @@ def _in_turns(silences: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:
         if _has_passed_since(window):
             # Without times, the node takes the window that is next by now.
             window.update(startsAt=None, endsAt=None)
-    return [*turns, *by_series.values()]
+    for *earlier, last in by_series.values():
+        # The last window says how its series goes on, and one that has passed would bring its own schedule.
+        turns.append([*(window for window in earlier if window.get("endsAt") is not None), last])
+    return turns
 
 
 def _has_passed_since(window: dict[str, Any]) -> bool:

@@ -165,3 +165,19 @@ def test_a_query_finds_a_series_whose_first_window_is_no_longer_stored(run: Run,
     assert series_id not in run("query", "-q") + run("query", "-q", "--expired")
     for name in series_id, series_id[:8]:
         assert f"of the series {series_id} repeats daily" in run("query", f"--id={name}")
+
+
+def test_a_window_that_has_passed_since_the_export_does_not_replace_the_next(
+    run: Run, tmp_path: Path
+) -> None:
+    series_id, file = add(run), tmp_path / "silences.json"
+    running, pending = exported(run)
+    run("expire", series_id)
+    pending |= {"startsAt": "2099-01-01T00:00:00.000Z", "endsAt": "2099-01-01T01:00:00.000Z"}
+    file.write_text(
+        json.dumps(
+            [running | {"startsAt": "2020-01-01T00:00:00Z", "endsAt": "2020-01-01T01:00:00Z"}, pending]
+        )
+    )
+    run("import", str(file))
+    assert [window["startsAt"] for window in exported(run)] == [pending["startsAt"]]

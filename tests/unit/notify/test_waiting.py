@@ -493,7 +493,7 @@ def test_a_report_of_any_number_of_arrivals_is_small_and_makes_none_older(count:
         arrivals_us = sorted(clock.us_at(rng.uniform(0, 3600)) for _ in range(count))
         use = rate_log.RateUse(arrivals_us, clock.us_at(3000), 0, None)
         rate_log.record_use(nflog, clock, Destination("wechat", b"digest"), 7, use, 3600 * 10**6)
-        read = rate_log.read_use(next(nflog.entries()), clock)
+        read = rate_log.read_use(next(nflog.entries()), clock, is_news=False)
         assert len(nflog.marshal()) < 1100
         assert all(later >= true for later, true in zip(read.arrivals_us, arrivals_us, strict=True))
         assert (read.busy_us, read.urgent_us) == (pytest.approx(use.busy_us, abs=1000), 0)
@@ -508,7 +508,7 @@ def test_a_report_from_a_wrong_clock_or_with_odd_content_blocks_no_destination_f
         entry = EntryFields(
             b"00", rate_log.RECEIVER, "slack", 1, ahead_ns, (), (2**64 - 1,) * 999, texts, b"", 0
         )
-        use = rate_log.read_use(entry, clock)
+        use = rate_log.read_use(entry, clock, is_news=False)
         assert max(*use.arrivals_us, use.busy_us) <= clock.us_at(1.001)
         assert (use.urgent_us, use.announced) == (0, None)
 
