@@ -41,6 +41,7 @@ class SafetyNets:
             *self._unreached_escalations(),
             *self._lone_escalations(),
             *self._hasty_escalations(),
+            *self._restless_escalations(),
             *self._halved_repeats(),
         ]
 
@@ -149,6 +150,21 @@ class SafetyNets:
                     f"pager's group_interval of {format_duration(min(intervals_ns))}: make min_age at least twice that"
                 )
 
+    def _restless_escalations(self) -> Iterator[str]:
+        """Time intervals hold for one route only, so those of the pager do not stop the age of the lead's alerts."""
+        for path in _paths(self._root) if self._leads else ():
+            lead = path[-1].options.receiver
+            if lead not in self._leads or _has_quiet_times(path[-1]):
+                continue
+            pagers = [
+                route for route in _beside(path) if route.options.receiver in self._notifying - self._leads
+            ]
+            if pagers and all(map(_has_quiet_times, pagers)):
+                yield (
+                    f"{lead!r} is notified while a time interval mutes {pagers[0].options.receiver!r}, of alerts that "
+                    f"nobody else has got: give the route {path[-1].name} time intervals too"
+                )
+
     def _halved_repeats(self) -> Iterator[str]:
         """A repeat is due a moment after the next flush, so it has to wait for the one after that."""
         # If the configuration speaks of no heartbeat, Prometheus may send the usual one all the same.
@@ -195,6 +211,10 @@ def _beside(path: Sequence[Route]) -> Iterator[Route]:
                 if matcher.name in labels
             ):
                 yield from sibling.walk()
+
+
+def _has_quiet_times(route: Route) -> bool:
+    return bool(route.mute_time_intervals or route.active_time_intervals)
 
 
 def _takes_all(earlier: Route, later: Route) -> bool:

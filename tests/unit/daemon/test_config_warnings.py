@@ -11,7 +11,9 @@ from amfast.tool.__main__ import main
 from tests.support.nodes import Nodes
 
 RECEIVERS = """receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 'http://page/'}]},
-  {name: lead, webhook_configs: [{url: 'http://page/lead'}]}]"""
+  {name: lead, webhook_configs: [{url: 'http://page/lead'}]}]
+time_intervals: [{name: night, time_intervals: [{times: [{start_time: '00:00', end_time: '07:00'}]}]}]"""
+AT_NIGHT = "mute_time_intervals: [night]"
 LEAD = "receivers: {lead: {min_age: 15m}}"
 EXPECT = "expect: [{name: prod, matchers: [job=pulse], within: 5m, labels: {severity: page}}]"
 EQUAL = "group_interval: 1m, repeat_interval: 1m"
@@ -63,6 +65,12 @@ FAULTY = [
         "may be notified before anybody can acknowledge",
         False,
     ),
+    (
+        f"{TO_PAGE}, routes: [{{continue: true, {AT_NIGHT}}}, {{receiver: lead}}]",
+        LEAD,
+        "time intervals too",
+        False,
+    ),
     (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [severity=none], {EQUAL}}}]", EXPECT, "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
@@ -80,6 +88,8 @@ SOUND = [
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [c=d]}",
             "{matchers: [c=d], continue: true}, {matchers: [a=b], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{continue: true}, {receiver: lead}]}",
+            f"{{continue: true, {AT_NIGHT}}}, {{receiver: lead, {AT_NIGHT}}}",
+            f"{{continue: true, {AT_NIGHT}}}, {{continue: true}}, {{receiver: lead}}",
         )
     ],
     ("receiver: nobody, routes: [{matchers: [severity=page], receiver: page}]", EXPECT),
