@@ -140,3 +140,15 @@ def test_the_pager_hears_of_each_of_several_alerts_that_flap_one_after_another()
                 nodes.pass_s(100)
         paged = {alert for sent in nodes.notified if sent.receiver == "pager" for alert in sent.firing}
         assert len(paged) == 4
+
+
+def test_a_new_alert_waits_only_for_group_wait_after_a_stop_that_has_missed_a_flush():
+    with firing(ONLY_PAGER, extra="") as nodes:
+        nodes.until(800)
+        nodes.crash(0)
+        nodes.until(890)
+        nodes.start(0)
+        nodes.until(920)
+        nodes.post(B)
+        nodes.until(1200)
+        assert got(nodes, "pager") == [(230, 1, 0), (950, 2, 0)]
