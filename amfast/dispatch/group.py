@@ -84,8 +84,12 @@ class _Awaited(Enum):
     """Its first flush since may have lacked an alert that was lost with the last process, or posted during the stop."""
 
 
-_AFTER_RESUMING: Final = {_Awaited.ANY: _Awaited.ANY, _Awaited.NONE_YET: _Awaited.MISSED}
-"""What a resumed group awaits after its first flush, which may come before any sender has reported."""
+_STILL_AWAITED: Final = {
+    _Awaited.ANY: _Awaited.ANY,
+    _Awaited.NONE_YET: _Awaited.MISSED,
+    _Awaited.MISSED: _Awaited.MISSED,
+}
+"""What a group awaits after its first flush, or one out of turn. After a start, no sender has reported by then."""
 _STOPPED: Final = GroupState.HALTED, GroupState.INTERRUPTED
 _BEFORE_DELIVERING: Final = GroupState.PREPARING, GroupState.OVERDUE
 
@@ -508,10 +512,9 @@ class Group:
         context = self._shared.context
         self.state = GroupState.PREPARING
         self._flushes += 1
+        is_early = self._flushes == 1 or self.timer.was_asked_for(due_us)
         self.timer.forget_asked()
-        self._await(
-            _AFTER_RESUMING.get(self._awaited, _Awaited.NONE) if self._flushes == 1 else _Awaited.NONE
-        )
+        self._await(_STILL_AWAITED.get(self._awaited, _Awaited.NONE) if is_early else _Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us)

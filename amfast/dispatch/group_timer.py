@@ -99,6 +99,10 @@ class GroupTimer:
         if self._group is not None and self.due_us is not None and time_us < self.due_us:
             self._put(time_us)
 
+    def was_asked_for(self, due_us: int) -> bool:
+        """Whether the flush that is due at a time is out of turn."""
+        return self._asked_us is not None and self._asked_us <= due_us
+
     def forget_asked(self) -> None:
         """Note that a flush begins, which asks anew for what it needs."""
         self._asked_us = None

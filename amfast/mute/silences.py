@@ -344,11 +344,17 @@ class Silences:
             and _stored_bytes(with_id, silence.ends_at_ns + self._retention_ns) + _TIMES_BYTES > limit
         )
 
+    def check_room(self, more: int) -> None:
+        """Raise SilenceRefused unless the limit leaves room for so many new silences."""
+        limit = self._limits.silences_max
+        if more and 0 < limit < len(self._by_id) + more:
+            count = sum(1 for _ in self._shown()) + more - 1
+            if limit <= count:
+                raise SilenceRefused(f"exceeded maximum number of silences: {count} (limit: {limit})")
+
     def _check_limits(self, record: SilenceRecord, *, is_new: bool) -> None:
         silence = decoded(record)
-        limit = self._limits.silences_max
-        if is_new and 0 < limit <= len(self._by_id) and limit <= (count := sum(1 for _ in self._shown())):
-            raise SilenceRefused(f"exceeded maximum number of silences: {count} (limit: {limit})")
+        self.check_room(1 if is_new else 0)
         if sum(len(matchers) for matchers in silence.matcher_sets) > MATCHERS_MAX:
             raise SilenceRefused(f"a silence can have at most {MATCHERS_MAX} matchers")
         limit = self._limits.silence_bytes_max

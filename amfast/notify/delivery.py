@@ -470,7 +470,7 @@ class Delivery:
             self._context.external_url,
             flush.now_ns,
             kept,
-            due.known_firing(),
+            tuple(frozenset(due.known_firing()) - due.reminders) if due.reminders else due.known_firing(),
             known_resolved,
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,

@@ -187,6 +187,8 @@ class Acknowledgements:
         The matchers of a silence cannot change, so the alerts that are not released from it get a new one.
         """
         rests = [rest for silence, released in earlier for rest in await self._rest_of(silence, released)]
+        # Silences that are made and expired again would count against the limit for days.
+        self._silences.check_room(len(wishes) + len(rests))
         stored: list[Silence] = []
         try:
             for wish in (*wishes, *rests):

@@ -1,7 +1,10 @@
 """What on-call features owe is sent also while a service fails or others wait for it, and nothing else is."""
 
+from dataclasses import replace
+
 import pytest
 
+from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
 
@@ -152,3 +155,39 @@ def test_a_new_alert_waits_only_for_group_wait_after_a_stop_that_has_missed_a_fl
         nodes.post(B)
         nodes.until(1200)
         assert got(nodes, "pager") == [(230, 1, 0), (950, 2, 0)]
+
+
+def test_a_new_alert_waits_only_for_group_wait_after_a_stop_in_which_the_saved_ones_have_run_out():
+    with Nodes(ONLY_PAGER, 1, "pager lead sms") as nodes:
+        for at_s in range(200, 800, 60):
+            nodes.until(at_s)
+            nodes.post(A, ends_in_s=240, began_s=at_s - 200)
+        nodes.crash(0)
+        nodes.until(1150)
+        nodes.start(0)
+        nodes.until(1200)
+        nodes.post(A, ends_in_s=240, began_s=1000)
+        nodes.until(1290)
+        nodes.post(B)
+        nodes.until(1330)
+        assert got(nodes, "pager") == [(230, 1, 0), (1320, 2, 0)]
+
+
+def test_a_message_that_is_cut_keeps_the_alert_whose_acknowledgement_has_ended():
+    with firing(ONLY_PAGER.replace('pager/"', 'pager/", max_alerts: 1'), extra="") as nodes:
+        nodes.until(240)
+        nodes.post(B)
+        nodes.until(600)
+        nodes.request("POST", "/acknowledgements?filter=host%3Db", {"createdBy": "ada", "atMost": "10m"})
+        nodes.until(1500)
+        first, second, third = (sent.firing for sent in nodes.notified)
+        assert first != second == third
+
+
+def test_an_acknowledgement_that_the_limit_of_silences_refuses_uses_none_of_it(monkeypatch):
+    options = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(options(node), silences_max_silences=3))
+    with Nodes(ONLY_PAGER, 1, "pager lead sms") as nodes:
+        nodes.post(*[{"alertname": f"A{number}", "team": "db"} for number in range(5)])
+        assert nodes.request("POST", "/acknowledgements?filter=team%3Ddb", {"createdBy": "ada"})[0] == 400
+        assert nodes.request("GET", "/silences")[1] == []
