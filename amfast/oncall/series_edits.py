@@ -35,6 +35,7 @@ from amfast.oncall.windows import (
     day_of,
     following,
     has_first_times,
+    is_moved_past_next,
     is_past_last_day,
     is_plain_successor,
     is_scheduled,
@@ -118,12 +119,24 @@ class SeriesEdits:
             raise SilenceRefused("this series has no window left to skip")
         # After a partition, two silences may stand for one window.
         for window in (window for window in pending if window.starts_at_ns == pending[0].starts_at_ns):
-            if (later := next(following(window), None)) is None:
-                self._silences.expire(window.id, user)
-            else:
-                moved = replace(window, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
-                self._silences.set(_on_day(moved, later.day.isoformat()), user)
+            self._skip(window, user)
         return WindowChange(series_id, pending[0], next(iter(self._having(series_id, "pending")), None))
+
+    def _skip(self, window: Silence, user: str) -> None:
+        if (later := next(following(window), None)) is None:
+            self._silences.expire(window.id, user)
+        else:
+            moved = replace(window, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
+            self._silences.set(_on_day(moved, later.day.isoformat()), user)
+
+    def _move_out(self, window: Silence, posted: Silence, user: str) -> str:
+        """Give a window times that its series cannot hold, by making them an ordinary silence."""
+        silence_id = self._set_single(posted, user)
+        if window.state(self._clock.now_ns()) == "active":
+            self._finish(window, user)
+        else:
+            self._skip(window, user)
+        return silence_id
 
     def set(self, posted: Silence, user: str = "") -> str:
         """Do as :meth:`Silences.set` does, for any silence. Raises SilenceNotFound, SilenceRefused."""
@@ -135,6 +148,8 @@ class SeriesEdits:
             silence_id = self._reschedule(self._advanced(old.id), posted, user)
         elif old is None or (is_window and old.state(self._clock.now_ns()) == "expired"):
             silence_id = self._bring(_dated(posted), user)
+        elif is_window and is_moved_past_next(old, _as_edit_of(old, posted)):
+            silence_id = self._move_out(old, posted, user)
         elif is_window:
             silence_id = self._edit(self._advanced(old.id), old, _as_edit_of(old, posted), user)
         else:

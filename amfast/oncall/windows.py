@@ -110,6 +110,19 @@ def following(silence: Silence) -> Iterator[Window]:
             yield window
 
 
+def is_moved_past_next(window: Silence, edited: Silence) -> bool:
+    """Whether an edit puts a window after the next one of its schedule, which the nodes would then never make.
+
+    With the very times of a later window it becomes that window, as after a skip.
+    """
+    if edited.annotations[REPEAT] != window.annotations[REPEAT]:
+        return False
+    scheduled, next_window = _ending_with(edited), next(following(window), None)
+    if scheduled is not None and scheduled.starts_at_ns == edited.starts_at_ns:
+        return False
+    return next_window is not None and next_window.starts_at_ns < edited.starts_at_ns
+
+
 def is_plain_successor(later: Silence, window: Silence) -> bool:
     """Whether the nodes would make the later window from this one, so that nothing is lost if they make it again."""
     scheduled = next(following(window), None)

@@ -111,7 +111,10 @@ def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
         window = {**window, "endsAt": times.written(Time(now_ns + _ARRIVAL_NS))}
     stored = call.api.get(f"/silence/{quote(post(call.api, window), safe='')}")
     if not is_window(stored):
-        call.warn("That window has ended, so this is a silence of its own. The series is as it was.\n")
+        if window["status"]["state"] == "expired":
+            call.warn("That window has ended, so this is a silence of its own. The series is as it was.\n")
+        else:
+            call.warn("The moved window is a silence of its own now, which stays if you end the series.\n")
     return stored
 
 

@@ -372,6 +372,17 @@ def test_a_window_that_is_moved_earlier_leaves_its_day(nodes: Nodes, skips: int,
     assert listed(nodes)[0][1][:2] == days[1:]
 
 
+@pytest.mark.parametrize("repeat", [RUNS_NOW, "daily 09:00-10:00 UTC"], ids=["running", "pending"])
+def test_a_window_that_is_moved_past_later_ones_leaves_them_as_they_are(nodes: Nodes, repeat: str) -> None:
+    series_id = post(nodes, wish(repeat))
+    times = {"startsAt": "2027-01-17T12:00:00Z", "endsAt": "2027-01-17T13:00:00Z"}
+    moved_id = post(nodes, coming(nodes)[0] | times)
+    nodes.pass_s(20)
+    assert listed(nodes) == [(series_id, ["16", "17", "18"])]
+    moved = next(silence for silence in coming(nodes) if silence["id"] == moved_id)
+    assert (moved["startsAt"], moved.get("annotations") or {}) == ("2027-01-17T12:00:00.000Z", {})
+
+
 def test_a_skip_that_is_undone_loses_no_window(nodes: Nodes) -> None:
     series_id = post(nodes, wish("tue 02:00-04:00 UTC"))
     nodes.request("POST", "/series/skip", {"id": series_id})
