@@ -157,9 +157,12 @@ class Heartbeats:
 
     def _note(self, beat: Beat) -> None:
         watch = self._watches.get(beat.name)
+        if watch is None:
+            return
         # Prometheus repeats a resolved alert for a while. One that ended before the watch began starts no clock.
-        if watch is not None and beat.at_us >= watch.listening_since_us:
+        if watch.report.known_us != NEVER_US or beat.at_us >= watch.report.awaited_since_us:
             watch.report.note_posted(beat.at_us, watch.expectation.within_ns)
+        if beat.at_us >= watch.listening_since_us:
             watch.wait.reset()
             due_us = min(beat.ends_us, beat.at_us + self._repeated_us + _LATE_REPEAT_US)
             watch.repeat_due_us = max(watch.repeat_due_us, due_us)

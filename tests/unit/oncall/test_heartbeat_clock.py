@@ -84,6 +84,17 @@ def test_after_a_downtime_prometheus_has_two_minutes_to_repeat(is_alive):
         assert got(nodes) == ([] if is_alive else [("firing", 1000 + 120 + GROUP_WAIT_S)])
 
 
+def test_a_report_that_has_ended_before_a_restart_counts_from_its_end():
+    with Nodes(CONFIG, extra=JOB) as nodes:
+        report_without_end(nodes)
+        nodes.until(300)
+        crash_all(nodes)
+        nodes.until(350)
+        nodes.post(WATCHDOG, ends_in_s=-100)
+        nodes.until(900)
+        assert got(nodes) == [("firing", 250 + 600 + GROUP_WAIT_S)]
+
+
 def test_a_rolling_restart_is_no_downtime():
     with Nodes(CONFIG, 2, extra=EXTRA) as nodes:
         report_without_end(nodes)
