@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
+from operator import itemgetter
 from typing import Final
 
 from amfast.config.types import Config
@@ -133,22 +134,27 @@ class SafetyNets:
             )
 
     def _hasty_escalations(self) -> Iterator[str]:
-        """A further alert of a group waits for the pager's next flush, and ages meanwhile."""
+        """An alert waits for the pager's first or next flush, and ages meanwhile."""
         min_ages_ns = {receiver.name: receiver.extra.min_age_ns for receiver in self._config.receivers}
         for path in _paths(self._root) if self._leads else ():
             lead = path[-1].options.receiver
             if lead not in self._leads:
                 continue
-            intervals_ns = [
-                route.options.group_interval_ns
-                for route in _beside(path)
-                if route.options.receiver in self._notifying - self._leads
-            ]
-            if intervals_ns and min_ages_ns[lead] <= min(intervals_ns):
+            pagers = [route.options for route in self._pagers_beside(path)]
+            shortest_waits_ns = {
+                "group_interval": min((pager.group_interval_ns for pager in pagers), default=0),
+                "group_wait": min((pager.group_wait_ns for pager in pagers), default=0),
+            }
+            setting, wait_ns = max(shortest_waits_ns.items(), key=itemgetter(1))
+            if min_ages_ns[lead] <= wait_ns:
                 yield (
                     f"{lead!r} may be notified before anybody can acknowledge, as its min_age is no longer than the "
-                    f"pager's group_interval of {format_duration(min(intervals_ns))}: make min_age at least twice that"
+                    f"pager's {setting} of {format_duration(wait_ns)}: make min_age at least twice that"
                 )
+
+    def _pagers_beside(self, path: Sequence[Route]) -> list[Route]:
+        """The routes that notify at once of the alerts which go down a path."""
+        return [route for route in _beside(path) if route.options.receiver in self._notifying - self._leads]
 
     def _restless_escalations(self) -> Iterator[str]:
         """Time intervals hold for one route only, so those of the pager do not stop the age of the lead's alerts."""
@@ -156,9 +162,7 @@ class SafetyNets:
             lead = path[-1].options.receiver
             if lead not in self._leads or _has_quiet_times(path[-1]):
                 continue
-            pagers = [
-                route for route in _beside(path) if route.options.receiver in self._notifying - self._leads
-            ]
+            pagers = self._pagers_beside(path)
             if pagers and all(map(_has_quiet_times, pagers)):
                 yield (
                     f"{lead!r} is notified while a time interval mutes {pagers[0].options.receiver!r}, of alerts that "

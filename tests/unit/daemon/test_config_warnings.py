@@ -66,6 +66,12 @@ FAULTY = [
         False,
     ),
     (
+        f"{TO_PAGE}, routes: [{{continue: true, group_wait: 20m}}, {{receiver: lead}}]",
+        "receivers: {lead: {min_age: 15m}}",
+        "the pager's group_wait of 20m",
+        False,
+    ),
+    (
         f"{TO_PAGE}, routes: [{{continue: true, {AT_NIGHT}}}, {{receiver: lead}}]",
         LEAD,
         "time intervals too",
