@@ -44,7 +44,8 @@ class Reading(NamedTuple):
         down_ns = sum(
             max(min(ended_ns, now_ns) - max(began_ns, self.at_ns), 0)
             for began_ns, ended_ns in downtimes
-            if ended_ns - began_ns > QUIET_S * NS
+            # A node that has lost the time of its crash was still up when it had the alert.
+            if ended_ns - max(began_ns, self.at_ns) > QUIET_S * NS
         )
         return self.age_ns + max(now_ns - self.at_ns, 0) - down_ns
 

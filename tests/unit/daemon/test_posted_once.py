@@ -110,6 +110,17 @@ def test_it_escalates_in_time_if_it_was_posted_with_an_end_and_no_start():
         assert news(nodes, "lead") == [(1, 0)]
 
 
+def test_it_escalates_in_time_after_a_crash_before_the_first_file_of_all_alerts():
+    with cluster() as nodes:
+        confirm(nodes, DB1, endsAt=in_s(nodes, 100_000))
+        nodes.pass_s(15)
+        lose_power(nodes)
+        nodes.pass_s(85)
+        nodes.start(0)
+        nodes.pass_s(510)
+        assert news(nodes, "lead") == [(1, 0)]
+
+
 @pytest.mark.parametrize("change", ["restart", "replace"])
 def test_it_escalates_in_time_over_a_rollout_if_it_was_posted_with_an_end_and_no_start(change):
     with cluster(3) as nodes:
