@@ -165,6 +165,8 @@ def _notified(entry: Mapping[str, Any]) -> str:
 
 
 def _failed(entry: Mapping[str, Any]) -> str:
+    if not (entry["triesAgain"] or entry["attempts"]):
+        return f"FAILED     {_whom(entry)}: {entry['error']}: {_alerts(entry)}"
     then = "tries again" if entry["triesAgain"] else "gave up until the next flush of the group"
     attempts = "1 attempt" if entry["attempts"] == 1 else f"{entry['attempts']} attempts"
     return f"FAILED     {_whom(entry)}: {entry['error']}; {then} after {attempts}: {_alerts(entry)}"

@@ -64,7 +64,8 @@ class OnCallApi:
                 wanted, *wish, user, also=also, is_confirmed=is_confirmed
             )
             if not made:
-                return json_response(404, "no such alert fires, so there is nothing to acknowledge")
+                where = "" if wanted.takes_receivers is None else " in a route to that receiver"
+                return json_response(404, f"no such alert fires{where}, so there is nothing to acknowledge")
             return json_response(200, list(map(_made, made)))
 
         return self._change(request, acknowledge)

@@ -92,6 +92,13 @@ time_intervals: [{name: always, time_intervals: [{years: ['2000:2100']}]}]
         assert (active(nodes), made["leftOut"]["muted"]) == (["db2", "db3"], 1)
 
 
+def test_an_alert_of_another_receiver_is_not_said_to_be_over() -> None:
+    with Nodes("{route: {receiver: page}, receivers: [{name: page}, {name: sms}]}") as nodes:
+        nodes.post(DB1)
+        status, answer = nodes.request("POST", "/acknowledgements?receiver=sms", ADA)
+        assert (status, answer.split(",")[0]) == (404, "no such alert fires in a route to that receiver")
+
+
 def test_a_route_that_notifies_nobody_does_not_make_a_muted_alert_seen() -> None:
     config = """
 route: {receiver: nobody, routes: [

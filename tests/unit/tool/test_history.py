@@ -50,6 +50,17 @@ def test_each_entry_is_a_sentence(tmp_path: Path) -> None:
     run_node(main, tmp_path)
 
 
+def test_a_notification_that_never_arrived_is_not_said_to_wait_for_a_flush(tmp_path: Path) -> None:
+    async def main(node: Node) -> None:
+        node.people.status = 503
+        post(node.app.store, alert(ends=60, alertname="Down"))
+        await node.clock.sleep(1000)
+        lines = [describe(entry) for entry in await node.entries("event=failed")]
+        assert lines[0].endswith("have resolved meanwhile: unexpected status code 503: Down")
+
+    run_node(main, tmp_path)
+
+
 def test_groups_that_differ_in_any_label_or_in_their_route_read_differently(tmp_path: Path) -> None:
     config = """
 route:
