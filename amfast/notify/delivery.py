@@ -17,7 +17,7 @@ from amfast.notify.acknowledged import reminders, repeat_after_ns, with_acknowle
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.missed import ENDED_IN_LINE, Missed, refused_for_good, sort_out, still_owed
+from amfast.notify.missed import ENDED_IN_LINE, MISSED_LABEL, Missed, refused_for_good, sort_out, still_owed
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.partial import forget_partial
@@ -460,11 +460,14 @@ class Delivery:
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:
             known_resolved = (*known_resolved, *self._old_recoveries(due.key, due.sent_alerts, due.entry))
+        route_labels = flush.route_labels
+        if due.missed:
+            route_labels = dict(sorted({**route_labels, MISSED_LABEL: str(len(due.missed))}.items()))
         return Notification(
             flush.receiver,
             flush.group_key + self._key_suffix_of(due),
             flush.group_labels,
-            flush.route_labels,
+            route_labels,
             due.sent_alerts,
             due.reason,
             self._context.external_url,

@@ -265,10 +265,10 @@ class DestinationQueue:
         if self._suspect is not None:
             self._try_another(self._suspect, now_us)
         for _ in range(MANY):
-            ticket, is_starving = self._line.first(now_us)
+            ticket, reserves = self._line.first(now_us)
             if ticket is None:
                 break
-            left_us = self._ready_us(ticket.pace, now_us, 0 if is_starving else ticket.reserves) - now_us
+            left_us = self._ready_us(ticket.pace, now_us, reserves) - now_us
             if left_us > 0:
                 break
             if ticket.failures and self.outage.failures:

@@ -91,16 +91,22 @@ class Line:
             heappush(heap, (rank, ticket.order_us, next(self._numbers), ticket))
         return any(self._head(heap) is ticket for heap, _ in heaps)
 
-    def first(self, now_us: int) -> tuple[Ticket | None, bool]:
-        """The ticket whose turn is next, and whether it passes urgent ones because it would starve.
+    def first(self, now_us: int) -> tuple[Ticket | None, float]:
+        """The ticket whose turn is next, and how many reserves of a rate it has to leave.
 
-        Among the others, the best rank gets every second turn at least. The notifications of a storm rise together,
-        and would keep a later one that matters more for many windows.
+        Urgent tickets go first, unless another one would starve. Among the others, the best rank gets every second
+        turn at least. The notifications of a storm rise together, and would keep a later one that matters more for
+        many windows. A ticket that goes before the best rank may use the same room, or it would hold that one up.
         """
-        ordinary = self._head(self._by_rank if self._is_turn_of_rank else self._by_order)
-        if ordinary is not None and self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us:
-            return ordinary, True
-        return self._head(self._urgent) or ordinary, False
+        urgent, best = self._head(self._urgent), self._head(self._by_rank)
+        ordinary = best if self._is_turn_of_rank else self._head(self._by_order)
+        if ordinary is None or best is None:
+            return urgent, 0
+        if self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us:
+            return ordinary, 0
+        if urgent is not None:
+            return urgent, 0
+        return ordinary, min(ordinary.reserves, best.reserves)
 
     def in_place_of(self, first: Ticket) -> Ticket:
         """The ticket that gets the turn at a failing destination, if the one of :meth:`first` has failed there.

@@ -18,7 +18,7 @@ from amfast.notify.line import Ticket
 from amfast.notify.missed import note_too_large
 from amfast.notify.outbox import DeferredError, Retrying
 from amfast.notify.partial import last_partial, record_partial
-from amfast.notify.urgency import place_in_line, ranking
+from amfast.notify.urgency import RESERVES_OF_OLD_NEWS, place_in_line, ranking
 from amfast.runtime.slices import in_steps
 
 FIRST_BACKOFF_S: Final = 0.5
@@ -82,7 +82,8 @@ class Outgoing:
         self._report = AttemptReport(self._integration, attempts, context, flush)
         self._error: NotifyError | None = None
         """The error of the last attempt that has ended."""
-        self._ticket = Ticket(self._destination.pace)
+        self._ticket = Ticket(self._destination.pace, reserves=RESERVES_OF_OLD_NEWS)
+        """The first one has no rank, and begins at once only if a repeat could."""
         self._began_us = self._looked_us = context.clock.monotonic_us()
         self._not_before_us = self._failed_us = 0
         self._suspicions = 0

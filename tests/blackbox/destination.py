@@ -41,7 +41,7 @@ class Destination:
         self.down = joined(outage.span for outage in outages)
         self.troubled = joined(Span(outage.span.begin_s, self._retried_s(outage)) for outage in outages)
         """These are the outages, each with the time that a sender may need to notice its end."""
-        self._full = [list(self._full_windows(reserves)) for reserves in range(3)]
+        self._full = {reserves: list(self._full_windows(reserves)) for reserves in (0, 1, 1.5, 2)}
         self._busy = [Span(message.at_s, message.ended_s) for message in self.messages]
 
     def spare(self) -> Destination | None:
@@ -111,7 +111,7 @@ class Destination:
             if request.outcome in ("accepted", "unanswered")
         ]
 
-    def idle(self, span: Span, reserves: int) -> Span | None:
+    def idle(self, span: Span, reserves: float) -> Span | None:
         """Return the first time within a span in which the service had room for too long, and got nothing."""
         excuses = [*self.troubled, *self.facts.deserted, *self._full[reserves], *self._busy]
         for gap in without([span], excuses):
@@ -127,7 +127,7 @@ class Destination:
         )
         return PATIENCE_S + (setup.nodes * setup.peer_timeout_s if is_handed_over else 0)
 
-    def _full_windows(self, reserves: int) -> Iterator[Span]:
+    def _full_windows(self, reserves: float) -> Iterator[Span]:
         for window in self.windows:
             places = [span for _, span in self.counted(window.length_s)]
             yield from crowded(places, window.room(reserves))

@@ -17,9 +17,9 @@ class Window(NamedTuple):
         """The number of messages that is not reserved for new critical alerts."""
         return self.count * 4 // 5
 
-    def room(self, reserves: int) -> int:
+    def room(self, reserves: float) -> int:
         """The number of messages that leaves so many fifths free."""
-        return self.count * (5 - reserves) // 5
+        return int(self.count * (5 - reserves) / 5)
 
 
 COSTLY: Final[Mapping[str, tuple[Window, ...]]] = {

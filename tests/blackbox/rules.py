@@ -27,6 +27,8 @@ _TIMER_S: Final = 0.002
 """A timer may fire this much before its time."""
 _CROSSED_S: Final = 2.0
 _SEVERITIES: Final = ("critical", "error", "warning", "info", "none")
+_RESERVES: Final[Mapping[News, float]] = {"firing": 1, "resolved": 1.5, "repeated": 1.5, "over": 2}
+"""The manual has each kind of news leave so many fifths of a window to what matters more."""
 _URGENT_MAX: Final = 10
 """A service that takes one message a second has room for this many critical alerts in their time."""
 
@@ -127,7 +129,7 @@ def _urgent_count(destination: Destination, window_s: float, moment: tuple[float
 def flows(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
     """While anything is owed, a service that is up and has room gets messages. So nothing is lost or left waiting."""
     for debt in debts:
-        reserves = 0 if debt.is_urgent else 2 if debt.news == "over" else 1
+        reserves = 0 if debt.is_urgent else _RESERVES[debt.news]
         if debt.span.length_s > PATIENCE_S and (gap := destination.idle(debt.span, reserves)):
             text = f"{debt} {_fate(debt)}; the service had room from {gap.begin_s:.1f} to {gap.end_s:.1f}"
             yield Complaint(gap.begin_s, debt.alert, text)

@@ -185,7 +185,7 @@ def test_the_retries_of_a_critical_alert_do_not_open_the_reserve_to_warnings() -
     for _ in range(2 * URGENT_RUN_MAX):
         line.on_attempt(critical)
         line.on_failed(critical)
-    assert line.first(now_us=1) == (critical, False)
+    assert line.first(now_us=1) == (critical, 0)
 
 
 def test_the_back_off_begins_anew_when_a_service_is_back_and_throttles_with_a_503() -> None:

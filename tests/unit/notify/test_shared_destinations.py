@@ -266,12 +266,12 @@ def test_a_recovery_that_waits_in_line_pages_no_fallback_for_what_has_arrived() 
         text = config(WEBHOOK, "1m", "webhook_configs: [{url: 'http://sms/'}]").replace("[i]", "[g]")
         extra = "receivers: {one: {pace: 25/5m, fallback: two, fallback_after: 1m}}"
         async with Cluster(clock, text, {"chat": chat, "sms": sms}, 1, extra) as cluster:
-            ending = [{"g": str(number), "i": "ends"} for number in range(18)]
+            ending = [{"g": str(number), "i": "ends"} for number in range(17)]
             cluster.post(*ending, *[{**labels, "i": "stays"} for labels in ending])
             await clock.sleep(10)
             cluster.post(*ending, is_resolved=True)
             await clock.sleep(400)
-            assert (len(chat.arrived), sms.texts) == (36, [])
+            assert (len(chat.arrived), sms.texts) == (34, [])
 
     run_virtual(main)
 

@@ -122,6 +122,46 @@ def test_a_new_critical_alert_finds_room_however_long_warnings_have_waited(nodes
     run_virtual(main)
 
 
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("is_resolved", [True, False], ids=["resolutions", "repeats"])
+@pytest.mark.parametrize("after_s", [10, 280])
+def test_resolutions_and_repeats_leave_room_for_new_alerts(
+    nodes: int, is_resolved: bool, after_s: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        text = config(TEAMS, "400s").replace("group_wait", "repeat_interval: 390s, group_wait")
+        async with Cluster(clock, text, {"chat": teams}, nodes) as cluster:
+            cluster.post(*alerts(20, severity="critical"))
+            await clock.sleep(200)
+            cluster.post(*alerts(20, severity="critical"), is_resolved=is_resolved)
+            await clock.sleep(200 + after_s)
+            cluster.post(*alerts(1, 20, severity="error"))
+            await clock.sleep(0.2)
+            assert groups(teams)[-1] == 20
+            await clock.sleep(320 - after_s)
+            assert (len(teams.arrived), teams.refused) == (41, [])
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("integration", [TELEGRAM, TEAMS, "dingtalk"])
+def test_a_message_says_if_its_alert_has_ended_while_it_waited(integration: str) -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat, text, extra = Chat(clock), config(integration), ONE_IN_TEN_SECONDS
+        if integration == "dingtalk":
+            text, extra = config(NOTHING_ELSE), DINGTALK.replace("{one: {", "{one: {pace: 1/10s, ")
+        async with Cluster(clock, text, {"chat": chat}, extra=extra) as cluster:
+            cluster.post(*alerts(2))
+            await clock.sleep(5)
+            cluster.post(*alerts(2), is_resolved=True)
+            await clock.sleep(600)
+            line = "ended or expired before they could be notified: 1"
+            assert sorted(line in message.text for message in chat.arrived) == [False, False, True]
+
+    run_virtual(main)
+
+
 def test_the_order_is_newly_firing_then_resolved_then_repeated_and_within_each_by_severity() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
