@@ -14,6 +14,7 @@ from amfast.runtime.clock import Timer
 
 URGENT_RUN_MAX: Final = 10
 """After so many new critical alerts in a row, one turn goes to another notification that has waited long."""
+_JUST_COME_US: Final = 1_000_000
 
 
 @dataclass(slots=True, eq=False)
@@ -74,6 +75,8 @@ class Line:
         self._is_turn_of_rank = True
         self._numbers = count()
         self._urgent_run = 0
+        self._passing_run = 0
+        """So many turns in a row have gone past the ticket that is first by its order."""
 
     @property
     def has_urgent(self) -> bool:
@@ -96,7 +99,8 @@ class Line:
 
         Urgent tickets go first, unless another one would starve. Among the others, the best rank gets every second
         turn at least. The notifications of a storm rise together, and would keep a later one that matters more for
-        many windows. A ticket that goes before the best rank may use the same room, or it would hold that one up.
+        many windows. A ticket that goes before the best rank may use the same room, or it would hold that one up. But
+        an alert that has just come need not give way, as that room was left for it.
         """
         urgent, best = self._head(self._urgent), self._head(self._by_rank)
         ordinary = best if self._is_turn_of_rank else self._head(self._by_order)
@@ -106,6 +110,9 @@ class Line:
             return ordinary, 0
         if urgent is not None:
             return urgent, 0
+        has_just_come = best.reserves < ordinary.reserves and now_us - best.news_us < _JUST_COME_US
+        if has_just_come and self._passing_run < URGENT_RUN_MAX:
+            return best, best.reserves
         return ordinary, min(ordinary.reserves, best.reserves)
 
     def in_place_of(self, first: Ticket) -> Ticket:
@@ -123,6 +130,7 @@ class Line:
         """Take into account that the ticket of :meth:`first` gets its turn, before it leaves."""
         if not ticket.is_urgent:
             self._is_turn_of_rank = ticket is not self._head(self._by_rank)
+            self._passing_run = 0 if ticket is self._head(self._by_order) else self._passing_run + 1
 
     def on_attempt(self, ticket: Ticket) -> None:
         """Take into account that an attempt begins, whether or not its ticket stood in line."""

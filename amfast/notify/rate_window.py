@@ -37,7 +37,9 @@ class RateWindow:
     def free_us(self, rate: Rate, reserves: float = 0) -> int:
         """The time from which the rate has room for a message beside so many reserves. It is 0 at first."""
         self.keep_for(rate)
-        room = max(rate.messages - ceil(reserves * max(rate.messages // RESERVED_PART, 1)), 1)
+        left_free = reserves * max(rate.messages // RESERVED_PART, 1)
+        # Critical alerts always keep a message. A small rate has none to spare for a part of a further reserve.
+        room = max(rate.messages - (ceil(left_free) if reserves < 1 else int(left_free)), 1)
         latest_us = self.own_us[-room:]
         for arrivals_us in self.peers_us.values():
             latest_us += arrivals_us[-room:]

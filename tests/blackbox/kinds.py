@@ -18,8 +18,9 @@ class Window(NamedTuple):
         return self.count * 4 // 5
 
     def room(self, reserves: float) -> int:
-        """The number of messages that leaves so many fifths free."""
-        return int(self.count * (5 - reserves) / 5)
+        """The number of messages that leaves so many fifths free. A part of a fifth is rounded down."""
+        whole, part = divmod(reserves, 1)
+        return self.count * (5 - int(whole)) // 5 - int(self.count * part / 5)
 
 
 COSTLY: Final[Mapping[str, tuple[Window, ...]]] = {

@@ -145,6 +145,51 @@ def test_resolutions_and_repeats_leave_room_for_new_alerts(
     run_virtual(main)
 
 
+def test_resolutions_that_have_waited_long_still_leave_that_room() -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS, "1000s"), {"chat": teams}) as cluster:
+            cluster.post(*alerts(60))
+            await clock.sleep(700)
+            cluster.post(*alerts(60), is_resolved=True)
+            await clock.sleep(950)
+            for number in (60, 61):
+                cluster.post(*alerts(1, number))
+                await clock.sleep(10)
+                assert groups(teams)[-1] == number
+
+    run_virtual(main)
+
+
+def test_a_resolution_does_not_starve_beside_new_alerts_that_always_just_find_room() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook(lambda: clock.elapsed_s)
+        extra = "receivers: {one: {pace: 25/5m}}"
+        async with Cluster(clock, config(WEBHOOK, "400s"), {"chat": hook}, extra=extra) as cluster:
+            cluster.post({"i": "old"})
+            await clock.sleep(1)
+            cluster.post({"i": "old"}, is_resolved=True)
+            for number in range(80):
+                cluster.post(*alerts(1, number))
+                await clock.sleep(16)
+            assert "resolved old" in hook.texts
+
+    run_virtual(main)
+
+
+def test_a_resolution_leaves_only_the_reserve_of_a_pace_of_a_few_messages() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook, extra = Hook(), "receivers: {one: {pace: 3/2m}}"
+        async with Cluster(clock, config(WEBHOOK, "10s"), {"chat": hook}, extra=extra) as cluster:
+            cluster.post({"i": "a"})
+            await clock.sleep(1)
+            cluster.post({"i": "a"}, is_resolved=True)
+            await clock.sleep(10)
+            assert hook.texts == ["firing a", "resolved a"]
+
+    run_virtual(main)
+
+
 @pytest.mark.parametrize("integration", [TELEGRAM, TEAMS, "dingtalk"])
 def test_a_message_says_if_its_alert_has_ended_while_it_waited(integration: str) -> None:
     async def main(clock: VirtualClock) -> None:
