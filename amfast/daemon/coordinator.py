@@ -400,6 +400,10 @@ class Coordinator:
                 )
                 log.warning(text, extra={"attrs": {"route": route.key}})
 
+    def backlogs(self) -> Sequence[tuple[str, str, int]]:
+        """See :meth:`amfast.notify.outbox.Outbox.backlogs`."""
+        return self._parts.context.outbox.backlogs()
+
     def metrics(self) -> Iterator[Family]:
         yield single(
             "alertmanager_config_last_reload_successful",

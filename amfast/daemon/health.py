@@ -34,6 +34,8 @@ _WARNING_CHARS_MAX: Final = 400
 _REPORT_BYTES_MAX: Final = 512 << 10
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
+_APPENDED_FIELDS: Final = 3
+"""These are the holes, the warnings and the backlogs, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
     "amfast_nflog_disk_failing": "nflog",
@@ -135,6 +137,9 @@ class Health:
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._coordinator.holes),
             warnings=_shortened(self._coordinator.warnings),
+            backlogs=_shortened(
+                [f"{name}/{kind}[{index}]" for name, kind, index in self._coordinator.backlogs()]
+            ),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -183,19 +188,18 @@ def decode_report(data: bytes) -> Report:
             tuple(FailingIntegration(*_row(one, str, str, str)) for one in integrations[:LISTED_MAX]),
             tuple(_row(files, *[str] * len(files))),
             tuple((name, why) for name, why in (_row(one, str, str) for one in unshared)),
-            *_appended_texts(values[_FIRST_FIELDS:]),
+            *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS]),
         )
     except (ValueError, RecursionError):
         raise ValueError("its report cannot be read") from None
 
 
-def _appended_texts(values: list[object]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Read the holes and the warnings. The report of an older version has neither."""
+def _appended_texts(texts: object) -> tuple[str, ...]:
+    """Read one of the appended fields. One that cannot be read does not spoil the report."""
     try:
-        holes, warnings = (_shortened(_row(texts, *[str] * len(texts))) for texts in _row(values, list, list))
+        return _shortened(_row(texts, *[str] * len(texts))) if isinstance(texts, list) else ()
     except ValueError:
-        return (), ()
-    return holes, warnings
+        return ()
 
 
 def _row(values: object, *kinds: type) -> list[Any]:

@@ -22,6 +22,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_differing("configuration", {one: f"{report.config_hash}" for one, report in reports.items()}),
         *_differing("version", {one: report.version for one, report in reports.items()}),
         *(finding for one, report in reports.items() for finding in _failures(one, report)),
+        *_shared("backlog", {member: _backlogs(report) for member, report in reports.items()}),
         *_shared("safetyNet", {member: report.holes for member, report in reports.items()}),
     ]
     unknown = [
@@ -95,6 +96,13 @@ def _shared(kind: str, texts_by_member: Mapping[str, Sequence[str]]) -> Iterator
             members_by_text.setdefault(text, {})[member] = None
     for text, members in members_by_text.items():
         yield Finding(kind, tuple(members), text)
+
+
+def _backlogs(report: Report) -> list[str]:
+    return [
+        f"firing alerts have waited for more than a minute for the rate limit of {integration}"
+        for integration in report.backlogs
+    ]
 
 
 def _failures(name: str, report: Report) -> Iterator[Finding]:

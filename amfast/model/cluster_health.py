@@ -51,6 +51,8 @@ class Report:
     holes: tuple[str, ...] = ()
     """These are the safety nets of its configuration that are certain to catch nothing."""
     warnings: tuple[str, ...] = ()
+    backlogs: tuple[str, ...] = ()
+    """At these integrations, such as ``chat/slack[0]``, firing alerts have waited long for their turn."""
 
 
 @dataclass(frozen=True, slots=True)

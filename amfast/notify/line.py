@@ -100,7 +100,7 @@ class Line:
         Urgent tickets go first, unless another one would starve. Among the others, the best rank gets every second
         turn at least. The notifications of a storm rise together, and would keep a later one that matters more for
         many windows. A ticket that goes before the best rank may use the same room, or it would hold that one up. But
-        an alert that has just come need not give way, as that room was left for it.
+        news that has just come need not give way, as that room was left for it.
         """
         urgent, best = self._head(self._urgent), self._head(self._by_rank)
         ordinary = best if self._is_turn_of_rank else self._head(self._by_order)
@@ -110,8 +110,8 @@ class Line:
             return ordinary, 0
         if urgent is not None:
             return urgent, 0
-        has_just_come = best.reserves < ordinary.reserves and now_us - best.news_us < _JUST_COME_US
-        if has_just_come and self._passing_run < URGENT_RUN_MAX:
+        has_just_come = now_us - max(best.since_us, best.news_us) < _JUST_COME_US
+        if has_just_come and best.reserves < ordinary.reserves and self._passing_run < URGENT_RUN_MAX:
             return best, best.reserves
         return ordinary, min(ordinary.reserves, best.reserves)
 

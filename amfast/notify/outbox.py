@@ -30,6 +30,8 @@ DAY_US: Final = 86_400 * 1_000_000
 _SWEPT_FROM: Final = 1000
 _JOINED_US: Final = 10_000_000
 """By this time after its start, a node has got the entries that its peers wrote before."""
+_BACKLOG_US: Final = 60_000_000
+"""A new firing alert that has waited this long for its turn is a problem that people should know of."""
 _REPORT_SPACING_S: Final = 0.1
 """A burst of attempts is reported to the peers with its first one, and then once in this time."""
 
@@ -82,6 +84,9 @@ class Sending(Protocol):
     """What the outbox needs of :class:`amfast.notify.outgoing.Outgoing`."""
 
     flush: Flush
+
+    @property
+    def firing_held_us(self) -> int: ...
 
     def look_again(self) -> None: ...
 
@@ -209,6 +214,16 @@ class Outbox:
         del self.sending[key][sending.flush.group]
         if not self.sending[key]:
             del self.sending[key]
+
+    def backlogs(self) -> list[IntegrationKey]:
+        """The integrations at which new firing alerts have waited long for their turn."""
+        return sorted(
+            {
+                key[1:]
+                for key, by_group in self.sending.items()
+                if any(sending.firing_held_us > _BACKLOG_US for sending in by_group.values())
+            }
+        )
 
     def _sweep(self) -> None:
         """Forget idle queues and the notifications of groups that are gone, whenever their number has doubled."""

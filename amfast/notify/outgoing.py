@@ -18,7 +18,7 @@ from amfast.notify.line import Ticket
 from amfast.notify.missed import note_too_large
 from amfast.notify.outbox import DeferredError, Retrying
 from amfast.notify.partial import last_partial, record_partial
-from amfast.notify.urgency import RESERVES_OF_OLD_NEWS, place_in_line, ranking
+from amfast.notify.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, place_in_line, ranking
 from amfast.runtime.slices import in_steps
 
 FIRST_BACKOFF_S: Final = 0.5
@@ -110,6 +110,13 @@ class Outgoing:
     def is_in_line(self) -> bool:
         """Whether it waits for nothing but its turn."""
         return self._ticket.answer is not None and self._ticket.back_off is None
+
+    @property
+    def firing_held_us(self) -> int:
+        """For how long it has waited with a new firing alert for a service that works; 0 if it does not."""
+        if not self.is_in_line or self.queue.outage.failures or not is_firing_news(self._ticket.rank):
+            return 0
+        return self._context.clock.monotonic_us() - self._ticket.since_us
 
     @property
     def is_unanswered(self) -> bool:

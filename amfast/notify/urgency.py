@@ -13,7 +13,7 @@ from amfast.runtime.slices import STEP_ITEMS
 NEW_AND_CRITICAL: Final = 0
 """Part of every rate is reserved for notifications of this rank."""
 RESERVES_OF_OLD_NEWS: Final = 1.5
-"""Resolutions and repeats leave so many reserves of a rate; see :func:`place_in_line`."""
+"""Repeats and most resolutions leave so many reserves of a rate; see :func:`place_in_line`."""
 AGEING_US: Final = 60_000_000
 """A notification that has waited this long goes before a new one of the next better rank, so that none starves."""
 _LAST_US: Final = 2 * 86_400 * 1_000_000
@@ -33,8 +33,8 @@ class News(IntEnum):
 def place_in_line(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple[int, float]:
     """The order of a notification that has waited since a time, and how many reserves of a rate it has to leave.
 
-    One reserve is for new critical alerts. Resolutions and repeats leave half of another to the other new alerts, and
-    alerts that are over leave all of it, or their backlog would fill all windows.
+    One reserve is for new critical alerts. Half of another is for the other new alerts and for the resolutions of
+    critical ones. Alerts that are over leave all of that, or their backlog would fill all windows.
     Critical alerts whose acknowledgement has ended go before all but new ones. They leave those half of the reserve,
     because one acknowledgement may end for many groups at once.
     """
@@ -43,9 +43,14 @@ def place_in_line(rank: int, since_us: int, *, is_reminder: bool = False) -> tup
         return order_us - _LAST_US, 0.5
     if rank >= News.MISSED * URGENCIES:
         return order_us + _LAST_US, 2
-    if rank >= News.RESOLVED * URGENCIES:
+    if rank > News.RESOLVED * URGENCIES:
         return order_us, RESERVES_OF_OLD_NEWS
     return order_us, 0 if rank == NEW_AND_CRITICAL else 1
+
+
+def is_firing_news(rank: int) -> bool:
+    """Whether a notification of this rank has an alert that has begun to fire."""
+    return rank < News.RESOLVED * URGENCIES
 
 
 def ranking(due: Due) -> Generator[None, None, int]:

@@ -11,6 +11,15 @@ groups:
       description: >-
         What has changed since is only in memory: a restart would lose silences and notify again. The log names the file and
         the error. The node writes everything as soon as the disk takes it.
+  - alert: AmfastNotificationsWait
+    expr: max by (job, integration) (amfast_notifications_waiting{job="alertmanager"}) > 0
+    for: 6m
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $value }} notifications wait for the rate limit of {{ $labels.integration }}'
+      description: >-
+        The service takes no more, so alerts are notified late. amfast-tool cluster names the receiver if firing alerts
+        wait. Route this alert to another service, or it waits too.
   - alert: AmfastFileDamaged
     expr: >-
       max by (job, instance) ({__name__=~"amfast_(alerts|nflog|silences)_damaged_files_total", job="alertmanager"}) > 0

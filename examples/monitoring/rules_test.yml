@@ -38,6 +38,19 @@ tests:
     - labels: 'ALERTS{alertname="AmfastDiskFailing", alertstate="firing", instance="a", job="alertmanager", severity="critical"}'
       value: 1
 
+- name: notifications wait for the rate of a service
+  interval: 1m
+  input_series:
+  - {series: 'amfast_notifications_waiting{job="alertmanager", instance="a", integration="msteamsv2"}', values: '0 35x10'}
+  - {series: 'amfast_notifications_waiting{job="alertmanager", instance="b", integration="msteamsv2"}', values: '0 35x10'}
+  - {series: 'amfast_notifications_waiting{job="alertmanager", instance="a", integration="slack"}', values: '0 90 30 0x8'}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 8m
+    exp_samples:
+    - labels: 'ALERTS{alertname="AmfastNotificationsWait", alertstate="firing", integration="msteamsv2", job="alertmanager", severity="warning"}'
+      value: 1
+
 - name: a damaged file is told for a day
   interval: 1h
   input_series:

@@ -41,6 +41,20 @@ def test_a_healthy_cluster_gives_the_position_and_the_peer_wait_of_each_member()
         assert waits == [(0, 0), (1, 15_000), (2, 30_000)]
 
 
+def test_firing_alerts_that_wait_for_a_rate_are_a_problem_and_resolutions_are_none():
+    config = CONFIG.replace("group_wait", "group_by: [i], group_wait")
+    alerts = [{"i": str(number)} for number in range(6)]
+    with Nodes(config, 2, extra="receivers: {page: {pace: 5/5m}}") as nodes:
+        nodes.post(*alerts, ends_in_s=340)
+        nodes.pass_s(50)
+        assert found(nodes) == ("ok", [])
+        nodes.pass_s(50)
+        assert found(nodes, 1) == ("failing", [("backlog", 0, 1)])
+        assert "page/webhook[0]" in health(nodes).problems[0].text
+        nodes.pass_s(400)
+        assert (len(nodes.notified), found(nodes)) == (8, ("ok", []))
+
+
 def test_a_dead_node_does_not_answer_then_is_lost_and_a_restarted_member_knows_since_when():
     with Nodes(CONFIG, 3) as nodes:
         died_ns = nodes.nodes[0].now_ns()

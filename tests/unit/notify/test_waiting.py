@@ -132,15 +132,31 @@ def test_resolutions_and_repeats_leave_room_for_new_alerts(
         teams = WorkflowService(lambda: clock.elapsed_s)
         text = config(TEAMS, "400s").replace("group_wait", "repeat_interval: 390s, group_wait")
         async with Cluster(clock, text, {"chat": teams}, nodes) as cluster:
-            cluster.post(*alerts(20, severity="critical"))
+            cluster.post(*alerts(20))
             await clock.sleep(200)
-            cluster.post(*alerts(20, severity="critical"), is_resolved=is_resolved)
+            cluster.post(*alerts(20), is_resolved=is_resolved)
             await clock.sleep(200 + after_s)
             cluster.post(*alerts(1, 20, severity="error"))
             await clock.sleep(0.2)
             assert groups(teams)[-1] == 20
             await clock.sleep(320 - after_s)
             assert (len(teams.arrived), teams.refused) == (41, [])
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("after_s", [0, 20, 700])
+def test_the_resolution_of_a_critical_alert_finds_room_behind_those_of_warnings(after_s: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS, "1300s"), {"chat": teams}) as cluster:
+            cluster.post(*alerts(60))
+            await clock.sleep(after_s)
+            cluster.post(*alerts(1, 60, severity="critical"))
+            await clock.sleep(900 - after_s)
+            cluster.post(*alerts(60), *alerts(1, 60, severity="critical"), is_resolved=True)
+            await clock.sleep(401 + after_s)
+            assert groups(teams).count(60) == 2
 
     run_virtual(main)
 
