@@ -99,10 +99,7 @@ def _shared(kind: str, texts_by_member: Mapping[str, Sequence[str]]) -> Iterator
 
 
 def _backlogs(report: Report) -> list[str]:
-    return [
-        f"firing alerts have waited for more than a minute for the rate limit of {integration}"
-        for integration in report.backlogs
-    ]
+    return [f"firing alerts wait for the rate limit of {integration}" for integration in report.backlogs]
 
 
 def _failures(name: str, report: Report) -> Iterator[Finding]:

@@ -30,8 +30,6 @@ DAY_US: Final = 86_400 * 1_000_000
 _SWEPT_FROM: Final = 1000
 _JOINED_US: Final = 10_000_000
 """By this time after its start, a node has got the entries that its peers wrote before."""
-_BACKLOG_US: Final = 60_000_000
-"""A new firing alert that has waited this long for its turn is a problem that people should know of."""
 _REPORT_SPACING_S: Final = 0.1
 """A burst of attempts is reported to the peers with its first one, and then once in this time."""
 
@@ -71,6 +69,8 @@ class Waiting:
     """How often it was refused as too many since it last got a new firing alert."""
     failures: int = 0
     """How many of its attempts have failed otherwise, or have got no answer."""
+    was_owed_before: bool = False
+    """Whether its alerts had waited already when this began, as before a restart."""
 
 
 class DeferredError(NotifyError):
@@ -86,7 +86,7 @@ class Sending(Protocol):
     flush: Flush
 
     @property
-    def firing_held_us(self) -> int: ...
+    def is_backlog(self) -> bool: ...
 
     def look_again(self) -> None: ...
 
@@ -180,6 +180,7 @@ class Outbox:
         if waiting is None or waiting.entry is not due.entry:
             self._sweep()
             waiting = self.waiting[due.key] = Waiting(due.entry, flush.began_us or self._clock.monotonic_us())
+            waiting.was_owed_before = due.key in self._nflog.unannounced
         unannounced = self._nflog.unannounced.of(due.key)
         newly_firing = due.newly_firing() - unannounced
         if (entry := self._nflog.peek(due.key)) is not None and entry is not due.entry:
@@ -221,7 +222,7 @@ class Outbox:
             {
                 key[1:]
                 for key, by_group in self.sending.items()
-                if any(sending.firing_held_us > _BACKLOG_US for sending in by_group.values())
+                if any(sending.is_backlog for sending in by_group.values())
             }
         )
 

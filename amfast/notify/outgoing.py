@@ -38,6 +38,8 @@ _AUTH_FAILURES: Final = 3
 _GATEWAY_PATIENCE_US: Final = 2_000_000
 """A gateway that answers 504 sooner has not waited for the service, so the message has not arrived there."""
 _LINED_UP_US: Final = 400_000
+_BACKLOG_US: Final = 60_000_000
+"""A new firing alert that has waited this long for its turn is a problem that people should know of."""
 _IN_STEP_US: Final = 1_000_000
 """A mail belongs to a flush also if it is this much older: the clocks differ, and a peer may have begun earlier."""
 _FRESH_US: Final = 100_000
@@ -112,11 +114,13 @@ class Outgoing:
         return self._ticket.answer is not None and self._ticket.back_off is None
 
     @property
-    def firing_held_us(self) -> int:
-        """For how long it has waited with a new firing alert for a service that works; 0 if it does not."""
+    def is_backlog(self) -> bool:
+        """Whether it has waited long with a new firing alert for a service that works."""
         if not self.is_in_line or self.queue.outage.failures or not is_firing_news(self._ticket.rank):
-            return 0
-        return self._context.clock.monotonic_us() - self._ticket.since_us
+            return False
+        waiting = self._context.outbox.waiting.get(self.due.key)
+        patience_us = _LINED_UP_US if waiting is not None and waiting.was_owed_before else _BACKLOG_US
+        return self._context.clock.monotonic_us() - self._ticket.since_us > patience_us
 
     @property
     def is_unanswered(self) -> bool:
