@@ -118,6 +118,8 @@ class DestinationQueue:
         """When the service last took a message of any node, or refused one only as too many."""
         self._own_success_us = 0, 0
         """When the last attempt of this node that has succeeded began, and when it ended."""
+        self._own_reserves = 0.0
+        """How many reserves that attempt had to leave."""
         self.peer_busy_us = self.peer_urgent_us = 0
         """When a peer last delivered something while it had more in line, and while it had something urgent."""
         self.doubted: set[Process] = set()
@@ -340,7 +342,9 @@ class DestinationQueue:
         # wait again from there, unless it is the one that works on the destination.
         began_us, delivered_us = self._own_success_us
         is_own_run = peer_us < began_us and ready_us < delivered_us + _OWN_RUN_US
-        if ready_us and not is_own_run:
+        # News that has passed the backlog of a peer does not show that the peer has stopped working on it.
+        has_only_passed = 0 < self._own_reserves < reserves and ready_us < peer_us + self.window.period_us
+        if ready_us and (has_only_passed or not is_own_run):
             ready_us += int(self._traffic.peer_wait_s() * 1e6)
         return max(ready_us, self._room_us(pace, now_us))
 
@@ -404,7 +408,7 @@ class DestinationQueue:
     def on_delivered(self, ticket: Ticket) -> None:
         """Take into account that the attempt of a ticket has succeeded."""
         now_us = self._clock.monotonic_us()
-        self._own_success_us = ticket.began_us, now_us
+        self._own_success_us, self._own_reserves = (ticket.began_us, now_us), ticket.reserves
         if ticket is self._trial:
             self.paused_until_us, self._trial = min(self.paused_until_us, now_us), None
         self._guessed_pause_s = max(self._guessed_pause_s * _GUESS_KEPT, PAUSE_MIN_S)
