@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 from collections import Counter
-from collections.abc import Callable, Container, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import astuple
 from itertools import islice
 from typing import Any, Final
@@ -114,7 +114,6 @@ class Health:
     def _report(self) -> Report:
         peer, now_us = self._peer, self._clock.monotonic_us()
         absent = [] if peer is None else sorted(peer.absent(), key=lambda one: not one.is_missing)
-        backlogs = self._coordinator.backlogs()
         return Report(
             version=__version__,
             config_hash=self._coordinator.config.hash_of_both,
@@ -128,7 +127,7 @@ class Health:
                 )
                 for one in absent[:LISTED_MAX]
             ),
-            failing_integrations=tuple(islice(self._failing_integrations(now_us, backlogs), LISTED_MAX)),
+            failing_integrations=tuple(islice(self._failing_integrations(now_us), LISTED_MAX)),
             failing_files=tuple(
                 _FILES[family.name]
                 for part in self._disks
@@ -138,7 +137,9 @@ class Health:
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._coordinator.holes),
             warnings=_shortened(self._coordinator.warnings),
-            backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
+            backlogs=_shortened(
+                [f"{name}/{kind}[{index}]" for name, kind, index in self._coordinator.backlogs()]
+            ),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -147,16 +148,14 @@ class Health:
         elif self._peer is not None:
             yield from ((one.name, "sharing is off on this node") for one in self._peer.roster.others())
 
-    def _failing_integrations(
-        self, now_us: int, working: Container[tuple[str, str, int]]
-    ) -> Iterator[FailingIntegration]:
-        """The errors of those that are ``working`` are out of date, although their groups still wait."""
+    def _failing_integrations(self, now_us: int) -> Iterator[FailingIntegration]:
         for receiver in self._coordinator.config.receivers:
             counts: Counter[str] = Counter()
             for config, attempts in self._coordinator.integrations(receiver.name):
                 name = receiver.name, config.kind, counts[config.kind]
-                failed = attempts.failing(now_us, made_good(self._logged, name, self._clock))
-                if failed is not None and name not in working:
+                if (
+                    failed := attempts.failing(now_us, made_good(self._logged, name, self._clock))
+                ) is not None:
                     called = f"{config.kind}[{counts[config.kind]}]"
                     yield FailingIntegration(receiver.name, called, failed.error[:_ERROR_CHARS_MAX])
                 counts[config.kind] += 1

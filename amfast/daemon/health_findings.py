@@ -99,7 +99,10 @@ def _shared(kind: str, texts_by_member: Mapping[str, Sequence[str]]) -> Iterator
 
 
 def _backlogs(report: Report) -> list[str]:
-    return [f"firing alerts wait for the rate limit of {integration}" for integration in report.backlogs]
+    return [
+        f"firing alerts wait for their turn at {integration}, which is at its rate limit or slow"
+        for integration in report.backlogs
+    ]
 
 
 def _failures(name: str, report: Report) -> Iterator[Finding]:

@@ -55,19 +55,25 @@ def test_firing_alerts_that_wait_for_a_rate_are_a_problem_and_resolutions_are_no
         assert (len(nodes.notified), found(nodes)) == (8, ("ok", []))
 
 
-@pytest.mark.parametrize("event", ["outage", "restart"])
-def test_a_backlog_is_the_only_problem_after_an_outage_or_a_restart(event):
+def test_a_restart_does_not_hide_a_backlog():
     config = CONFIG.replace("group_wait", "group_by: [i], group_wait")
     with Nodes(config, extra="receivers: {page: {pace: 5/5m}}") as nodes:
-        nodes.receivers["page"].mode = "fails" if event == "outage" else "well"
+        nodes.post(*[{"i": str(number)} for number in range(6)], ends_in_s=1000)
+        nodes.pass_s(90)
+        nodes.restart(0)
+        nodes.pass_s(20)
+        assert [problem.kind for problem in health(nodes).problems] == ["backlog"]
+
+
+def test_a_backlog_hides_no_error_of_a_message_that_has_not_arrived():
+    config = CONFIG.replace("group_wait", "group_by: [i], group_wait")
+    with Nodes(config, extra="receivers: {page: {pace: 5/5m}}") as nodes:
+        nodes.receivers["page"].mode = "fails"
         nodes.post(*[{"i": str(number)} for number in range(6)], ends_in_s=1000)
         nodes.pass_s(40)
         nodes.receivers["page"].mode = "well"
         nodes.pass_s(50)
-        if event == "restart":
-            nodes.restart(0)
-            nodes.pass_s(20)
-        assert [problem.kind for problem in health(nodes).problems] == ["backlog"]
+        assert [problem.kind for problem in health(nodes).problems] == ["receiver", "backlog"]
 
 
 def test_a_dead_node_does_not_answer_then_is_lost_and_a_restarted_member_knows_since_when():
