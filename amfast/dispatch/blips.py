@@ -1,31 +1,36 @@
 """Notices alerts that flap in step with their group's flushes, so that no flush sees them firing.
 
 A job that fails for three minutes of every five does that under a ``group_interval`` of five minutes. Each flush then
-finds a *blip*: an alert that has begun and ended since the flush before. Under an interval of one minute, flushes
-without the alert may lie between two blips of one incident.
+finds a *blip*: an alert that has begun and ended since the flush before. So does an hourly job that fails for a minute,
+at every twelfth flush.
 """
 
 from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Mapping
+from itertools import islice
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.snapshot import SnapshotAlerts
 from amfast._ext.alerts.table import StoredAlert
-from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
+
+_KEPT_NS: Final = 2 * 3600 * NS
+"""A blip is remembered this long beyond two intervals, so that those of an hourly job add up."""
+REMEMBERED: Final = 10_000
+"""A group remembers this many blips, and a route this many ended groups. Short-lived alerts may come without end."""
 
 
 class Blips(NamedTuple):
     """The recent blips of a group, by their hashes."""
 
     found_ns: Mapping[int, int] = MappingProxyType({})
-    """When a flush has last found each. Times decide and not flushes, as a replay skips those without a change."""
+    """When a flush has last found each, the latest last. Times decide, as a replay skips flushes without a change."""
     in_step: frozenset[int] = frozenset()
-    """Those that were found twice, by two flushes in a row or within one incident, until a regular flush sees them."""
+    """Those that were found twice, until a regular flush sees them firing."""
     interval_ns: int = 0
     caught_ns: int = 0
     """When the group was last flushed out of turn for one of them. A regular flush has to come before the next."""
@@ -43,17 +48,18 @@ class Blips(NamedTuple):
         }
         in_step = found_ns.keys() & self.in_step
         resolved = alerts.only_resolved()
-        times_ns = resolved.starts_ns(0, len(resolved)), resolved.incidents_ns(0, len(resolved))
-        for hashed, starts_ns, incident_ns in zip(resolved.hashes, *times_ns, strict=True):
+        for hashed, starts_ns in zip(resolved.hashes, resolved.starts_ns(0, len(resolved)), strict=True):
             if starts_ns <= now_ns - interval_ns:
                 continue
-            before_ns, found_ns[hashed] = found_ns.get(hashed, 0), now_ns
-            if now_ns - before_ns < interval_ns * 3 // 2 or 0 < incident_ns < before_ns:
+            # A flush out of turn may have found this same blip already.
+            if starts_ns > found_ns.pop(hashed, now_ns):
                 in_step.add(hashed)
-            else:
-                in_step.discard(hashed)
+            found_ns[hashed] = now_ns
         if not found_ns:
             return NO_BLIPS
+        if len(found_ns) > REMEMBERED:
+            found_ns = dict(islice(found_ns.items(), len(found_ns) - REMEMBERED, None))
+            in_step.intersection_update(found_ns)
         caught = (self.caught | firing).intersection(in_step)
         return Blips(found_ns, frozenset(in_step), interval_ns, self.caught_ns, caught)
 
@@ -61,13 +67,11 @@ class Blips(NamedTuple):
         """Whether a further blip could still be counted with one of these."""
         return any(now_ns - at_ns < _kept_ns(self.interval_ns) for at_ns in self.found_ns.values())
 
-    def is_in_step(self, alert: StoredAlert, now_ns: int) -> bool:
-        """Whether an alert that fires is likely to become one more blip of a row."""
+    def is_in_step(self, alert: StoredAlert) -> bool:
+        """Whether an alert that fires is likely to become one more blip."""
         if not self.in_step or (hashed := alert_hash(alert.labels)) not in self.in_step:
             return False
-        found_ns = self.found_ns[hashed]
-        is_next = now_ns < found_ns + self.interval_ns or 0 < alert.incident_began_ns < found_ns
-        return is_next and (hashed not in self.caught or found_ns > self.caught_ns + NS)
+        return hashed not in self.caught or self.found_ns[hashed] > self.caught_ns + NS
 
 
 NO_BLIPS: Final = Blips()
@@ -79,9 +83,9 @@ class EndedGroups(OrderedDict[str, Blips]):
     def keep(self, key: str, blips: Blips, now_ns: int) -> None:
         """Keep the blips of a group for its next life, and forget those that are too old to matter."""
         self[key] = blips
-        while self and not self[oldest := next(iter(self))].matters(now_ns):
-            del self[oldest]
+        while len(self) > REMEMBERED or (self and not next(iter(self.values())).matters(now_ns)):
+            self.popitem(last=False)
 
 
 def _kept_ns(interval_ns: int) -> int:
-    return 2 * max(interval_ns, QUIET_S * NS)
+    return 2 * interval_ns + _KEPT_NS

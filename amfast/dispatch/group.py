@@ -445,7 +445,7 @@ class Group:
         elif self._is_awaited(alert, has_joined=has_joined):
             self._await(_Awaited.NONE)
             self.flush_by(waited_us)
-        elif self._blips.is_in_step(alert, now_ns) and self._shared.pipeline.is_on_call(alert.labels):
+        elif self._blips.is_in_step(alert) and self._shared.pipeline.is_on_call(alert.labels):
             clock.call_later(self.pager.group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
             self._flush_when_old_enough(alert, now_ns)
@@ -463,7 +463,7 @@ class Group:
         """Flush out of turn for an alert that no regular flush would see firing."""
         clock = self._shared.context.clock
         now_ns = clock.now_ns()
-        if not self.is_halted and alert.ends_at_ns > now_ns and self._blips.is_in_step(alert, now_ns):
+        if not self.is_halted and alert.ends_at_ns > now_ns and self._blips.is_in_step(alert):
             self._blips = self._blips._replace(caught_ns=now_ns)
             self.flush_by(clock.monotonic_us())
 

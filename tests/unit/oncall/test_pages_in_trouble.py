@@ -145,6 +145,16 @@ def test_the_pager_hears_of_each_of_several_alerts_that_flap_one_after_another()
         assert len(paged) == 4
 
 
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("period_s", [600, 900, 3600])
+def test_a_job_that_always_fails_between_two_flushes_pages_from_its_third_failure(period_s, count):
+    with firing(CONFIG.replace("7m", "5m"), count, FALLBACK) as nodes:
+        nodes.until(400)
+        flap(nodes, B, 60, period_s, 3)
+        pages_s = [second for second, fires, _ in got(nodes, "pager") if fires == 2]
+        assert pages_s == [400 + 2 * period_s + 30]
+
+
 def test_a_new_alert_waits_only_for_group_wait_after_a_stop_that_has_missed_a_flush():
     with firing(ONLY_PAGER, extra="") as nodes:
         nodes.until(800)
