@@ -17,6 +17,7 @@ from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
 from amfast.daemon.alert_queries import AlertQueries
+from amfast.daemon.backlogs import backlogs
 from amfast.daemon.config_warnings import SafetyNets
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
@@ -400,9 +401,9 @@ class Coordinator:
                 )
                 log.warning(text, extra={"attrs": {"route": route.key}})
 
-    def backlogs(self) -> Sequence[tuple[str, str, int]]:
-        """See :meth:`amfast.notify.outbox.Outbox.backlogs`."""
-        return self._parts.context.outbox.backlogs()
+    async def backlogs(self) -> Sequence[tuple[str, str, int]]:
+        """See :func:`amfast.daemon.backlogs.backlogs`."""
+        return await backlogs(self._parts.context.outbox, self._parts.queries.mutes, self._parts.clock)
 
     def metrics(self) -> Iterator[Family]:
         yield single(

@@ -82,7 +82,8 @@ class Health:
         """Ask all live members, and return what their reports show."""
         peer = self._peer
         if peer is None:
-            return conclude("", self._clock.now_ns(), [MemberHealth("", "", 0, "answered", self._report())])
+            alone = MemberHealth("", "", 0, "answered", await self._report())
+            return conclude("", self._clock.now_ns(), [alone])
         members = await asyncio.gather(
             *(self._ask(peer, name, address, at) for at, (name, address) in enumerate(peer.members()))
         )
@@ -90,7 +91,7 @@ class Health:
 
     async def _ask(self, peer: Peer, name: str, address: str, position: int) -> MemberHealth:
         if name == peer.name:
-            return MemberHealth(name, address, position, "answered", self._report())
+            return MemberHealth(name, address, position, "answered", await self._report())
         member = peer.roster.get(name)
         if member is not None and not understands_requests(member):
             reason = "it is Alertmanager or an older amfast"
@@ -109,9 +110,10 @@ class Health:
             raise RequestError(
                 "its web server asks for credentials, so it reports only with --cluster.tls-config"
             )
-        return json.dumps(astuple(self._report())).encode()
+        return json.dumps(astuple(await self._report())).encode()
 
-    def _report(self) -> Report:
+    async def _report(self) -> Report:
+        backlogs = await self._coordinator.backlogs()
         peer, now_us = self._peer, self._clock.monotonic_us()
         absent = [] if peer is None else sorted(peer.absent(), key=lambda one: not one.is_missing)
         return Report(
@@ -137,9 +139,7 @@ class Health:
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._coordinator.holes),
             warnings=_shortened(self._coordinator.warnings),
-            backlogs=_shortened(
-                [f"{name}/{kind}[{index}]" for name, kind, index in self._coordinator.backlogs()]
-            ),
+            backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:

@@ -100,7 +100,7 @@ def _shared(kind: str, texts_by_member: Mapping[str, Sequence[str]]) -> Iterator
 
 def _backlogs(report: Report) -> list[str]:
     return [
-        f"firing alerts wait for their turn at {integration}, which is at its rate limit or slow"
+        f"new alerts wait for their turn at {integration}, which is at its rate limit or slow"
         for integration in report.backlogs
     ]
 

@@ -12,7 +12,10 @@ from amfast.notify.attempts import Attempt, Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
+from amfast.notify.outage import Outage
 
+BACKLOG_US: Final = 60_000_000
+"""A notification that waits this long for its turn is something that people should know of."""
 _SHORT_PAUSE_S: Final = 10.0
 """The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
 
@@ -45,22 +48,30 @@ class AttemptReport:
         now_us = self._context.clock.monotonic_us()
         self._attempts.begin(self._flush.group_key, self.attempt, now_us, notification.alerts)
 
-    def end(self, error: NotifyError | None, *, is_delivered: bool) -> None:
-        """Report that an attempt has ended, in whatever way."""
+    def end(self, error: NotifyError | None, outage: Outage | None, *, is_delivered: bool) -> None:
+        """Report that an attempt has ended, in whatever way. ``outage`` is one that may have caused a failure."""
         attempt = self.attempt
+        is_own_error = attempt.error and (attempt.outage is None or attempt.is_outdated)
+        attempt.outage = None if is_own_error else outage
         attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(attempt.took_us / 1e6)
         self._counts.failed_requests += not is_delivered
         self.is_unanswered = error is None and not is_delivered
 
-    def delivered(self, notification: Notification) -> None:
-        """Report a success."""
+    def delivered(self, notification: Notification, waited_us: int) -> None:
+        """Report a success, and how long the notification has waited for its destination."""
         self.attempt.error = ""
         self._attempts.succeed()
         log = self._context.log
         if notification.trouble:
             attrs = {**self._log_fields(), "err": notification.trouble}
             log.warning("Notified, but not all of it worked", extra={"attrs": attrs})
+        if waited_us > BACKLOG_US and not self.is_failing:
+            waited = f"{waited_us / 1e6:.0f}s"
+            self._log(
+                logging.INFO, "Notified after waiting for its turn", reason=notification.reason, waited=waited
+            )
+            return
         # After a warning about a failed attempt, the log must also show the success.
         level = logging.INFO if self.is_failing else logging.DEBUG
         if log.isEnabledFor(level):

@@ -3,6 +3,9 @@
 Many groups notify through one integration. One of them may fail for ever while the others succeed, for example when
 a template does not fit its alerts. So a failure is shown until its own group has delivered. If that has nothing
 left to send, the success of any group ends it.
+
+But after an outage a group may wait for minutes for its turn, and "connection refused" would no longer be true. So an
+error that a retry can mend ends when its destination takes a message. If the group fails again, it is its own.
 """
 
 from __future__ import annotations
@@ -13,6 +16,7 @@ from typing import Final
 
 from amfast.config.types import IntegrationConfig
 from amfast.model.flush_alerts import Alerts
+from amfast.notify.outage import Outage
 
 FAILING_MAX: Final = 16
 """An integration remembers the failures of this many groups, those that failed last."""
@@ -35,6 +39,12 @@ class Attempt:
     """The error of the last attempt that has ended; empty if it succeeded."""
     next_us: int | None = None
     """When the next attempt is due, if that is known; None while one is under way."""
+    outage: Outage | None = None
+    """The outage that the error may be due to; None if it is the notification's own."""
+
+    @property
+    def is_outdated(self) -> bool:
+        return self.outage is not None and self.outage.is_over
 
 
 class Attempts:
@@ -60,7 +70,7 @@ class Attempts:
         self._last = attempt
         self._under_way[group_key] = attempt, alerts
         if group_key in self._failing:
-            attempt.error = self._failing[group_key].error
+            attempt.error, attempt.outage = self._failing[group_key].error, self._failing[group_key].outage
             self._failing[group_key] = attempt
 
     def fail(
@@ -104,6 +114,7 @@ class Attempts:
             one
             for group_key, one in (*self._failing.items(), *abandoned)
             if (one.next_us is None or one.next_us > now_us - OVERDUE_US)
+            and not one.is_outdated
             and not (is_made_good and is_made_good(group_key, one))
         ]
         return max(failing, key=lambda one: one.began_us or 0, default=None)

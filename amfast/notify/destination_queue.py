@@ -446,6 +446,7 @@ class DestinationQueue:
             self._drops = 0
             self.reconsider()
         self.worked_us = self._clock.monotonic_us()
+        self.outage.is_over = True
         self.outage = Outage(taken_us=self.worked_us)
 
     def on_peer_backlog(self, busy_us: int, urgent_us: int) -> None:

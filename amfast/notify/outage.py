@@ -34,6 +34,8 @@ class Outage:
     """Whether they were attempts of more than one notification, and not refusals for good."""
     refusing_since_us: int = 0
     """Since when all answers have been "too many"; 0 if the last one was not."""
+    is_over: bool = False
+    """Whether the destination has taken a message again. Its queue has a new object then."""
 
     def on_failed(self, error: NotifyError, ticket: Ticket | None, now_us: int) -> None:
         """Take into account that an attempt has failed or was refused."""

@@ -84,6 +84,7 @@ class Sending(Protocol):
     """What the outbox needs of :class:`amfast.notify.outgoing.Outgoing`."""
 
     flush: Flush
+    due: Due
 
     @property
     def is_backlog(self) -> bool: ...
@@ -215,16 +216,6 @@ class Outbox:
         del self.sending[key][sending.flush.group]
         if not self.sending[key]:
             del self.sending[key]
-
-    def backlogs(self) -> list[IntegrationKey]:
-        """The integrations at which new firing alerts have waited long for their turn."""
-        return sorted(
-            {
-                key[1:]
-                for key, by_group in self.sending.items()
-                if any(sending.is_backlog for sending in by_group.values())
-            }
-        )
 
     def _sweep(self) -> None:
         """Forget idle queues and the notifications of groups that are gone, whenever their number has doubled."""

@@ -9,7 +9,7 @@ from typing import Final, Literal, NamedTuple
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
 from amfast.model.notification import ANSWER_S, WITH_ONE_INCIDENT, Integration, Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.attempt_report import AttemptReport
+from amfast.notify.attempt_report import BACKLOG_US, AttemptReport
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
@@ -38,8 +38,6 @@ _AUTH_FAILURES: Final = 3
 _GATEWAY_PATIENCE_US: Final = 2_000_000
 """A gateway that answers 504 sooner has not waited for the service, so the message has not arrived there."""
 _LINED_UP_US: Final = 400_000
-_BACKLOG_US: Final = 60_000_000
-"""A new firing alert that has waited this long for its turn is a problem that people should know of."""
 _IN_STEP_US: Final = 1_000_000
 """A mail belongs to a flush also if it is this much older: the clocks differ, and a peer may have begun earlier."""
 _FRESH_US: Final = 100_000
@@ -119,7 +117,7 @@ class Outgoing:
         if not self.is_in_line or self.queue.outage.failures or not is_firing_news(self._ticket.rank):
             return False
         waiting = self._context.outbox.waiting.get(self.due.key)
-        patience_us = _LINED_UP_US if waiting is not None and waiting.was_owed_before else _BACKLOG_US
+        patience_us = _LINED_UP_US if waiting is not None and waiting.was_owed_before else BACKLOG_US
         return self._context.clock.monotonic_us() - self._ticket.since_us > patience_us
 
     @property
@@ -245,7 +243,8 @@ class Outgoing:
                 continue
             if error is None:
                 self.is_delivered = True
-                self._report.delivered(self.notification)
+                waited_us = self._ticket.since_us and self._ticket.began_us - self._ticket.since_us
+                self._report.delivered(self.notification, waited_us)
                 return True
             self._failed_us = self._ticket.began_us
             if not error.is_too_many:
@@ -418,7 +417,8 @@ class Outgoing:
             else:
                 is_unanswered = failure.is_unanswered
             queue.end(self._ticket, is_counted=is_counted, is_unanswered=is_unanswered)
-            self._report.end(failure, is_delivered=is_delivered)
+            is_own_error = failure is not None and (failure.is_partial or self._is_final(failure))
+            self._report.end(failure, None if is_own_error else queue.outage, is_delivered=is_delivered)
         if failure is None:
             queue.on_delivered(self._ticket)
         elif failure.is_partial:

@@ -114,7 +114,7 @@ function headlines(health) {
   /** @type {Record<string, (where: string) => string>} */
   const sentences = {
     receiver: () => `Notifications to ${listed(failing.map(({ receiver }) => `"${receiver}"`))} fail.`,
-    backlog: () => "Notifications of firing alerts wait for their turn.",
+    backlog: () => "Notifications of new alerts wait for their turn.",
     lost: () => `The cluster has lost ${listed(lost)}.`,
     noAnswer: (where) => `There is no answer from ${where}.`,
     members: () => "The nodes do not all see each other.",

@@ -14,6 +14,13 @@ CONFIG = """\
 route: {receiver: page, group_wait: 1s, group_interval: 30s}
 receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
 """
+BY_ALERT = CONFIG.replace("group_wait", "group_by: [i], group_wait")
+PACED = "receivers: {page: {pace: 5/5m}}"
+SIX = [{"i": str(number)} for number in range(6)]
+
+
+def problems(nodes):
+    return [problem.kind for problem in health(nodes).problems]
 
 
 def health(nodes, node=0):
@@ -42,10 +49,8 @@ def test_a_healthy_cluster_gives_the_position_and_the_peer_wait_of_each_member()
 
 
 def test_firing_alerts_that_wait_for_a_rate_are_a_problem_and_resolutions_are_none():
-    config = CONFIG.replace("group_wait", "group_by: [i], group_wait")
-    alerts = [{"i": str(number)} for number in range(6)]
-    with Nodes(config, 2, extra="receivers: {page: {pace: 5/5m}}") as nodes:
-        nodes.post(*alerts, ends_in_s=340)
+    with Nodes(BY_ALERT, 2, extra=PACED) as nodes:
+        nodes.post(*SIX, ends_in_s=340)
         nodes.pass_s(50)
         assert found(nodes) == ("ok", [])
         nodes.pass_s(50)
@@ -56,24 +61,44 @@ def test_firing_alerts_that_wait_for_a_rate_are_a_problem_and_resolutions_are_no
 
 
 def test_a_restart_does_not_hide_a_backlog():
-    config = CONFIG.replace("group_wait", "group_by: [i], group_wait")
-    with Nodes(config, extra="receivers: {page: {pace: 5/5m}}") as nodes:
-        nodes.post(*[{"i": str(number)} for number in range(6)], ends_in_s=1000)
+    with Nodes(BY_ALERT, extra=PACED) as nodes:
+        nodes.post(*SIX, ends_in_s=1000)
         nodes.pass_s(90)
         nodes.restart(0)
         nodes.pass_s(20)
-        assert [problem.kind for problem in health(nodes).problems] == ["backlog"]
+        assert problems(nodes) == ["backlog"]
 
 
-def test_a_backlog_hides_no_error_of_a_message_that_has_not_arrived():
-    config = CONFIG.replace("group_wait", "group_by: [i], group_wait")
-    with Nodes(config, extra="receivers: {page: {pace: 5/5m}}") as nodes:
+@pytest.mark.parametrize("count", [1, 3])
+def test_after_an_outage_what_waits_for_the_rate_is_a_backlog_and_no_failure(count):
+    with Nodes(BY_ALERT, count, extra=PACED) as nodes:
         nodes.receivers["page"].mode = "fails"
-        nodes.post(*[{"i": str(number)} for number in range(6)], ends_in_s=1000)
-        nodes.pass_s(40)
+        nodes.post(*SIX, ends_in_s=1000)
+        nodes.pass_s(70)
+        assert set(problems(nodes)) == {"receiver"}
         nodes.receivers["page"].mode = "well"
-        nodes.pass_s(50)
-        assert [problem.kind for problem in health(nodes).problems] == ["receiver", "backlog"]
+        nodes.pass_s(15)
+        assert problems(nodes) == ["backlog"]
+        assert nodes.get("receivers?integrations=true")[0]["integrations"][0]["lastNotifyAttemptError"] == ""
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("muted_by", ["silence", "inhibition"])
+def test_a_backlog_ends_as_soon_as_all_its_alerts_are_muted(muted_by, count):
+    config = BY_ALERT.replace("30s", "5m") + "inhibit_rules: [{source_matchers: [i=site], equal: [rack]}]"
+    with Nodes(config, count, extra=PACED) as nodes:
+        nodes.post(*SIX[:4], ends_in_s=1000)
+        nodes.pass_s(5)
+        nodes.post({"i": "a", "rack": "a"}, {"i": "b", "rack": "b"}, ends_in_s=1000)
+        nodes.pass_s(110)
+        for rack in "ab":
+            assert problems(nodes) == ["backlog"]
+            if muted_by == "silence":
+                nodes.silence(f"rack={rack}", for_s=600)
+            else:
+                nodes.post({"i": "site", "rack": rack}, ends_in_s=600)
+            nodes.pass_s(2)
+        assert problems(nodes) == []
 
 
 def test_a_dead_node_does_not_answer_then_is_lost_and_a_restarted_member_knows_since_when():
