@@ -159,6 +159,7 @@ def saved_alerts(
         take_limit=store.restore_limit,
         notified=lambda: missed.notified(store.table, clock.now_ns()),
         doubted=missed.doubted_ns.items,
+        latest_debt=lambda: nflog.unannounced.additions if nflog.unannounced else 0,
     )
     if sharing is None:
         return contents

@@ -37,6 +37,8 @@ class PendingResolved(dict[Key, frozenset[int]]):
         super().__init__()
         self._clock = clock
         self._until_us: LargeDict[Key, int] = LargeDict()
+        self.additions = 0
+        """How often a key has got further hashes."""
 
     def of(self, key: Key) -> frozenset[int]:
         return self.get(key, _NOTHING)
@@ -47,6 +49,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
             self.pop(key, None)
             self._until_us.pop(key)
             return
+        self.additions += len(hashes) > len(self.of(key))
         self[key] = hashes
         self._until_us[key] = max(next_us or 0, self._clock.monotonic_us()) + KEPT_US
 

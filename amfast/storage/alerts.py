@@ -34,6 +34,8 @@ APART_S: Final = 60.0
 """Writes are this far apart, which is about the interval at which Prometheus repeats every alert."""
 APART: Final = 100
 """After a slow write, the next one waits at least this many times as long as it took."""
+SOON_S: Final = 5.0
+"""An alert that waits for its first notification is saved within this time, as it may be over by the next start."""
 PAUSES_MAX: Final = 100
 """The file remembers this many restarts. An alert that was last repeated before them counts as repeated after."""
 
@@ -75,6 +77,8 @@ class Contents:
     """This yields keys of the notification log with hashes of firing alerts. Only the last write asks for them."""
     doubted: Callable[[], Iterable[tuple[int, int]]] = tuple
     """This yields hashes of alerts, each with the time of an entry that speaks against it."""
+    latest_debt: Callable[[], int] = int
+    """This changes when a further alert has to wait for its first notification, and is 0 while none waits."""
 
 
 @dataclass(slots=True)
@@ -240,10 +244,17 @@ class AlertsFile:
     async def write_every(self, seconds: float) -> None:
         """Write the file every minute, or every ``seconds`` if that is sooner, until cancelled.
 
-        If a write takes long, the file is written less often.
+        A new debt brings a write forward. If a write takes long, the file is written less often.
         """
+        saved_debt = 0
         while True:
-            await self._clock.sleep(min(seconds, max(APART_S, APART * self._took_s)))
+            rest_s = min(seconds, max(SOON_S, APART * self._took_s))
+            left_s = min(seconds, max(APART_S, rest_s)) - rest_s
+            await self._clock.sleep(rest_s)
+            while left_s > 0 and self._contents.latest_debt() in (0, saved_debt):
+                await self._clock.sleep(min(left_s, SOON_S))
+                left_s -= SOON_S
+            saved_debt = self._contents.latest_debt()
             await self.write()
 
     async def write(self) -> None:

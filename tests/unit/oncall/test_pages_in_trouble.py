@@ -134,6 +134,22 @@ def test_an_alert_that_a_crash_has_taken_from_its_group_does_not_wait_for_anothe
         assert got(nodes, "pager")[:2] == [(230, 1, 0), (915, 2, 0)]
 
 
+@pytest.mark.parametrize("fires_s", [200, 215, 230, 245])
+def test_the_fallback_gets_a_short_alert_although_the_only_node_crashes_while_the_pager_is_dead(fires_s):
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.until(fires_s)
+        nodes.post(A, ends_in_s=240)
+        nodes.pass_s(36)
+        nodes.post(A, ends_in_s=0, began_s=36)
+        nodes.crash(0)
+        nodes.start(0)
+        nodes.pass_s(60)
+        nodes.post(A, ends_in_s=-60, began_s=96)
+        nodes.pass_s(900)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(0, 1)]
+
+
 def test_the_pager_hears_of_each_of_several_alerts_that_flap_one_after_another():
     with firing(CONFIG.replace("7m", "5m"), extra=FALLBACK) as nodes:
         nodes.until(240)
