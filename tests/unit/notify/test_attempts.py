@@ -259,3 +259,17 @@ def test_a_defect_of_an_integration_counts_as_a_failure_and_shows_no_detail() ->
         assert shown.node.value("notification_requests_failed_total", "webhook") == 1
 
     run(main)
+
+
+@pytest.mark.parametrize("status", [400, 500])
+def test_the_error_of_one_message_stays_on_show_however_many_others_arrive(status: int) -> None:
+    async def main(shown: Shown) -> None:
+        shown.fire("bad", *[status] * 100)
+        await shown.clock.sleep(4)
+        for number in range(30):
+            shown.fire(f"good{number}")
+            await shown.clock.sleep(5)
+            # Until the retry after the first success, the error may have been that of an outage.
+            assert number < 3 or str(status) in shown.one().error
+
+    run(main)

@@ -110,3 +110,15 @@ def test_a_resolution_leaves_only_the_reserve_of_a_pace_of_a_few_messages() -> N
             assert hook.texts == ["firing a", "resolved a"]
 
     run_virtual(main)
+
+
+def test_the_log_says_how_long_a_notification_has_waited_for_its_turn(caplog) -> None:
+    async def main(clock: VirtualClock) -> None:
+        extra = "receivers: {one: {pace: 5/2m}}"
+        async with Cluster(clock, config(WEBHOOK, "50s"), {"chat": Hook()}, extra=extra) as cluster:
+            cluster.post(*alerts(5))
+            await clock.sleep(150)
+
+    caplog.set_level("INFO")
+    run_virtual(main)
+    assert [vars(one)["attrs"]["waited"] for one in caplog.records if "after waiting" in one.msg] == ["120s"]
