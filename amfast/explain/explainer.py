@@ -384,6 +384,8 @@ class _Explainer:
         last = self._logged(key).last(about.hash, send_resolved=send_resolved)
         if last and last.at_ns and not last.fires and about.firing_ns and last.at_ns < about.firing_ns[0]:
             return None  # That was the resolution of an earlier firing.
+        if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
+            return None  # A resolution is owed only because an attempt without an answer may have arrived.
         return last
 
     def _has_missed(

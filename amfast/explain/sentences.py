@@ -26,6 +26,7 @@ from amfast.explain.explanation import (
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.goquote import quote
+from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time, format_nano
 
@@ -52,8 +53,7 @@ def _all(about: Explanation) -> Iterator[str]:
     yield from _groups(about)
     if about.state == "resolved":
         yield from _past(about)
-    if (began_ns := _other_beginning_ns(about, about.starts_at_ns)) is not None:
-        yield f"Its incident began at {_time(began_ns)}, when the cluster first had it as firing."
+    yield from _incident(about)
     is_due = any(one.next for group in about.groups for one in group.integrations)
     if about.turn is not None and is_due:
         yield from _turn(about, about.turn)
@@ -119,12 +119,15 @@ def _which_alert(about: Explanation) -> Iterator[str]:
     yield f"What follows assumes no other labels than {{{labels}}}{routes}."
 
 
-def _other_beginning_ns(about: Explanation, starts_ns: int | None) -> int | None:
-    """When the incident began, if that was not at the start of the alert."""
-    began_ns = about.incident_began_ns
-    if began_ns is None or starts_ns is None or abs(began_ns - starts_ns) <= _ARRIVAL_NS:
-        return None
-    return began_ns
+def _incident(about: Explanation) -> Iterator[str]:
+    """An incident is named if it did not begin with the alert, or if a further blip could still escalate."""
+    if (began_ns := about.incident_began_ns) is None:
+        return
+    over_ns = 0 if about.firing_ns is None else about.firing_ns[1] + QUIET_S * NS
+    if about.now_ns < over_ns and any(group.min_age_ns for group in about.groups):
+        yield f"Its incident began at {_time(began_ns)}, and goes on if it fires again before {_time(over_ns)}."
+    elif about.starts_at_ns is not None and abs(began_ns - about.starts_at_ns) > _ARRIVAL_NS:
+        yield f"Its incident began at {_time(began_ns)}, when the cluster first had it as firing."
 
 
 def _other_time(about: Explanation) -> Iterator[str]:
@@ -171,11 +174,20 @@ def _why_not(about: Explanation, past: Past, group: Group, one: Integration) -> 
         return "it ended while its notification waited in line"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
-    if past.mutes:
-        return f"it was {_names(past.mutes[:_LABELS_SHOWN])}"
+    if mutes := past.mutes or (_earlier_acknowledgements(about) if group.min_age_ns else ()):
+        return f"it was {_names(mutes[:_LABELS_SHOWN])}"
     if group.muted_then:
         return f"the time interval {', '.join(group.muted_then)} muted its route"
     return _too_short(about, past, group) or "the reason is not recorded"
+
+
+def _earlier_acknowledgements(about: Explanation) -> list[str]:
+    """Those from before the last firing. The history notes each once, and not for every firing of the incident."""
+    return [
+        f"acknowledged by {silence.created_by}" if silence.created_by else "acknowledged"
+        for silence in about.silences
+        if about.firing_ns and 0 < (silence.acknowledged_at_ns or 0) <= about.firing_ns[0]
+    ]
 
 
 def _too_short(about: Explanation, past: Past, group: Group) -> str:
@@ -185,12 +197,11 @@ def _too_short(about: Explanation, past: Past, group: Group) -> str:
     starts_ns, ends_ns = about.firing_ns
     length_ns = ends_ns - starts_ns
     short = f"it fired for only {format_duration(length_ns // NS * NS)}"
-    too_young = f"less than the min_age of {format_duration(group.min_age_ns)}"
-    if (began_ns := _other_beginning_ns(about, starts_ns)) is None:
-        if length_ns < group.min_age_ns:
-            return f"{short}, {too_young}"
-    elif 0 <= (age_ns := ends_ns - began_ns) < group.min_age_ns:
-        return f"its incident had lasted only {format_duration(age_ns // NS * NS)}, {too_young}"
+    age_ns = length_ns if about.incident_began_ns is None else ends_ns - about.incident_began_ns
+    if 0 <= age_ns < group.min_age_ns:
+        young = f"its incident had lasted only {format_duration(age_ns // NS * NS)}"
+        is_one_firing = 0 <= length_ns - age_ns <= _ARRIVAL_NS and length_ns < group.min_age_ns
+        return f"{short if is_one_firing else young}, less than the min_age of {format_duration(group.min_age_ns)}"
     if length_ns < group.group_wait_ns and not group.min_age_ns:
         return f"{short}, less than the group_wait of {format_duration(group.group_wait_ns)}"
     was_unmuted = past.is_complete and not past.was_muted_earlier and not _is_muted(about, group)

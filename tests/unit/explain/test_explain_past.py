@@ -166,7 +166,7 @@ def test_what_kept_an_alert_back_is_known_when_it_is_over(nodes: Nodes, cause: s
 def test_an_alert_that_ends_before_min_age_says_so(nodes: Nodes) -> None:
     nodes.pass_s(900)
     fire(nodes, {"alertname": "HostDown", "team": "slow"}, 600)
-    assert said(nodes)[-1].endswith("it fired for only 10m, less than the min_age of 15m.")
+    assert said(nodes)[1].endswith("it fired for only 10m, less than the min_age of 15m.")
 
 
 def test_min_age_is_compared_with_the_incident_and_not_with_an_old_start(nodes: Nodes) -> None:
@@ -176,6 +176,37 @@ def test_min_age_is_compared_with_the_incident_and_not_with_an_old_start(nodes: 
     nodes.post(SLOW, began_s=7800.5, ends_in_s=0)
     reason = "its incident had lasted only 10m, less than the min_age of 15m"
     assert f"Nobody was notified that it fired: {reason}." in said(nodes)
+
+
+def test_in_a_gap_the_age_is_that_of_the_incident_which_may_go_on(nodes: Nodes) -> None:
+    nodes.pass_s(900)
+    fire(nodes, SLOW, 20)
+    nodes.pass_s(20)
+    fire(nodes, SLOW, 20)
+    reason = "its incident had lasted only 1m, less than the min_age of 15m"
+    assert f"Nobody was notified that it fired: {reason}." in said(nodes)
+    assert "Its incident began at 08:15:30Z, and goes on if it fires again before 08:21:30Z." in said(nodes)
+    nodes.pass_s(301)
+    assert not any("goes on" in sentence for sentence in said(nodes))
+
+
+def test_in_a_gap_an_acknowledgement_is_the_reason_why_the_lead_was_not_notified(nodes: Nodes) -> None:
+    nodes.pass_s(900)
+    nodes.post(SLOW)
+    nodes.request("POST", "/acknowledgements?filter=team%3Dslow", {"createdBy": "ada"})
+    for _ in range(8):
+        fire(nodes, SLOW, 100)
+        nodes.pass_s(50)
+    assert any("notified that it fired: it was acknowledged" in sentence for sentence in said(nodes))
+
+
+def test_a_pager_that_has_never_answered_was_not_notified_of_an_earlier_firing(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "hangs"
+    fire(nodes, PAGE, 100)
+    nodes.pass_s(300)
+    nodes.post(PAGE)
+    nodes.pass_s(400)
+    assert said(nodes)[0].startswith("pager/webhook[0] has not been notified yet")
 
 
 def test_one_would_be_sent_in_spite_of_its_acknowledgement_after_a_resolution(nodes: Nodes) -> None:
