@@ -77,8 +77,7 @@ class RestoredAlerts:
             for position, hashed, updated_ns, ends_ns in alerts.restored(self.downtimes[-1][1], ())
             if self._given_end_ns(updated_ns, ends_ns) <= alerts.now_ns < ends_ns
             and not self._is_recent(updated_ns)
-            # One that began when it was received came without times, from a sender that will not report it again.
-            and alerts.starts_ns(position, 1) != [updated_ns]
+            and not _came_without_times(alerts, position, updated_ns)
         }
         doubted = set() if entry is None else self._contradicted(alerts, entry, logged | pending, lists_all)
         are_alone = bool(lapsed) and not alerts.without(sorted(doubted.union(lapsed))).firing
@@ -96,13 +95,13 @@ class RestoredAlerts:
             return set()
         restored = alerts.restored(starts_ns[-1], notified)
         doubted = self._resolved_by_others(alerts, notified) | self._fired_again(alerts, entry, starts_ns[-1])
-        resolved, now_ns = frozenset(entry.resolved if restored else ()), alerts.now_ns
+        resolved = frozenset(entry.resolved if restored else ())
         for position, hashed, updated_ns, ends_ns in restored:
             doubted_ns = entry.timestamp_ns if hashed in resolved else self.doubted_ns.get(hashed, 0)
             if doubted_ns > updated_ns or (
                 lists_all
                 and entry.timestamp_ns > updated_ns
-                and not self._fires_without_repeat(updated_ns, ends_ns, now_ns)
+                and not self._fires_without_repeat(alerts, position, updated_ns, ends_ns)
             ):
                 doubted.add(position)
         return doubted
@@ -169,17 +168,18 @@ class RestoredAlerts:
             return True
         restored = alerts.restored(self.downtimes[-1][1], ())
         return len(restored) < len(alerts) or any(
-            self._fires_without_repeat(updated_ns, ends_ns, alerts.now_ns)
-            for _, _, updated_ns, ends_ns in restored
+            self._fires_without_repeat(alerts, position, updated_ns, ends_ns)
+            for position, _, updated_ns, ends_ns in restored
         )
 
-    def _fires_without_repeat(self, updated_ns: int, ends_ns: int, now_ns: int) -> bool:
+    def _fires_without_repeat(self, alerts: Alerts, position: int, updated_ns: int, ends_ns: int) -> bool:
         """Whether an alert fires by the end that its sender gave it, and no repeat is to be expected any more."""
-        started_ns = self.downtimes[-1][1]
+        started_ns, now_ns = self.downtimes[-1][1], alerts.now_ns
         if ends_ns > started_ns + LEASE_NS:
             return ends_ns > now_ns
         ends_ns = self._given_end_ns(updated_ns, ends_ns)
-        may_be_repeated = not self._is_recent(updated_ns) and ends_ns - updated_ns > _SHORT_LIVED_NS
+        is_of_script = self._is_recent(updated_ns) or _came_without_times(alerts, position, updated_ns)
+        may_be_repeated = not is_of_script and ends_ns - updated_ns > _SHORT_LIVED_NS
         return ends_ns > now_ns and not (may_be_repeated and now_ns < self.doubted_until_ns)
 
     def _is_recent(self, updated_ns: int) -> bool:
@@ -196,6 +196,11 @@ class RestoredAlerts:
 
 
 NOTHING_RESTORED = RestoredAlerts()
+
+
+def _came_without_times(alerts: Alerts, position: int, updated_ns: int) -> bool:
+    """Whether an alert began when it was last received. Its sender will not report it again."""
+    return alerts.starts_ns(position, 1) == [updated_ns]
 
 
 class MissedNews:

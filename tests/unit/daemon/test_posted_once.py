@@ -79,6 +79,20 @@ def test_it_is_notified_when_its_silence_ends(size, ends_in_s):
 
 
 @pytest.mark.parametrize("size", [1, 3])
+def test_one_without_times_does_not_wait_for_a_repeat_when_its_silence_ends_soon_after_a_restart(size):
+    with cluster(size) as nodes:
+        nodes.silence("instance=db1", for_s=60)
+        confirm(nodes, DB1)
+        flushed_s = nodes.now_s + 75
+        nodes.pass_s(5)
+        for index in range(size):
+            nodes.restart(index)
+        nodes.post(DB2)
+        nodes.until(flushed_s)
+        assert news(nodes) == [(1, 0), (2, 0)]
+
+
+@pytest.mark.parametrize("size", [1, 3])
 def test_it_is_repeated_after_all_nodes_were_down(size):
     with cluster(size) as nodes:
         nodes.post(DB1, only=0)
