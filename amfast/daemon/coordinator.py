@@ -301,6 +301,7 @@ class Coordinator:
         parts.context.outbox.on_reload(
             dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name))
         )
+        self._warn_of_removed(before, new)
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
         await parts.store.place_all()
         await dispatcher.routed()
@@ -400,6 +401,14 @@ class Coordinator:
                     "repeat_interval is below group_interval, which then decides when a notification repeats"
                 )
                 log.warning(text, extra={"attrs": {"route": route.key}})
+
+    def _warn_of_removed(self, before: Prepared | None, new: Prepared) -> None:
+        """Log the alerts that have waited for a receiver which the routes no longer name."""
+        for (name, kind, index), count in self._parts.context.outbox.renamed_groups.owed().items():
+            if before is not None and name in before.pipelines and name not in new.pipelines:
+                attrs = {"receiver": name, "integration": f"{kind}[{index}]", "alerts": count}
+                text = "Alerts wait for a receiver that the configuration no longer has, those that have ended are lost"
+                self._parts.log.warning(text, extra={"attrs": attrs})
 
     async def backlogs(self) -> Sequence[tuple[str, str, int]]:
         """See :func:`amfast.daemon.backlogs.backlogs`."""

@@ -136,10 +136,18 @@ class Outbox:
 
     def on_reload(self, integrations: Mapping[IntegrationKey, tuple[Destination, bool]]) -> None:
         """Take the destination and ``send_resolved`` of the integrations in force. A reload may have mended them."""
-        self._integrations = integrations
+        before, self._integrations = self._integrations, integrations
         for waiting in self.waiting.values():
             waiting.not_before_us = waiting.estimate_us = 0
-        self.renamed_groups.on_reload()
+        added = {
+            _address(destination): key for key, (destination, _) in integrations.items() if key not in before
+        }
+        renamed = {
+            key: added[_address(destination)]
+            for key, (destination, _) in before.items()
+            if key not in integrations and _address(destination) in added
+        }
+        self.renamed_groups.on_reload(renamed)
 
     def end_waits(self) -> None:
         """Before a reload: have all that waits notice that its group is halted, and leave it to the successor."""
@@ -345,3 +353,8 @@ class Outbox:
         ):
             samples = [((kind,), float(number)) for kind, number in counts.items()]
             yield Family(f"amfast_{name}", "gauge", text, samples, ("integration",))
+
+
+def _address(destination: Destination) -> bytes:
+    """What stands for a destination, whichever receiver has it."""
+    return (destination.service or destination).digest

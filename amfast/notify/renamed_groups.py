@@ -6,6 +6,7 @@ under those. The integration is the same, though, and so is what it has heard of
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -44,11 +45,15 @@ class RenamedGroups:
         self._unannounced_before: dict[IntegrationKey, set[int]] = {}
         self._heard: dict[IntegrationKey, _Heard] | None = None
 
-    def on_reload(self) -> None:
-        """Note what waits to be announced."""
+    def on_reload(self, renamed: Mapping[IntegrationKey, IntegrationKey]) -> None:
+        """Note what waits to be announced. ``renamed`` has the new keys of integrations whose receiver was renamed."""
         self._unannounced_before, self._heard, self._reloaded_ns = {}, None, self._clock.now_ns()
         for key, hashes in self._nflog.unannounced.items():
-            self._unannounced_before.setdefault(key[1:], set()).update(hashes)
+            self._unannounced_before.setdefault(renamed.get(key[1:], key[1:]), set()).update(hashes)
+
+    def owed(self) -> dict[IntegrationKey, int]:
+        """How many alerts from before the reload each integration has yet to take over."""
+        return {key: len(hashes) for key, hashes in self._unannounced_before.items()}
 
     def inherit_missed(self, key: Key, flush: Flush, alerts: Alerts) -> None:
         """Take over the alerts that ended in line before the reload, or that a quiet time has put off."""

@@ -326,6 +326,30 @@ def test_an_alert_that_ended_in_line_says_so_also_in_a_template_that_shows_no_st
     run_virtual(main)
 
 
+@pytest.mark.parametrize("is_same_service", [True, False])
+def test_an_alert_that_ended_in_line_goes_to_a_renamed_receiver_or_is_named_in_the_log(
+    is_same_service: bool, caplog: pytest.LogCaptureFixture
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS, other=WEBHOOK), {"chat": teams}) as cluster:
+            cluster.post(*alerts(22))
+            await clock.sleep(1)
+            cluster.post(*alerts(22), is_resolved=True)
+            renamed = TEAMS if is_same_service else WEBHOOK.replace("chat", "other")
+            cluster.nodes[0].services["other"] = Hook()
+            cluster.config = config(renamed, other=WEBHOOK).replace(": one", ": first")
+            await cluster.nodes[0].coordinator.reload()
+            await clock.sleep(1000)
+            assert len(set(groups(teams))) == (22 if is_same_service else 20)
+
+    run_virtual(main)
+    warned = [vars(one)["attrs"] for one in caplog.records if "no longer has" in one.msg]
+    assert warned == (
+        [] if is_same_service else [{"receiver": "one", "integration": "msteamsv2[0]", "alerts": 2}]
+    )
+
+
 def test_an_alert_that_ended_in_line_is_still_sent_after_a_reload_that_renames_its_group() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
