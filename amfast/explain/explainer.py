@@ -32,8 +32,10 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
 from amfast.model.alert import NEVER_NS
 from amfast.model.group_name import id_of
+from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key, make_labels
 from amfast.model.silence import Silence
+from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
 from amfast.mute.silences import Silences
@@ -201,7 +203,9 @@ class _Explainer:
         if not self._at_ns and (alert is None or has_ended):
             _, past = self._history.alerts.get(fingerprint, (labels, None))
             if alert is not None and past and past.ends_at_ns and past.ends_at_ns < alert.starts_at_ns:
-                past = None  # The history has missed a firing that was very short.
+                # The history has missed a firing that was very short.
+                is_same_incident = alert.starts_at_ns < min(past.ends_at_ns + QUIET_S * NS, alert.ends_at_ns)
+                past = past.before_blip() if is_same_incident else None
             firing_ns = ex.firing_of(alert and alert.starts_at_ns, ends_at_ns, past)
             if (
                 alert is not None

@@ -200,6 +200,17 @@ class Past:
     """What has muted it, in words such as ``silenced by ada``."""
     was_muted_earlier: bool = False
     """Whether an earlier firing was muted. The history does not record the same mute again."""
+    notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
+    """As ``notified``, for the earlier firings of the same incident."""
+    acknowledged_earlier: list[str] = field(default_factory=list)
+    """As ``mutes``, for the acknowledgements during those."""
+
+    def before_blip(self) -> Past:
+        """The past of a further firing of the incident, which was too short for the history."""
+        return Past(
+            notified_earlier=self.notified | self.notified_earlier,
+            acknowledged_earlier=self.acknowledged_earlier,
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,9 +10,10 @@ from typing import Any, Final
 from amfast.explain.explanation import LastNotification, Past
 from amfast.history.query import HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher
+from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
-from amfast.model.timestamp import parse_rfc3339
+from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.missed import ENDED_IN_LINE, NEVER_ARRIVED
 
 AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
@@ -50,19 +51,23 @@ async def remembered(ask: AskHistory | None, matchers: Sequence[Matcher]) -> Rem
 
 def _last_firings(entries: Sequence[Any]) -> dict[str, tuple[Labels, Past]]:
     found: dict[str, tuple[Labels, Past]] = {}
+    began_ns: dict[str, int] = {}
+    """How far back the last incident of each alert is known to reach. It is dropped at a gap that ends one."""
     is_whole = True
     for entry in entries:
         kind = entry["event"]
         count = entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0))
         is_whole &= kind != "damaged" and (kind in ("fired", "ended") or count <= len(entry["alerts"]))
         for alert in entry["alerts"]:
-            if alert["fingerprint"] not in found:
-                found[alert["fingerprint"]] = make_labels(alert["labels"]), Past()
-            past = found[alert["fingerprint"]][1]
+            if (fingerprint := alert["fingerprint"]) not in found:
+                found[fingerprint] = make_labels(alert["labels"]), Past()
+            past = found[fingerprint][1]
             if past.starts_at_ns is not None:
                 past.was_muted_earlier |= kind in ("silenced", "inhibited")
+                if fingerprint in began_ns:
+                    _note_earlier(past, entry, alert, began_ns)
             elif kind == "fired":
-                past.starts_at_ns = min(_ns(alert["startsAt"]), _ns(entry["at"]))
+                past.starts_at_ns = began_ns[fingerprint] = min(_ns(alert["startsAt"]), _ns(entry["at"]))
                 past.is_complete = is_whole
             else:
                 _note(past, entry, alert)
@@ -83,6 +88,19 @@ def _note(past: Past, entry: Any, alert: Any) -> None:  # noqa: ANN401 - JSON
         past.errors.setdefault(_integration(entry), entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
     else:
         past.notified[_integration(entry)] = LastNotification(fires=True, at_ns=_ns(entry["at"]))
+
+
+def _note_earlier(past: Past, entry: Any, alert: Any, began_ns: dict[str, int]) -> None:  # noqa: ANN401 - JSON
+    """Add an entry from before the last firing, as long as it is of the same incident."""
+    kind, fingerprint = entry["event"], alert["fingerprint"]
+    if kind == "fired":
+        began_ns[fingerprint] = _ns(entry["at"])
+    elif kind == "ended" and began_ns[fingerprint] - _ns(alert["endsAt"]) >= QUIET_S * NS:
+        del began_ns[fingerprint]
+    elif kind == "silenced" and "acknowledgedAt" in entry["by"]:
+        past.acknowledged_earlier = past.acknowledged_earlier or list(_mute(kind, entry["by"]))
+    elif kind == "notified" and alert["state"] == "firing":
+        past.notified_earlier[_integration(entry)] = LastNotification(fires=True, at_ns=_ns(entry["at"]))
 
 
 def _integration(entry: Any) -> tuple[str, str]:  # noqa: ANN401 - JSON

@@ -161,7 +161,13 @@ def _past(about: Explanation) -> Iterator[str]:
         for group, one in integrations
         if one.has_missed and not (one.next and one.next.fires)
     }
-    if len(missed) == len(integrations) and len(set(missed.values())) == 1 and not past.notified:
+    for (receiver, name), first in past.notified_earlier.items():
+        if (receiver, name) not in past.notified:
+            why = missed.pop(f"{receiver}/{name}", "")
+            but = f", but not of its last firing: {why}" if why else ""
+            yield f"{receiver}/{name} was notified{_at(first)} that it fired{but}."
+    was_notified = past.notified or past.notified_earlier
+    if len(missed) == len(integrations) and len(set(missed.values())) == 1 and not was_notified:
         yield f"Nobody was notified that it fired: {missed.popitem()[1]}."
     else:
         yield from (f"{name} was not notified that it fired: {why}." for name, why in missed.items())
@@ -174,16 +180,16 @@ def _why_not(about: Explanation, past: Past, group: Group, one: Integration) -> 
         return "it ended while its notification waited in line"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
-    if mutes := past.mutes or (_earlier_acknowledgements(about) if group.min_age_ns else ()):
+    if mutes := past.mutes or (_earlier_acknowledgements(about, past) if group.min_age_ns else ()):
         return f"it was {_names(mutes[:_LABELS_SHOWN])}"
     if group.muted_then:
         return f"the time interval {', '.join(group.muted_then)} muted its route"
     return _too_short(about, past, group) or "the reason is not recorded"
 
 
-def _earlier_acknowledgements(about: Explanation) -> list[str]:
+def _earlier_acknowledgements(about: Explanation, past: Past) -> list[str]:
     """Those from before the last firing. The history notes each once, and not for every firing of the incident."""
-    return [
+    return past.acknowledged_earlier or [
         f"acknowledged by {silence.created_by}" if silence.created_by else "acknowledged"
         for silence in about.silences
         if about.firing_ns and 0 < (silence.acknowledged_at_ns or 0) <= about.firing_ns[0]

@@ -200,6 +200,32 @@ def test_in_a_gap_an_acknowledgement_is_the_reason_why_the_lead_was_not_notified
     assert any("notified that it fired: it was acknowledged" in sentence for sentence in said(nodes))
 
 
+@pytest.mark.parametrize("blip_s", [0.01, 10])
+@pytest.mark.parametrize("gap_s", [280, 320])
+def test_the_page_for_an_earlier_firing_is_named_if_it_belongs_to_the_same_incident(
+    nodes: Nodes, gap_s: int, blip_s: float
+) -> None:
+    fire(nodes, PAGE, 320)
+    nodes.pass_s(gap_s)
+    nodes.post(PAGE)
+    nodes.pass_s(blip_s)
+    nodes.post(PAGE, began_s=blip_s, ends_in_s=0)
+    nodes.pass_s(400)
+    paged = "pager/webhook[0] was notified at 08:01:00Z that it fired, but not of its last firing: it fired for only"
+    assert any(sentence.startswith(paged) for sentence in said(nodes)) == (gap_s < 300)
+
+
+def test_an_acknowledgement_that_has_ended_with_its_incident_is_still_the_reason(nodes: Nodes) -> None:
+    nodes.pass_s(900)
+    nodes.post(SLOW)
+    nodes.request("POST", "/acknowledgements?filter=team%3Dslow", {"createdBy": "ada"})
+    for _ in range(8):
+        fire(nodes, SLOW, 100)
+        nodes.pass_s(50)
+    nodes.pass_s(7200)
+    assert "Nobody was notified that it fired: it was acknowledged by ada" in " ".join(said(nodes))
+
+
 def test_a_pager_that_has_never_answered_was_not_notified_of_an_earlier_firing(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "hangs"
     fire(nodes, PAGE, 100)
