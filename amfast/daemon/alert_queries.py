@@ -16,7 +16,7 @@ from amfast._ext.listing.text_search import TextSearch
 from amfast._ext.matching.pair_cache import Condition, UndecidedError
 from amfast.alerts.store import AlertStore
 from amfast.daemon.alert_counts import as_json, count_alerts, count_by_silence, count_labels, label_sets
-from amfast.daemon.group_delivery import GroupDeliveries, failing_count
+from amfast.daemon.group_delivery import GroupDeliveries, deliveries_state
 from amfast.daemon.group_summary import Sources, summarize
 from amfast.daemon.list_searches import EQUALITIES, ListSearches, condition_of
 from amfast.daemon.mutes import Mutes
@@ -208,9 +208,9 @@ class AlertQueries:
         return f"{listing.tag:x}.{hash(before) & HASH_MAX:x}".encode()
 
     def alerts_state(self) -> object:
-        """Return a value that changes when alerts fire, resolve, are inhibited differently, or fail to be notified."""
-        failing = failing_count(self.dispatcher) if self.dispatcher else 0
-        return firing_checksum(self._store.table, self._clock.now_ns()), self.mutes.inhibitions, failing
+        """Return a value that changes when alerts fire, resolve, escalate, are inhibited or fail to be notified."""
+        deliveries = deliveries_state(self.dispatcher) if self.dispatcher else None
+        return firing_checksum(self._store.table, self._clock.now_ns()), self.mutes.inhibitions, deliveries
 
     def note_announced(self, since_us: int) -> None:
         """Record that live clients have been sent the changes up to this monotonic time."""

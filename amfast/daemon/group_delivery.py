@@ -98,10 +98,14 @@ def _key(group: Group, delivery: Delivery) -> Key:
     return group.key.encode(), group.members.receiver, delivery.integration.kind, delivery.integration.index
 
 
-def failing_count(dispatcher: Dispatcher) -> int:
-    """Return a number that changes when notifications begin or cease to fail."""
-    pipelines = (one for one in dispatcher.pipelines() if isinstance(one, Pipeline))
-    return sum(delivery.attempts.failing_count for pipeline in pipelines for delivery in pipeline.deliveries)
+def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int]:
+    """Return a value that changes when notifications begin or cease to fail, and when any node escalates."""
+    failing = escalations = 0
+    for receiver, pipeline in dispatcher.pipelines().items():
+        if isinstance(pipeline, Pipeline):
+            failing += sum(delivery.attempts.failing_count for delivery in pipeline.deliveries)
+            escalations += pipeline.context.nflog.changes_of(receiver) if pipeline.min_age_ns else 0
+    return failing, escalations
 
 
 def _undelivered(pipeline: Pipeline, group: Group) -> Iterator[dict[str, str]]:

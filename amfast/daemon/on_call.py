@@ -202,7 +202,7 @@ class OnCall:
         if self._queries.mutes.silences.kinds.has_named(labels):
             return True
         dispatcher = self._queries.dispatcher
-        if dispatcher is None or not any(pipeline.min_age_ns for pipeline in dispatcher.pipelines()):
+        if dispatcher is None or not any(pipeline.min_age_ns for pipeline in dispatcher.pipelines().values()):
             return False
         return any(dispatcher.pipeline_of(route).min_age_ns for route in dispatcher.root.match(labels))
 

@@ -114,9 +114,9 @@ class Dispatcher:
         """The group of alerts with these labels on a route that takes them, if it is there."""
         return self._groups.get(route, route.group_values(labels))
 
-    def pipelines(self) -> Iterable[FlushPipeline]:
+    def pipelines(self) -> Mapping[str, FlushPipeline]:
         """The pipelines of all receivers that a route names."""
-        return self._pipelines.values()
+        return self._pipelines
 
     def pipeline_of(self, route: Route) -> FlushPipeline:
         """The pipeline to which the groups of a route are flushed."""

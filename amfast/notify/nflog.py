@@ -66,6 +66,8 @@ class NotificationLog:
         self._collided: set[bytes] = set()
         """The keys of the groups that a peer has notified at the same moment as this node."""
         self._collided_us = 0
+        self._changes: dict[str, int] = {}
+        """See :meth:`changes_of`. Only receivers that somebody has asked for are counted."""
         self._expiry: Expiry[Key] = Expiry(clock)
         self._query_times = Histogram()
         self._find = Timed(
@@ -97,6 +99,10 @@ class NotificationLog:
         """The entry of a key, without any effect."""
         logged = self._logged.get(key)
         return None if logged is None else logged.entry
+
+    def changes_of(self, receiver: str) -> int:
+        """A number that grows with each entry of a receiver, whichever node writes it."""
+        return self._changes.setdefault(receiver, 0)
 
     def age_ns(self, key: Key, entry: EntryFields, now_ns: int) -> int:
         """The age of a key's entry at a time. An entry from a clock that is ahead ages from its first query."""
@@ -156,6 +162,8 @@ class NotificationLog:
     def _store(self, key: Key, entry: EntryFields, old: LogRecord | None) -> LogRecord:
         if self._ahead_since_us:
             self._ahead_since_us.pop(key, None)
+        if key[1] in self._changes:
+            self._changes[key[1]] += 1
         logged = self._logged[key] = LogRecord(entry, 0 if old is None else old.notified_ns)
         return logged
 

@@ -523,6 +523,16 @@ def test_an_acknowledgement_does_not_cover_an_outage_that_began_late_in_a_long_s
         assert [count for _, count, _ in got(nodes, "pager")] == [1, 1]
 
 
+@pytest.mark.parametrize("node", [0, 2])
+def test_open_pages_learn_of_an_escalation_whichever_node_has_sent_it(node):
+    with firing(count=3) as nodes:
+        nodes.until(BEGIN_S + 895)
+        before = nodes.nodes[node].app._queries.alerts_state()
+        nodes.pass_s(7)
+        assert got(nodes)
+        assert nodes.nodes[node].app._queries.alerts_state() != before
+
+
 def test_blips_that_only_a_quick_chat_gets_do_not_call_the_lead():
     routes = (
         "{receiver: sms, continue: true}, {receiver: pager, group_wait: 2m, continue: true},"
