@@ -55,7 +55,7 @@ _TOO_LARGE: Final = re.compile(
     rf"|^552(?! 5\.[27]\.|.*({_FULL}))",
     re.IGNORECASE,
 )
-_THROTTLED: Final = re.compile(r"throttl|(sending|submission) rate|rate limit|too much mail", re.IGNORECASE)
+_THROTTLED: Final = re.compile(r"throttl|(sending|submission) rate|rate.?limit|too much mail", re.IGNORECASE)
 _CROWDED: Final = re.compile(
     r"concurrent|too many (\w+ )?(connections|sessions)|connection limit|thread limit", re.IGNORECASE
 )

@@ -162,8 +162,9 @@ def test_critical_alerts_that_fill_several_windows_lose_none_to_warnings() -> No
         (454, "Throttling failure: Maximum sending rate exceeded."),
         (421, "4.4.2 Message submission rate for this client has exceeded the configured limit"),
         (450, "4.7.1 Error: too much mail from 192.0.2.1"),
+        (451, '4.7.1 Ratelimit "to" exceeded'),
     ],
-    ids=["SES", "Exchange", "Postfix"],
+    ids=["SES", "Exchange", "Postfix", "Rspamd"],
 )
 def test_a_mail_server_that_speaks_of_throttling_refuses_as_too_many(code: int, text: str) -> None:
     reply = SMTPResponseException(code, text)
