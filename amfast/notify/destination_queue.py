@@ -104,6 +104,8 @@ class DestinationQueue:
         self._guessed_pause_s = PAUSE_MIN_S
         self._suspect: Ticket | None = None
         """The ticket that has just been refused again; see :meth:`_try_another`."""
+        self._newest: Ticket | None = None
+        """The waiting ticket that has last got a new firing alert."""
         self._trial: Ticket | None = None
         self._next_trial_us = 0
         self.outage = Outage()
@@ -196,6 +198,10 @@ class DestinationQueue:
         if ticket.is_urgent and ticket.news_us > self._urgent_since_us:
             self._urgent_since_us = ticket.news_us
             self.reconsider()
+        if self._newest is None or ticket.news_us >= self._newest.news_us:
+            self._newest = ticket
+            if self.paused_until_us > self._clock.monotonic_us() + _LONG_PAUSE_US:
+                self.reconsider()
         back_off_us = not_before_us - self._clock.monotonic_us()
         if back_off_us > 0:
             ticket.back_off = self._clock.call_later(back_off_us / 1e6, lambda: self._line_up(ticket))
@@ -253,6 +259,8 @@ class DestinationQueue:
 
     def _take_out(self, ticket: Ticket, *, has_turn: bool) -> None:
         del self.tickets[ticket]
+        if ticket is self._newest:
+            self._newest = None
         self._left_us = self._clock.monotonic_us()
         if ticket.back_off is None:
             self.in_line -= 1
@@ -281,8 +289,8 @@ class DestinationQueue:
             self._take_out(ticket, has_turn=True)
         is_paused = self.paused_until_us > now_us
         awaits_answer = self.under_way_us and now_us < self._tried_us + _LOOK_US
-        if is_paused and self._line.has_urgent and not awaits_answer:
-            self._try_new_critical(now_us)
+        if is_paused and not awaits_answer:
+            self._try_news(now_us)
         if is_paused or self.service is not None or self._traffic.peer_wait_s():
             left_us = min(left_us, _LOOK_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
@@ -306,18 +314,26 @@ class DestinationQueue:
         if is_promising or now_us >= self._next_trial_us:
             self._begin_trial(trial, now_us)
 
-    def _try_new_critical(self, now_us: int) -> None:
-        """Let a critical alert that has not been refused itself pass a pause that may not be meant for it.
+    def _try_news(self, now_us: int) -> None:
+        """Let a new alert that has not been refused itself pass a pause that may not be meant for it.
 
-        Nobody knows what the limit of a gateway counts, unlike that of a service with a documented rate.
+        Nobody knows what the limit of a gateway counts, unlike that of a service with a documented rate. And
+        a long pause may be a mistake. A critical alert needs one of these two reasons, and any other needs both.
         """
         is_long = self.paused_until_us - now_us > _LONG_PAUSE_US
-        for ticket in self.tickets:
-            is_documented = self.rates(ticket.pace) or ticket.pace.after_refusal or ticket.pace.of_service
+        for ticket in self.tickets if self._line.has_urgent else ():
             is_new = ticket.is_urgent and not ticket.refusals and ticket.back_off is None
-            if is_new and (is_long or not is_documented):
+            if is_new and (is_long or not self._is_documented(ticket.pace)):
                 self._begin_trial(ticket, now_us)
                 return
+        newest = self._newest
+        if newest is None or newest.back_off is not None or newest.news_us <= self._tried_us:
+            return
+        if is_long and not self._is_documented(newest.pace) and now_us >= self._next_trial_us:
+            self._begin_trial(newest, now_us)
+
+    def _is_documented(self, pace: Pace) -> bool:
+        return bool(self.rates(pace) or pace.after_refusal or pace.of_service)
 
     def _begin_trial(self, trial: Ticket, now_us: int) -> None:
         """Give a ticket a turn within a pause. Its success ends the pause."""

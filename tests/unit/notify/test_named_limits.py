@@ -54,6 +54,27 @@ def test_a_new_critical_alert_is_tried_in_a_long_pause_and_its_success_ends_the_
     run_virtual(main)
 
 
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_new_warnings_try_the_long_pause_of_a_gateway_twice_a_minute(nodes: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Hook()
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
+            hook.outage = as_text(429, "slow down", {"Retry-After": "3600"})
+            for number in range(50):
+                cluster.post(*alerts(1, number))
+                await clock.sleep(2)
+            assert len(hook.calls) <= 5 * nodes
+            await clock.sleep(70)
+            hook.outage = None
+            cluster.post(*alerts(1, 50))
+            await clock.sleep(1)
+            assert groups(hook)[0] == 50
+            await clock.sleep(900)
+            assert sorted(groups(hook)) == list(range(51))
+
+    run_virtual(main)
+
+
 def test_each_critical_alert_of_a_storm_tries_a_paused_service_once() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
