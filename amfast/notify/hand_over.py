@@ -45,7 +45,8 @@ def take_handed_over(nflog: NotificationLog, key: Key, flush: Flush, unmuted: Al
         if entry is not None and entry.timestamp_ns > stopped_ns:
             return  # Another node has dealt with the group since.
     for name, debts in _debts(nflog).items():
-        candidates = to_be_reminded_of(flush, unmuted) if debts is nflog.unannounced else alerts.hashes
+        is_unannounced = debts is nflog.unannounced
+        candidates = to_be_reminded_of(flush, unmuted, nflog.peek(key)) if is_unannounced else alerts.hashes
         listed = only(alerts, _hashes_in(handed_over.receiver_data, name).intersection(candidates))
         starts = zip(listed.hashes, listed, strict=True)
         owed = [alert_hash for alert_hash, alert in starts if alert.starts_at.ns < stopped_ns]

@@ -38,6 +38,8 @@ _AUTH_FAILURES: Final = 3
 _GATEWAY_PATIENCE_US: Final = 2_000_000
 """A gateway that answers 504 sooner has not waited for the service, so the message has not arrived there."""
 _LINED_UP_US: Final = 400_000
+_HEAD_START_US: Final = 5_000_000
+"""Groups with new keys are all notified again. This puts those first whose alerts had not been notified yet."""
 _IN_STEP_US: Final = 1_000_000
 """A mail belongs to a flush also if it is this much older: the clocks differ, and a peer may have begun earlier."""
 _FRESH_US: Final = 100_000
@@ -321,6 +323,7 @@ class Outgoing:
                 waiting.retrying = None
             since_us = waiting.queued_us = waiting.queued_us or self._began_us
             order_us, reserves = place_in_line(rank, waiting.since_us, is_reminder=self.due.is_only_reminder)
+            order_us -= _HEAD_START_US if waiting.was_owed_before else 0
             ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
             ticket.rank, ticket.refusals, ticket.news_us = rank, waiting.refusals, waiting.news_us
             ticket.failures = waiting.failures

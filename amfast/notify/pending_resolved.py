@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import Final, TypeAlias
 
+from amfast._ext.codec.pb import EntryFields
 from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
@@ -18,12 +19,14 @@ Key: TypeAlias = tuple[bytes, str, str, int]
 """Group, receiver, integration and its number, as the log has them."""
 
 
-def to_be_reminded_of(flush: Flush, unmuted: Alerts) -> Collection[int]:
-    """The alerts that a new group has to be told are unannounced, if they are.
+def to_be_reminded_of(flush: Flush, unmuted: Alerts, entry: EntryFields | None) -> Collection[int]:
+    """The alerts that a new group has to be told are unannounced, if they are. ``entry`` is its last notification.
 
-    One that fires is about to be sent anyway, unless a quiet time puts it off. One that is muted is owed to nobody.
+    One that is muted is owed to nobody, unless a quiet time only puts it off.
     """
-    return flush.muted if flush.is_quiet_time else unmuted.resolved
+    if flush.is_quiet_time:
+        return flush.muted
+    return frozenset(unmuted.firing).difference(() if entry is None else entry.firing).union(unmuted.resolved)
 
 
 class PendingResolved(dict[Key, frozenset[int]]):

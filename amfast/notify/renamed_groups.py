@@ -56,11 +56,11 @@ class RenamedGroups:
         return {key: len(hashes) for key, hashes in self._unannounced_before.items()}
 
     def inherit_missed(self, key: Key, flush: Flush, alerts: Alerts) -> None:
-        """Take over the alerts that ended in line before the reload, or that a quiet time has put off."""
+        """Take over the alerts that waited in line before the reload, or that a quiet time has put off."""
         if not (before := self._unannounced_before.get(key[1:])):
             return
         unannounced, entry = self._nflog.unannounced, self._nflog.peek(key)
-        owed = before.intersection(to_be_reminded_of(flush, alerts))
+        owed = before.intersection(to_be_reminded_of(flush, alerts, entry))
         owed.difference_update(() if entry is None else entry.resolved)
         before.difference_update(alerts.hashes, flush.muted)
         unannounced.keep(key, unannounced.of(key) | owed, flush.next_us)

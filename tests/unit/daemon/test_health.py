@@ -69,6 +69,17 @@ def test_a_restart_does_not_hide_a_backlog():
         assert problems(nodes) == ["backlog"]
 
 
+def test_a_rollout_without_disks_does_not_hide_a_backlog():
+    with Nodes(BY_ALERT, 2, extra=PACED) as nodes:
+        nodes.post(*SIX, ends_in_s=1000)
+        nodes.pass_s(90)
+        for index in (1, 0):
+            nodes.replace(index)
+            nodes.pass_s(20)
+        nodes.pass_s(10)
+        assert problems(nodes) == ["backlog"]
+
+
 @pytest.mark.parametrize("count", [1, 3])
 def test_after_an_outage_what_waits_for_the_rate_is_a_backlog_and_no_failure(count):
     with Nodes(BY_ALERT, count, extra=PACED) as nodes:

@@ -326,6 +326,23 @@ def test_an_alert_that_ended_in_line_says_so_also_in_a_template_that_shows_no_st
     run_virtual(main)
 
 
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("edit", [(": one", ": first"), ("group_by: [i]", "group_by: [i, j]")])
+def test_after_groups_get_new_keys_those_that_nobody_has_heard_of_go_before_the_copies(edit, nodes) -> None:
+    async def main(clock: VirtualClock) -> None:
+        teams = WorkflowService(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
+            cluster.post(*alerts(30, j="j"))
+            await clock.sleep(60)
+            cluster.config = config(TEAMS).replace(*edit)
+            for node in cluster.nodes:
+                await node.coordinator.reload()
+            await clock.sleep(250)
+            assert set(groups(teams)) == set(range(30))
+
+    run_virtual(main)
+
+
 @pytest.mark.parametrize("is_same_service", [True, False])
 def test_an_alert_that_ended_in_line_goes_to_a_renamed_receiver_or_is_named_in_the_log(
     is_same_service: bool, caplog: pytest.LogCaptureFixture
