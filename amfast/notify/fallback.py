@@ -188,8 +188,13 @@ class Fallback:
             began_ns = now_ns - (clock.monotonic_us() - began_us) * 1000
             record_outage(nflog, key, began_ns, now_ns, send_resolved=send_resolved)
 
-    async def _reason(self, flush: Flush, watched: dict[asyncio.Task[frozenset[int]], _Watched]) -> str:
-        """Wait until the fallback is due, and say why. The answer is empty if that is not so within this flush."""
+    async def _reason(
+        self, flush: Flush, watched: dict[asyncio.Task[frozenset[int]], _Watched]
+    ) -> str | None:
+        """Wait until the fallback is due, and say why.
+
+        The answer is empty if that is not so within this flush, and None if a later flush has taken over.
+        """
         clock, look_s = self._context.clock, _FIRST_LOOK_S
         left_s = (flush.deadline_us - clock.monotonic_us()) / 1e6
         unanswered_us = int(min(UNANSWERED_S, left_s / 2, self.settings.after_ns / NS) * 1e6)
@@ -210,9 +215,9 @@ class Fallback:
             elif due_in_s < (flush.deadline_us - clock.monotonic_us()) / 1e6:
                 await clock.sleep(min(due_in_s, UNANSWERED_S))
             else:
-                break
+                return ""
             look_s = min(2 * look_s, max(unanswered_us / 1e6, _FIRST_LOOK_S))
-        return ""
+        return None
 
     def _own_failure(self, outgoing: Outgoing, unanswered_us: int) -> _Undelivered | None:
         """What a notification has failed to deliver; None if it has not failed, or has nothing but resolutions."""
@@ -288,7 +293,7 @@ class Fallback:
         alerts: Alerts,
         renew: Renew,
         stagger_s: float,
-        due: asyncio.Future[str],
+        due: asyncio.Future[str | None],
     ) -> frozenset[int]:
         """Notify one integration of the fallback of the whole group once that is due, or of alerts that get lost."""
         unannounced, key = self._context.nflog.unannounced, delivery.key(flush)
@@ -315,7 +320,7 @@ class Fallback:
         alerts: Alerts,
         renew: Renew,
         stagger_s: float,
-        due: asyncio.Future[str],
+        due: asyncio.Future[str | None],
     ) -> frozenset[int]:
         """Notify the resolution of the alerts that the fallback has got or is owed, also if the first is well again."""
         nflog = self._context.nflog
@@ -325,13 +330,25 @@ class Fallback:
         first_keys = [first.key(flush) for first in self._first_deliveries]
         if any(outage_since_ns(nflog, key) or failing_since_ns(nflog, key) for key in first_keys):
             # The first attempt will probably fail or wait, and the fallback then gets the whole group in one message.
-            await asyncio.wait([due], timeout=2 * _FIRST_LOOK_S)
-            if due.done() and due.result():
+            if self._early_s(delivery, flush):
+                await delivery.take_over(flush)
+            await asyncio.wait([due], timeout=self._early_s(delivery, flush) + 2 * _FIRST_LOOK_S)
+            reason = due.result() if due.done() else ""
+            if reason or (reason is None and self._early_s(delivery, flush)):
                 return frozenset()
             flush, alerts = await renew(flush, alerts)
         renew_notified = partial(self._renew_notified, delivery, renew)
         return await delivery.deliver(
             *self._only_notified(delivery, flush, alerts), renew_notified, stagger_s
+        )
+
+    def _early_s(self, delivery: Delivery, flush: Flush) -> float:
+        """How long the alerts that never arrived still have to wait for the fallback."""
+        waiting = self._context.outbox.waiting.get(delivery.key(flush))
+        return (
+            0.0
+            if waiting is None
+            else max(waiting.not_before_us - self._context.clock.monotonic_us(), 0) / 1e6
         )
 
     def _relapsed(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:

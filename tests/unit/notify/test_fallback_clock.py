@@ -72,6 +72,40 @@ def test_an_alert_that_never_fires_as_long_as_fallback_after_reaches_the_fallbac
     run_virtual(main)
 
 
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("interval_s", [5, 45, 300])
+@pytest.mark.parametrize("fires_s", [10, 70])
+def test_the_fallback_gets_an_alert_that_never_arrived_together_with_those_that_fire_on(
+    fires_s: int, interval_s: int, nodes: int
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes, f"{interval_s}s") as site:
+            site.pager.outage = None
+            site.post(A)
+            await clock.sleep(899)
+            site.pager.outage = DOWN
+            site.post({"i": "b"})
+            await clock.sleep(fires_s)
+            site.post({"i": "b"}, is_resolved=True)
+            await clock.sleep(500)
+            assert site.sms.texts == ["firing a b"]
+            assert site.sms.arrived[0].at_s == pytest.approx(1020, abs=2)
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_the_fallback_gets_an_alert_that_never_arrived_together_with_one_that_follows_it(nodes: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        async with Site(clock, nodes, "20s") as site:
+            await fail_once(site, 70)
+            site.post({"i": "b"})
+            await clock.sleep(500)
+            assert site.sms.texts == ["firing a b"]
+
+    run_virtual(main)
+
+
 def test_a_resolution_and_a_new_alert_of_one_flush_reach_the_fallback_in_one_message() -> None:
     async def main(clock: VirtualClock) -> None:
         async with Site(clock) as site:
