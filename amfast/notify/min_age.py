@@ -147,7 +147,10 @@ class MinAge(Stage):
     ) -> dict[int, Reading]:
         """By the position of each alert that has yet to escalate, what was known of its age before this flush."""
         alerts, downtimes = background.alerts, self._context.restored.downtimes
-        flushed_ns = flush.group.escalation.flushed_ns or (downtimes[-1][0] if downtimes else 0)
+        if not (flushed_ns := flush.group.escalation.flushed_ns) and downtimes:
+            # The last process has flushed within an interval before its end, and this flush has about as long left.
+            left_us = max(flush.deadline_us - self._context.clock.monotonic_us(), 0)
+            flushed_ns = downtimes[-1][0] - left_us * 1000
         earlier = {}
         for start in range(0, len(alerts), STEP_ITEMS):
             for position, began_ns in enumerate(alerts.incidents_ns(start, STEP_ITEMS), start):
@@ -157,7 +160,7 @@ class MinAge(Stage):
                 if reading is None or reading.at_ns < began_ns:
                     reading = Reading(began_ns)
                 elif reading.is_muted:
-                    # The last flush, or the last process, would have noted an earlier end of the mute.
+                    # The last flush would have noted an earlier end of the mute.
                     reading = Reading(max(reading.at_ns, flushed_ns), reading.age_ns, is_muted=True)
                 earlier[position] = reading
             await self._context.clock.pause()

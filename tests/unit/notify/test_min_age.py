@@ -533,6 +533,18 @@ def test_open_pages_learn_of_an_escalation_whichever_node_has_sent_it(node):
         assert nodes.nodes[node].app._queries.alerts_state() != before
 
 
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_restart_between_a_deadline_and_the_next_flush_does_not_put_the_escalation_off(count):
+    with firing(count=count) as nodes:
+        nodes.until(300)
+        acknowledge(nodes, "a", "6m")
+        nodes.until(950)
+        for index in range(count):
+            nodes.restart(index)
+        nodes.until(2500)
+        assert got(nodes)[0][0] == pytest.approx(BEGIN_S + 900 + 360, abs=1)
+
+
 def test_blips_that_only_a_quick_chat_gets_do_not_call_the_lead():
     routes = (
         "{receiver: sms, continue: true}, {receiver: pager, group_wait: 2m, continue: true},"
