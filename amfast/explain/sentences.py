@@ -267,9 +267,9 @@ def _firing(about: Explanation, group: Group, one: Integration, name: str) -> st
     coming = one.next
     if coming is None:
         return "" if last is None else f"{name} was notified{_at(last)}."
-    if last is None and _is_muted(about, group):
-        return f"{name} is notified at {_when(coming)}, if the alert fires then."
     trouble = _trouble(about, group, one)
+    if last is None and _is_muted(about, group) and not (trouble and coming.at_ns <= about.now_ns):
+        return f"{name} is notified at {_when(coming)}, if the alert fires then."
     if last is None and group.min_age_ns and not (trouble or one.attempt) and coming.at_ns > about.now_ns:
         return f"{group.receiver} is notified at {_when(coming)} unless somebody acknowledges."
     if last is None:

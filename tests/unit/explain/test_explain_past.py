@@ -226,6 +226,18 @@ def test_an_acknowledgement_that_has_ended_with_its_incident_is_still_the_reason
     assert "Nobody was notified that it fired: it was acknowledged by ada" in " ".join(said(nodes))
 
 
+def test_a_pager_that_fails_for_the_relapse_of_an_acknowledged_alert_is_named(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(60)
+    nodes.request("POST", "/acknowledgements?filter=instance%3Da", {"createdBy": "ada"})
+    fire(nodes, PAGE, 250)
+    nodes.pass_s(60)
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    assert "has not been notified yet: it fails (unexpected status code 503" in said(nodes)[1]
+
+
 def test_a_pager_that_has_never_answered_was_not_notified_of_an_earlier_firing(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "hangs"
     fire(nodes, PAGE, 100)
