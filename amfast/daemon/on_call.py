@@ -20,6 +20,7 @@ from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, label_key
+from amfast.model.own_alerts import HEARTBEAT_MISSING
 from amfast.model.silence import SilenceRefused
 from amfast.notify.delivery import LastWord
 from amfast.notify.pipeline import Pipeline
@@ -329,10 +330,11 @@ class OnCall:
         expected = [expectation.matchers for expectation in self._extra().expect]
         for labels in alerts:
             name = labels.get("alertname", "")
-            if name in _HEARTBEAT_NAMES or any(
+            is_expected = name != HEARTBEAT_MISSING and any(
                 all(matcher.matches(labels.get(matcher.name, "")) for matcher in matchers)
                 for matchers in expected
-            ):
+            )
+            if is_expected or name in _HEARTBEAT_NAMES:
                 raise NotConfirmed(
                     f"{name[:100] or 'one of the alerts'} is a heartbeat: once it is acknowledged its repeats stop, "
                     "and a dead man's switch that waits for them raises the alarm"

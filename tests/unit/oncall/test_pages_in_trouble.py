@@ -199,6 +199,14 @@ def test_a_new_alert_waits_only_for_group_wait_after_a_stop_in_which_the_saved_o
         assert got(nodes, "pager") == [(230, 1, 0), (1320, 2, 0)]
 
 
+def test_a_missing_heartbeat_needs_no_confirmation_although_it_has_the_labels_that_are_expected():
+    extra = "expect: [{name: prod, matchers: [cluster=prod], within: 1m, labels: {cluster: prod}}]"
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", extra) as nodes:
+        nodes.until(400)
+        path = "/acknowledgements?filter=alertname%3DHeartbeatMissing"
+        assert nodes.request("POST", path, {"createdBy": "ada"})[0] == 200
+
+
 def test_a_message_that_is_cut_keeps_the_alert_whose_acknowledgement_has_ended():
     with firing(ONLY_PAGER.replace('pager/"', 'pager/", max_alerts: 1'), extra="") as nodes:
         nodes.until(240)
