@@ -327,7 +327,7 @@ class DestinationQueue:
                 self._begin_trial(ticket, now_us)
                 return
         newest = self._newest
-        if newest is None or newest.back_off is not None or newest.news_us <= self._tried_us:
+        if newest is None or newest.back_off or newest.refusals or newest.news_us <= self._tried_us:
             return
         if is_long and not self._is_documented(newest.pace) and now_us >= self._next_trial_us:
             self._begin_trial(newest, now_us)
