@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Final, Literal, NamedTuple
 
@@ -70,6 +70,8 @@ class Delivery:
         self._channel = Channel(integration, self.destination, self.attempts)
         self._context = context
         self.on_lost: OnLost | None = None
+        self.stands_in_for: Sequence[Delivery] = ()
+        """For an integration of a fallback, those of the receiver that is notified first."""
 
     async def deliver(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None = None
@@ -168,7 +170,19 @@ class Delivery:
             return owed_to_fallback(self._context.nflog, self.key(flush), flush.acknowledged)
         self._inherit_acknowledged(flush)
         is_first = not (self.logged_as or flush.is_escalation)
-        return relapsed(self._context.nflog, self.key(flush), flush.acknowledged, is_first=is_first)
+        hashes = relapsed(self._context.nflog, self.key(flush), flush.acknowledged, is_first=is_first)
+        return hashes - self._paged_since(flush, hashes) if hashes and self.stands_in_for else hashes
+
+    def _paged_since(self, flush: Flush, hashes: frozenset[int]) -> frozenset[int]:
+        """The relapses that all first integrations have got since this fallback got their resolutions."""
+        nflog, owner = self._context.nflog, flush.fallback_for or flush.receiver
+        sent_ns = recovered_ns(nflog, self.key(flush), hashes)
+        for first in self.stands_in_for:
+            if (entry := nflog.peek(first.key_of(flush.group_key, owner))) is None:
+                return _NOTHING
+            paged = hashes.intersection(sent_ns, entry.firing)
+            hashes = frozenset(one for one in paged if entry.timestamp_ns > sent_ns[one])
+        return hashes
 
     def recovered_ns(self, flush: Flush, alerts: Alerts) -> dict[int, int]:
         """See :func:`amfast.notify.relapses.recovered_ns`."""

@@ -123,6 +123,8 @@ class Fallback:
             delivery(target._replace(logged_as=logged_as, key_suffix=key_suffix), context)
             for target in settings.targets
         )
+        for stand_in in self.deliveries:
+            stand_in.stands_in_for = first
         for first_delivery in first:
             first_delivery.on_lost = partial(_owe_lost, context, self.deliveries, settings.after_ns)
 

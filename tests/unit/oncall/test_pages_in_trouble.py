@@ -92,6 +92,24 @@ def test_the_fallback_gets_the_relapse_of_an_acknowledged_alert_that_a_dead_page
         assert [fires for _, fires, _ in got(nodes, "sms")] == [1]
 
 
+@pytest.mark.parametrize("count", [1, 3])
+def test_acknowledging_a_relapse_that_the_pager_has_got_does_not_call_the_fallback(count):
+    with Nodes(ONLY_PAGER.replace("5m", "1m"), count, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A)
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = "well"
+        nodes.pass_s(60)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(120)
+        nodes.post(A)
+        nodes.pass_s(120)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        nodes.pass_s(600)
+        assert [fires for _, fires, _ in got(nodes, "pager")][-2:] == [0, 1]
+        assert [fires for _, fires, _ in got(nodes, "sms")] == [1, 0]
+
+
 def test_the_page_at_the_end_of_an_acknowledgement_waits_only_for_the_first_report_after_a_restart():
     with Nodes(ONLY_PAGER, 1, "pager lead sms") as nodes:
         for at_s in range(200, 1200, 60):
