@@ -525,12 +525,20 @@ class Delivery:
             # After a crash the group may lack a notified alert. Its resolution would count as never notified.
             absent = frozenset(due.entry.firing).difference(due.firing, due.resolved)
             nflog.pending_resolved.keep(due.key, nflog.pending_resolved.of(due.key) | absent, flush.next_us)
-        firing = due.firing
+        corrects_go = False
         if (acknowledged := flush.acknowledged) is not None and self.integration.send_resolved:
             note_recoveries(nflog, due, acknowledged, flush.now_ns)
-            if acknowledged.firing.issuperset(firing) and overlooked(nflog, due.key, acknowledged):
-                firing = ()
-        return nflog.record(due.key, firing, due.resolved, interval_ns, receiver_data, is_on_time=is_on_time)
+            if overlooked(nflog, due.key, acknowledged):
+                corrects_go = (acknowledged.firing | nflog.omitted(due.key)).issuperset(due.firing)
+        return nflog.record(
+            due.key,
+            due.firing,
+            due.resolved,
+            interval_ns,
+            receiver_data,
+            is_on_time=is_on_time,
+            hides_firing=corrects_go,
+        )
 
     def _record(self, flush: Flush, due: Due, notification: Notification, at_ns: int) -> None:
         """Report a delivered notification to the event recorder and the history."""

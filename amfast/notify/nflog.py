@@ -14,6 +14,7 @@ from amfast._ext.codec.pb import EntryFields, decode_entries, in_portions
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import Timed
 from amfast.model.metric import Family, Histogram, single
+from amfast.notify.hidden_firing import hidden, revealed
 from amfast.notify.pending_resolved import Key, PendingResolved
 from amfast.notify.recoveries import Recoveries
 from amfast.notify.writer import signature, writer_of
@@ -132,10 +133,12 @@ class NotificationLog:
         receiver_data: bytes = b"",
         *,
         is_on_time: bool = False,
+        hides_firing: bool = False,
     ) -> int:
         """Write the entry of a notification, and return the time that all nodes will show for it.
 
         ``is_on_time`` says that it was sent right after the peer wait, however long its answer took.
+        ``hides_firing`` is explained in ``hidden_firing.py``.
 
         The entry is stamped later than the one that it replaces, even if that came from a peer whose clock is ahead.
         Alertmanager keeps the peer's entry then, which goes on deduplicating against an outdated state.
@@ -150,7 +153,7 @@ class NotificationLog:
         )
         self.forget_omitted(key)
         self._note_omitted(key, old, entry)
-        logged = self._store(key, entry, old)
+        logged = self._store(key, entry, old, hidden(entry) if hides_firing else entry)
         if is_on_time:
             logged.notified_ns = stamp_ns
         if logged.record:
@@ -159,12 +162,14 @@ class NotificationLog:
                 self.on_change(logged.record)
         return now_ns
 
-    def _store(self, key: Key, entry: EntryFields, old: LogRecord | None) -> LogRecord:
+    def _store(self, key: Key, entry: EntryFields, old: LogRecord | None, shared: EntryFields) -> LogRecord:
+        """Store an entry, which files and peers get in the form of ``shared``."""
         if self._ahead_since_us:
             self._ahead_since_us.pop(key, None)
         if key[1] in self._changes:
             self._changes[key[1]] += 1
-        logged = self._logged[key] = LogRecord(entry, 0 if old is None else old.notified_ns)
+        record = None if shared is entry else LogRecord(shared).record
+        logged = self._logged[key] = LogRecord(entry, 0 if old is None else old.notified_ns, record)
         return logged
 
     def keep_pending(
@@ -339,13 +344,13 @@ class NotificationLog:
         """Take over the entries that are newer than the stored ones; returns how many."""
         now_ns = self._clock.now_ns()
         changed = 0
-        for entry in entries:
-            key = entry[:4]
+        for shared in entries:
+            key, entry = shared[:4], revealed(shared) if shared.receiver_data else shared
             logged = self._logged.get(key)
             old = None if logged is None else logged.entry
             if (old is None or old.timestamp_ns < entry.timestamp_ns) and entry.expires_at_ns >= now_ns:
                 self._note_omitted(key, logged, entry)
-                logged = self._store(key, entry, logged)
+                logged = self._store(key, entry, logged, shared)
                 self.persistence.add(logged.record)
                 for watch in self.peer_watchers:
                     watch(entry)
@@ -359,9 +364,9 @@ class NotificationLog:
 
     def load(self, data: bytes) -> None:
         """Take over a file's records as they stand, the last one of a key winning. Raises ValueError."""
-        for entry in decode_entries(data):
-            key = entry[:4]
-            self._store(key, entry, self._logged.get(key))
+        for shared in decode_entries(data):
+            key = shared[:4]
+            self._store(key, revealed(shared), self._logged.get(key), shared)
 
     def is_certain(self, record: bytes) -> bool:
         """Whether the bytes are one delimited record of an entry beyond doubt."""

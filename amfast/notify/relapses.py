@@ -66,8 +66,7 @@ def owed_to_fallback(nflog: NotificationLog, key: Key, acknowledged: Acknowledge
 def overlooked(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
     """The acknowledged alerts that fire on, although a Go member has just called their whole group resolved.
 
-    To Go they are merely silenced. The entry of the message that corrects this must not have them as firing, or Go
-    would say "resolved" again each time that Prometheus repeats the resolution.
+    To Go they are merely silenced. See ``hidden_firing.py`` for the entry of the message that corrects this.
     """
     entry = nflog.peek(key)
     if entry is None or entry.firing or not nflog.is_of_go_member(entry):

@@ -41,7 +41,8 @@ SETUP = Setup(
 FIRST, SECOND, CROSSED = (
     Alert(f"g0n{host}{disk}", "g0", "critical", disk=disk) for host, disk in ("11", "22", "12")
 )
-ALERTS = {alert.name: alert for alert in (FIRST, SECOND, CROSSED)}
+OTHER = Alert("g0n33", "g0", "critical", disk="3")
+ALERTS = {alert.name: alert for alert in (FIRST, SECOND, CROSSED, OTHER)}
 VALID_S = 600
 
 
@@ -131,7 +132,11 @@ def test_an_acknowledgement_hides_no_outage_whichever_member_notifies_first(nigh
     night.record.end_s = night.now_s()
     if unheard := [violation for violation in violations(night.record) if violation.rule == "heard"]:
         pytest.fail(stories(night.record, unheard), pytrace=False)
-    assert {alert for request in night.record.requests for alert in request.firing} == set(ALERTS.values())
+    assert {alert for request in night.record.requests for alert in request.firing} == {
+        FIRST,
+        SECOND,
+        CROSSED,
+    }
 
 
 @pytest.mark.parametrize("first", ["amfast", "go"])
@@ -153,3 +158,23 @@ def test_a_group_does_not_stay_resolved_while_an_acknowledged_alert_fires(night:
     )
     night.posts(FIRST, is_firing=False)
     assert FIRST in requests[-1].resolved
+
+
+def test_the_members_do_not_answer_each_other_while_an_alert_fires_that_only_go_mutes(night: Night) -> None:
+    night.cluster[0].flags = ["--cluster.peer-name=z"]
+    night.cluster.start()
+    night.posts(FIRST, is_firing=True)
+    night.posts(SECOND, is_firing=True)
+    night.answers(Acknowledgement("group", "g0", night.now_s()))
+    night.posts(CROSSED, is_firing=True)
+    night.posts(OTHER, is_firing=True)
+    requests = night.record.requests
+    eventually(lambda: {CROSSED, OTHER} <= set(requests[-1].firing), "amfast lists what Go has left out")
+    night.posts(OTHER, is_firing=False)
+    eventually(lambda: any(not request.firing for request in requests), "Go calls the group resolved")
+    eventually(lambda: CROSSED in requests[-1].firing, "amfast says that the others fire")
+    count = len(requests)
+    night.repeats(night.record.posts[-1])
+    stays_quiet(2 * SETUP.group_interval_s + PEER_TIMEOUT_S)
+    assert len(requests) == count
+    assert CROSSED in requests[-1].firing

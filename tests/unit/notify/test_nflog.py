@@ -6,9 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from amfast._ext.codec.pb import EntryFields, encode_entry
+from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
 from amfast.notify import nflog
+from amfast.notify.hidden_firing import revealed
 from amfast.notify.nflog import LogKey, NotificationLog, without_known
+from amfast.notify.receiver_data import texts_in, with_texts
 from amfast.runtime.slices import exhaust
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -34,6 +36,23 @@ def test_an_entry_travels_to_a_peer_as_one_record() -> None:
         assert (entry.firing, entry.resolved) == ((3, 7), (9,))
         assert entry.expires_at_ns == clock.now_ns() + 2 * HOUR_NS
         assert there.merge(changes[0]) == 0, "the same entry again changes nothing"
+
+    run_virtual(main)
+
+
+def test_hidden_firing_alerts_reach_amfast_and_the_files_but_mean_nothing_in_an_entry_of_go() -> None:
+    async def main(clock: VirtualClock) -> None:
+        here, peer, restarted = build(clock), build(clock), build(clock)
+        here.sign_as("here")
+        here.record(KEY, {7, 3}, {9}, HOUR_NS, with_texts(b"", {"thread": "1"}), hides_firing=True)
+        (shared,) = decode_entries(here.marshal())
+        assert (shared.firing, shared.resolved) == ((), (9,))
+        peer.merge(here.marshal())
+        restarted.load(peer.marshal())
+        assert here.peek(KEY) == peer.peek(KEY) == restarted.peek(KEY)
+        assert restarted.marshal() == here.marshal()
+        of_go = revealed(shared._replace(unknown=b""))
+        assert (of_go.firing, texts_in(of_go.receiver_data)) == ((), {"thread": "1"})
 
     run_virtual(main)
 
