@@ -301,6 +301,11 @@ class Coordinator:
         parts.context.outbox.on_reload(
             dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name))
         )
+        parts.context.outbox.on_peer_page = {
+            name: pipeline.fallback.on_peer_page
+            for name, pipeline in new.pipelines.items()
+            if pipeline.fallback
+        }
         self._warn_of_removed(before, new)
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
         await parts.store.place_all()

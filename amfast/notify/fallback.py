@@ -134,6 +134,7 @@ class Fallback:
         for delivery in self.deliveries if flush.number == 1 else ():
             if delivery.integration.send_resolved:
                 renamed_groups.inherit_older(delivery.key(flush), flush, alerts)
+            self._resume_wait(delivery, flush)
         watched = [_Watched(delivery, flush, alerts, self._context) for delivery in self._first_deliveries]
         tasks = [asyncio.ensure_future(self._first(each, renew, stagger_s)) for each in watched]
         reason = asyncio.ensure_future(self._reason(flush, dict(zip(tasks, watched, strict=True))))
@@ -152,6 +153,21 @@ class Fallback:
             outcomes.append(self._context.nflog.unannounced.of(delivery.key(flush)))
         return outcomes
 
+    def _resume_wait(self, delivery: Delivery, flush: Flush) -> None:
+        """Keep the time of the alerts that an earlier process has owed to the fallback. Only they were saved."""
+        context, key = self._context, delivery.key(flush)
+        if key not in context.nflog.unannounced or key in context.outbox.waiting:
+            return
+        clocks_ns = [
+            min(since_ns, failing_since_ns(context.nflog, first.key(flush)) or since_ns)
+            for first in self._first_deliveries
+            if (since_ns := outage_since_ns(context.nflog, first.key(flush)))
+        ]
+        if clocks_ns:
+            left_ns = _due_ns(context, min(clocks_ns), self.settings.after_ns) - context.clock.now_ns()
+            now_us = context.clock.monotonic_us()
+            context.outbox.waiting[key] = Waiting(context.nflog.peek(key), now_us, now_us + left_ns // 1000)
+
     async def _withdraw(self, delivery: Delivery, flush: Flush) -> None:
         """Drop a notification that still waits for the fallback, now that the first integrations have it."""
         nflog, key = self._context.nflog, delivery.key(flush)
@@ -159,6 +175,17 @@ class Fallback:
         if key in nflog.unannounced:
             arrived = [first.notified(flush) for first in self._first_deliveries]
             nflog.unannounced.settle(key, arrived[0].intersection(*arrived[1:]))
+
+    def on_peer_page(self, group_key: str) -> None:
+        """Owe the fallback no alert that the first integrations have got as firing, although from a peer.
+
+        A flapping alert may rest at every flush of this node, which would then never notice.
+        """
+        nflog, owner = self._context.nflog, self.settings.owner
+        entries = [nflog.peek(first.key_of(group_key, owner)) for first in self._first_deliveries]
+        logged = [frozenset(() if entry is None else entry.firing) for entry in entries]
+        for delivery in self.deliveries if logged else ():
+            nflog.unannounced.settle(delivery.key_of(group_key, owner), logged[0].intersection(*logged[1:]))
 
     def forget(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> None:
         """Note that a first integration has nothing to send, so that a later failure is counted from its own start."""

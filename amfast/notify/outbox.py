@@ -129,6 +129,8 @@ class Outbox:
         self.waiting: dict[Key, Waiting] = {}
         self.renamed_groups = RenamedGroups(clock, nflog)
         self._integrations: Mapping[IntegrationKey, tuple[Destination, bool]] = {}
+        self.on_peer_page: Mapping[str, Callable[[str], None]] = {}
+        """By receiver, what is called with the key of a group that a peer has notified as firing."""
         for entry in nflog.entries():
             if entry.receiver == rate_log.RECEIVER:
                 self._take_rate_use(entry)
@@ -296,6 +298,8 @@ class Outbox:
             return
         if self.waiting:
             self.waiting.pop(entry[:4], None)
+        if entry.firing and self._nflog.unannounced and entry.receiver in self.on_peer_page:
+            self.on_peer_page[entry.receiver](entry.group_key.decode(errors="replace"))
         if self.sending:
             for sending in self.sending.get(entry[:4], {}).values():
                 sending.look_again()

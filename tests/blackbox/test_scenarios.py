@@ -24,7 +24,7 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
         ("restarts", 5),
         ("restarts", 47),
         ("restarts", 354),
-        ("oncall", 3247),
+        *[("oncall", seed) for seed in (686, 1525, 3247)],
         *[("oncall", seed) for seed in (6, 13, 14, 43, 117, 118, 211, 251, 507, 522, 532, 539, 638, 1078)],
         *[
             ("oncall", seed)

@@ -168,6 +168,17 @@ def test_the_fallback_gets_a_short_alert_although_the_only_node_crashes_while_th
         assert [counts[1:] for counts in got(nodes, "sms")] == [(0, 1)]
 
 
+def test_a_restart_does_not_bring_forward_what_is_owed_to_the_fallback():
+    with Nodes(ONLY_PAGER.replace("5m", "20s"), 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.until(200)
+        nodes.post(A, ends_in_s=40)
+        nodes.until(280)
+        nodes.restart(0)
+        nodes.until(900)
+        assert got(nodes, "sms") == [(350, 0, 1)]
+
+
 def test_the_pager_hears_of_each_of_several_alerts_that_flap_one_after_another():
     with firing(CONFIG.replace("7m", "5m"), extra=FALLBACK) as nodes:
         nodes.until(240)
