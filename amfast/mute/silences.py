@@ -558,10 +558,26 @@ class Silences:
             if len(latest.data) > DELIMITED_BYTES_MAX:
                 self._refuse(latest)
                 continue
+            if old is not None and old.id in self.kinds.acknowledgements:
+                latest = self._naming_again(old, latest)
             self._store(latest, is_lazy=number >= CHECKED_MAX)
             self.persistence.add(latest.data)
             changed += is_newer
         return changed
+
+    def _naming_again(self, old: SilenceRecord, new: SilenceRecord) -> SilenceRecord:
+        """Keep the alerts of an acknowledgement that a client without annotations has edited at a Go member.
+
+        It would otherwise be a plain silence, which hides relapses. Every node comes to the same record.
+        """
+        before, edited = decoded(old), decoded(new)
+        if edited.named_alerts is not None or before.state(edited.updated_at_ns) == "expired":
+            return new
+        if (named := edited.as_edit_of(before, edited.updated_at_ns)).named_alerts is None:
+            return new
+        record = record_of(replace(named, updated_at_ns=edited.updated_at_ns + 1), new.expires_at_ns)
+        self.on_change(record.data)
+        return record
 
     def _refuse(self, record: SilenceRecord) -> None:
         """Warn of a silence with which peers and files would refuse all others. Its old form may have been shorter."""
