@@ -7,7 +7,7 @@ from functools import partial
 from typing import Final, Literal, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.dispatch.flush import MARGIN_US, Flush
+from amfast.dispatch.flush import MARGIN_US, Acknowledged, Flush
 from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
@@ -171,17 +171,26 @@ class Delivery:
         self._inherit_acknowledged(flush)
         is_first = not (self.logged_as or flush.is_escalation)
         hashes = relapsed(self._context.nflog, self.key(flush), flush.acknowledged, is_first=is_first)
-        return hashes - self._paged_since(flush, hashes) if hashes and self.stands_in_for else hashes
+        return (
+            hashes - self._left_to_first(flush, flush.acknowledged, hashes)
+            if hashes and self.stands_in_for
+            else hashes
+        )
 
-    def _paged_since(self, flush: Flush, hashes: frozenset[int]) -> frozenset[int]:
-        """The relapses that all first integrations have got since this fallback got their resolutions."""
+    def _left_to_first(
+        self, flush: Flush, acknowledged: Acknowledged, hashes: frozenset[int]
+    ) -> frozenset[int]:
+        """The relapses that every first integration has got, or is owed itself. Its failure would bring them here."""
         nflog, owner = self._context.nflog, flush.fallback_for or flush.receiver
-        sent_ns = recovered_ns(nflog, self.key(flush), hashes)
+        sent_ns = recovered_ns(nflog, self.key(flush), hashes - acknowledged.owed)
+        hashes = frozenset(sent_ns)
         for first in self.stands_in_for:
-            if (entry := nflog.peek(first.key_of(flush.group_key, owner))) is None:
-                return _NOTHING
-            paged = hashes.intersection(sent_ns, entry.firing)
-            hashes = frozenset(one for one in paged if entry.timestamp_ns > sent_ns[one])
+            entry = nflog.peek(key := first.key_of(flush.group_key, owner))
+            owed = recovered_ns(nflog, key, hashes) if first.integration.send_resolved else {}
+            firing, paged_ns = ((), 0) if entry is None else (entry.firing, entry.timestamp_ns)
+            hashes = frozenset(one for one in hashes.intersection(firing) if paged_ns > sent_ns[one]).union(
+                owed
+            )
         return hashes
 
     def recovered_ns(self, flush: Flush, alerts: Alerts) -> dict[int, int]:

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from amfast.mute.stored_silences import record_of
 from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
@@ -93,13 +94,16 @@ def test_the_fallback_gets_the_relapse_of_an_acknowledged_alert_that_a_dead_page
 
 
 @pytest.mark.parametrize("count", [1, 3])
-def test_acknowledging_a_relapse_that_the_pager_has_got_does_not_call_the_fallback(count):
+@pytest.mark.parametrize("is_acknowledged_first", [False, True])
+def test_an_acknowledged_relapse_that_the_pager_gets_does_not_call_the_fallback(is_acknowledged_first, count):
     with Nodes(ONLY_PAGER.replace("5m", "1m"), count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
         nodes.post(A)
         nodes.pass_s(200)
         nodes.receivers["pager"].mode = "well"
         nodes.pass_s(60)
+        if is_acknowledged_first:
+            nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
         nodes.post(A, ends_in_s=0)
         nodes.pass_s(120)
         nodes.post(A)
@@ -108,6 +112,43 @@ def test_acknowledging_a_relapse_that_the_pager_has_got_does_not_call_the_fallba
         nodes.pass_s(600)
         assert [fires for _, fires, _ in got(nodes, "pager")][-2:] == [0, 1]
         assert [fires for _, fires, _ in got(nodes, "sms")] == [1, 0]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("well_s", [0, 100])
+def test_a_fallback_that_has_got_the_resolution_gets_the_relapse_that_fails_at_the_pager(well_s, count):
+    with Nodes(ONLY_PAGER.replace("5m", "1m"), count, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A)
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = "well"
+        nodes.pass_s(60)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(well_s)
+        nodes.receivers["pager"].mode = "fails"
+        nodes.pass_s(120 - well_s)
+        nodes.post(A)
+        nodes.pass_s(400)
+        assert [fires for _, fires, _ in got(nodes, "sms")] == [1, 0, 1]
+
+
+def test_an_acknowledgement_keeps_its_alerts_if_a_go_member_drops_its_annotations():
+    with firing(ONLY_PAGER, 2, "") as nodes:
+        nodes.until(300)
+        (made,) = nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})[1]
+        nodes.pass_s(10)
+        here, there = (node.app.silences for node in nodes.nodes)
+        before = here.get(made["silenceID"])
+        ends_ns = before.ends_at_ns + 10**12
+        edited = replace(before, annotations={}, ends_at_ns=ends_ns, updated_at_ns=nodes.nodes[0].now_ns())
+        nodes.loop.at(
+            nodes.loop.now_us, nodes.nodes[0].process.run, here.merge, record_of(edited, ends_ns).data
+        )
+        nodes.pass_s(5)
+        for silences in here, there:
+            after = silences.get(before.id)
+            assert (after.named_alerts, after.ends_at_ns) == (before.named_alerts, ends_ns)
 
 
 def test_the_page_at_the_end_of_an_acknowledgement_waits_only_for_the_first_report_after_a_restart():
