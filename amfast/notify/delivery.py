@@ -271,16 +271,19 @@ class Delivery:
         words.update(dict.fromkeys(resolved, "resolved"))
         return words
 
-    def outdated(self, group_key: str, receiver: str, starts: Mapping[int, tuple[int, int]]) -> set[int]:
+    def outdated(
+        self, group_key: str, receiver: str, starts: Mapping[int, tuple[int, int]], *, is_first: bool
+    ) -> set[int]:
         """The alerts whose present incidents began after the integration was last told that they fire.
 
-        ``starts`` gives by hash when the incident began, and the start that its sender names.
+        ``starts`` gives by hash when the incident began, and the start that its sender names. A receiver that
+        ``is_first`` to be notified, and has got a resolution, also gets the next incident of an acknowledged alert.
         """
         context, key = self._context, self.key_of(group_key, receiver)
         if (entry := context.nflog.peek(key)) is None:
             return set()
         told_ns = dict.fromkeys(starts.keys() & entry.firing, entry.timestamp_ns)
-        if not self.integration.send_resolved:
+        if not (is_first and self.integration.send_resolved):
             told_ns |= recovered_ns(context.nflog, key, frozenset(starts))
         return {
             alert_hash

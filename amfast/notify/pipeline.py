@@ -99,7 +99,8 @@ class Pipeline:
         """The alerts with a last word that is not outdated. See :meth:`Delivery.outdated`."""
         for delivery in self._all:
             words = delivery.last_words(group_key, receiver, frozenset(starts))
-            yield from words.keys() - delivery.outdated(group_key, receiver, starts)
+            is_first = not (self.min_age_ns or delivery.logged_as)
+            yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
 
     def is_on_call(self, labels: Labels) -> bool:
         return self.context.is_on_call(labels)

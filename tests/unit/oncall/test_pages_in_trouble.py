@@ -167,6 +167,22 @@ def test_one_outage_of_a_pager_without_resolutions_does_not_tie_a_flapping_alert
         assert [counts[1:] for counts in got(nodes, "sms")] == [(2, 0), (1, 1)]
 
 
+@pytest.mark.parametrize("other", ["lead", "sms"])
+def test_an_acknowledgement_names_a_new_outage_whose_last_one_went_to_the_lead_or_the_fallback(other):
+    config = (CONFIG if other == "lead" else ONLY_PAGER).replace('pager/"', 'pager/", send_resolved: false')
+    with Nodes(config.replace("7m", "5m"), 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails" if other == "sms" else "well"
+        nodes.post(A, B)
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = "well"
+        nodes.pass_s(800)
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(600)
+        nodes.post(B)
+        (made,) = nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})[1]
+        assert (got(nodes, other)[-1][1:], made["notNotified"]["alerts"]) == ((1, 1), 1)
+
+
 def test_an_acknowledgement_keeps_its_alerts_if_a_go_member_drops_its_annotations():
     with firing(ONLY_PAGER, 2, "") as nodes:
         nodes.until(300)
