@@ -7,7 +7,7 @@ from functools import partial
 from typing import Final, Literal, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.dispatch.flush import MARGIN_US, Flush
+from amfast.dispatch.flush import MARGIN_US, Acknowledged, Flush
 from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
@@ -17,7 +17,6 @@ from amfast.notify.acknowledged import reminders, repeat_after_ns, with_acknowle
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.failure_log import outage_since_ns
 from amfast.notify.missed import ENDED_IN_LINE, MISSED_LABEL, Missed, refused_for_good, sort_out, still_owed
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
@@ -172,29 +171,27 @@ class Delivery:
         self._inherit_acknowledged(flush)
         is_first = not (self.logged_as or flush.is_escalation)
         hashes = relapsed(self._context.nflog, self.key(flush), flush.acknowledged, is_first=is_first)
-        if hashes and self.stands_in_for:
-            hashes -= self._left_to_first(flush, hashes - flush.acknowledged.owed)
-        return hashes
+        return (
+            hashes - self._left_to_first(flush, flush.acknowledged, hashes)
+            if hashes and self.stands_in_for
+            else hashes
+        )
 
-    def _left_to_first(self, flush: Flush, hashes: frozenset[int]) -> frozenset[int]:
-        """The relapses that every first integration knows of, or is owed itself. A failure would bring them here."""
+    def _left_to_first(
+        self, flush: Flush, acknowledged: Acknowledged, hashes: frozenset[int]
+    ) -> frozenset[int]:
+        """The relapses that every first integration has got, or is owed itself. Its failure would bring them here."""
         nflog, owner = self._context.nflog, flush.fallback_for or flush.receiver
-        sent_ns = recovered_ns(nflog, self.key(flush), hashes)
+        sent_ns = recovered_ns(nflog, self.key(flush), hashes - acknowledged.owed)
         hashes = frozenset(sent_ns)
         for first in self.stands_in_for:
             entry = nflog.peek(key := first.key_of(flush.group_key, owner))
+            owed = recovered_ns(nflog, key, hashes) if first.integration.send_resolved else {}
             firing, paged_ns = ((), 0) if entry is None else (entry.firing, entry.timestamp_ns)
-            is_true = first.has_true_last_word(key)
-            known = frozenset(
-                one for one in hashes.intersection(firing) if is_true or paged_ns > sent_ns[one]
+            hashes = frozenset(one for one in hashes.intersection(firing) if paged_ns > sent_ns[one]).union(
+                owed
             )
-            gets_relapses = is_true or first.integration.send_resolved
-            hashes = known.union(recovered_ns(nflog, key, hashes)) if gets_relapses else known
         return hashes
-
-    def has_true_last_word(self, key: Key) -> bool:
-        """Whether a relapse is nothing that the integration lacks, because it works and gets no resolutions."""
-        return not self.integration.send_resolved and not outage_since_ns(self._context.nflog, key)
 
     def recovered_ns(self, flush: Flush, alerts: Alerts) -> dict[int, int]:
         """See :func:`amfast.notify.relapses.recovered_ns`."""

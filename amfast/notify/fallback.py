@@ -386,11 +386,7 @@ class Fallback:
         To the first integration they are no news, so no failure of it would bring them here.
         """
         sent_ns = delivery.recovered_ns(flush, alerts)
-        entries = (
-            self._context.nflog.peek(first.key(flush))
-            for first in self._first_deliveries
-            if not first.has_true_last_word(first.key(flush))
-        )
+        entries = (self._context.nflog.peek(first.key(flush)) for first in self._first_deliveries)
         return frozenset(
             alert_hash
             for entry in filter(None, entries if sent_ns else ())

@@ -133,25 +133,8 @@ def test_a_fallback_that_has_got_the_resolution_gets_the_relapse_that_fails_at_t
         assert [fires for _, fires, _ in got(nodes, "sms")] == [1, 0, 1]
 
 
-@pytest.mark.parametrize("is_pager_back", [False, True])
-def test_beside_a_pager_without_resolutions_the_fallback_gets_a_relapse_only_while_that_fails(is_pager_back):
-    config = ONLY_PAGER.replace("5m", "1m").replace('pager/"', 'pager/", send_resolved: false')
-    with Nodes(config, 1, "pager lead sms", FALLBACK) as nodes:
-        nodes.receivers["pager"].mode = "fails"
-        nodes.post(A)
-        nodes.pass_s(200)
-        nodes.receivers["pager"].mode = "well" if is_pager_back else "fails"
-        nodes.pass_s(60)
-        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
-        nodes.post(A, ends_in_s=0)
-        nodes.pass_s(120)
-        nodes.post(A)
-        nodes.pass_s(400)
-        assert [fires for _, fires, _ in got(nodes, "sms")] == ([1, 0] if is_pager_back else [1, 0, 1])
-
-
 @pytest.mark.parametrize("is_acknowledged", [False, True])
-def test_one_outage_of_a_pager_without_resolutions_does_not_tie_a_flapping_alert_to_the_fallback(
+def test_beside_a_pager_without_resolutions_the_fallback_gets_the_relapse_of_what_it_got_as_resolved(
     is_acknowledged,
 ):
     config = ONLY_PAGER.replace("5m", "1m").replace('pager/"', 'pager/", send_resolved: false')
@@ -163,8 +146,11 @@ def test_one_outage_of_a_pager_without_resolutions_does_not_tie_a_flapping_alert
         nodes.pass_s(60)
         if is_acknowledged:
             nodes.request("POST", "/acknowledgements?filter=host%3Db", {"createdBy": "ada"})
-        flap(nodes, B, 120, 240, 4)
-        assert [counts[1:] for counts in got(nodes, "sms")] == [(2, 0), (1, 1)]
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(120)
+        nodes.post(B)
+        nodes.pass_s(120)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(2, 0), (1, 1), (2, 0)]
 
 
 @pytest.mark.parametrize("other", ["lead", "sms"])
