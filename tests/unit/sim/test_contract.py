@@ -356,7 +356,7 @@ def test_merging_that_depends_on_the_order_is_noticed(monkeypatch):
         before = {key: log.peek(key) for key in log._logged}
         right(log, data)
         for key, entry in before.items():
-            log._store(key, entry, log._logged[key])
+            log._store(key, entry, log._logged[key], entry)
         return 0
 
     right = NotificationLog.merge
