@@ -14,7 +14,7 @@ from tests.blackbox.spans import Span, around, crowded, joined, without
 NEWS_S: Final = 1.0
 """What was posted to one node is known to all within this time."""
 UNSAVED_S: Final = 61.0
-"""The manual says that a node which is killed forgets what was posted within this time."""
+"""The manual says that a node which is killed forgets what Prometheus has posted within this time."""
 _LENT_MAX_S: Final = 300.0
 HEALED_S: Final = 75.0
 """After a partition, nodes have dialled each other and exchanged all that they know within this time."""
@@ -120,7 +120,7 @@ class Facts:
 
     def _forgotten(self, posts: Sequence[Post]) -> Iterator[Span]:
         """Yield the times from a kill that may have lost a change of the alert until the next post."""
-        keeps_s = UNSAVED_S if self.setup.nodes == 1 else NEWS_S
+        keeps_s = UNSAVED_S if self.setup.nodes == 1 and not posts[0].is_of_script else NEWS_S
         for downtime in self.record.downtimes:
             killed_s = downtime.span.begin_s
             recent = [post for post in posts if killed_s - keeps_s <= post.at_s <= killed_s]

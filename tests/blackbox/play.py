@@ -201,6 +201,7 @@ class _Stage:
                 starts_s,
                 min(ends_s, now_s) if ends_s < inf else now_s + _VALID_S[sender],
                 indexes,
+                is_of_script=sender == "script",
             )
             for alert, starts_s, ends_s in reports
         ]
@@ -316,6 +317,7 @@ def _as_json(post: Post) -> dict[str, object]:
         "labels": post.alert.labels,
         "startsAt": format_nano(Time(_wall_ns(post.starts_s))),
         "endsAt": format_nano(Time(_wall_ns(post.ends_s))),
+        "generatorURL": "" if post.is_of_script else "http://prometheus/graph",
     }
 
 

@@ -30,6 +30,7 @@ class Post:
     starts_s: float
     ends_s: float
     nodes: tuple[int, ...]
+    is_of_script: bool = False
 
     @property
     def is_firing(self) -> bool:

@@ -164,7 +164,8 @@ class Nodes:
         starts, ends = (
             format_nano(Time(now_ns + round(in_s * NS))) for in_s in (min(ends_in_s, -began_s), ends_in_s)
         )
-        body = json.dumps([{"labels": labels, "startsAt": starts, "endsAt": ends} for labels in alerts])
+        of_rule = {"startsAt": starts, "endsAt": ends, "generatorURL": "http://prometheus/graph"}
+        body = json.dumps([{"labels": labels, **of_rule} for labels in alerts])
         for node in self.nodes if only is None else [self.nodes[only]]:
             self.loop.at(self.loop.now_us, node.post, body.encode())
         self.pass_s(0.001)

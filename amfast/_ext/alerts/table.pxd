@@ -152,6 +152,7 @@ cdef class Table:
     cdef int _resize_forms(self, uint32_t room) except -1
     cdef int _resize_order(self, size_t room) except -1
     cdef int _store(self, uint32_t id) except -1
+    cdef bint _has_generator_url(self, uint32_t form) noexcept
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept
     cdef void _set_known(self, uint32_t id, bint is_known) noexcept
     cdef void _merge(self, uint32_t id, Report* reported, Instant* now) noexcept

@@ -56,7 +56,8 @@ class Table:
     def recent(self) -> list[StoredAlert]:
         """Gets an alert when a posted report begins, ends, shortens or prolongs it, if its sender may not repeat that.
 
-        Such a sender is known by an alert without an end, or with one more than ``repeated_within_s`` ahead.
+        Such a sender is known by an alert without a generator's URL, without an end, or with an end more than
+        ``repeated_within_s`` ahead.
         """
     recent_max: int
     """The list ``recent`` grows no longer than this, which is 0 at first."""

@@ -343,10 +343,15 @@ cdef class Table:
         if self.keeps_posted:
             self.posted.append((not is_stored, self.fields(id)))
         if len(self.recent) < self.recent_max and not self.watcher.is_copying and is_unrepeated_news(
-            &ended if is_stored else NULL, was_timeout, &row.ends, reported.is_timeout, now, self.repeated_within_s
+            &ended if is_stored else NULL, was_timeout, &row.ends, reported.is_timeout, now,
+            self.repeated_within_s if self._has_generator_url(row.current_form) else 0,
         ):
             self.recent.append(self.look_at(id))
         return 0
+
+    cdef bint _has_generator_url(self, uint32_t form) noexcept:
+        cdef uint32_t url = self.forms[form].url
+        return url != NOTHING and self.pool.pairs[url].value_size != 0
 
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept:
         self.states[id] = (self.states[id] & ~<int>TIMEOUT) | (TIMEOUT if is_timeout else 0)

@@ -537,7 +537,7 @@ def test_a_new_node_waits_for_no_inhibiting_alert_if_a_peer_that_has_run_for_lon
 
 
 @pytest.mark.parametrize("has_file", [False, True])
-@pytest.mark.parametrize("ends_in_s", [None, 100_000])
+@pytest.mark.parametrize("ends_in_s", [None, 60, 240, 100_000])
 def test_it_is_on_disk_when_its_request_is_answered(has_file, ends_in_s):
     with cluster() as nodes:
         nodes.pass_s(60 * has_file)
@@ -617,6 +617,17 @@ def test_a_saved_resolution_is_not_sent_after_a_crash_if_the_alert_was_notified_
         nodes.post(DB1, ends_in_s=240, began_s=66)
         nodes.pass_s(60)
         assert news(nodes) == [(1, 0), (0, 1), (1, 0)]
+
+
+def test_one_with_a_near_end_is_notified_when_its_silence_ends_after_a_crash():
+    with cluster() as nodes:
+        nodes.silence("instance=db1", for_s=60)
+        confirm(nodes, DB1, startsAt=in_s(nodes, 0), endsAt=in_s(nodes, 240))
+        nodes.pass_s(5)
+        lose_power(nodes)
+        nodes.start(0)
+        nodes.pass_s(70)
+        assert news(nodes) == [(1, 0)]
 
 
 def test_alerts_as_prometheus_sends_them_cost_no_write():
