@@ -161,8 +161,13 @@ class Peer:
         """
         channel = self._node.channels.add(key, state, merging)
         if is_urgent:
-            channel.on_gossiped = self._hurry
+            channel.on_gossiped = self.hurry
         return channel.broadcast
+
+    def hurry(self) -> None:
+        """Send the queued updates without waiting for the next round of gossip."""
+        self._core.hurry(self._clock.monotonic_us())
+        self._arm()
 
     async def join(self) -> int:
         """Join the initial peers and begin all background work.
@@ -448,10 +453,6 @@ class Peer:
 
     def _is_backlogged(self) -> bool:
         return self._core.queued_user_messages() > BACKLOG_MESSAGES and self._core.alive_count() > 1
-
-    def _hurry(self) -> None:
-        self._core.hurry(self._clock.monotonic_us())
-        self._arm()
 
     def _start_sending_oversize(self, channel: Channel) -> None:
         if channel.key not in self._sending_oversize and not (self._leaving or self._closed):

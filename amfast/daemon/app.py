@@ -201,10 +201,7 @@ class App:
         self._answers.begin_recording()
         self._missed.begin()
         if self._peer is not None:
-            self._nflog.on_change = self._peer.add_state("nfl", self._nflog, self._nflog.merging)
-            self._silences.on_change = self._peer.add_state(
-                "sil", self._silences, self._silences.merging, is_urgent=True
-            )
+            self._replicate(self._peer)
             if self._shared is not None:
                 self._shared.prepare(config)
             await self._peer.join()
@@ -236,6 +233,12 @@ class App:
         watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
         await watchers.begin(self._tasks, lambda: self._settled() is None)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
+
+    def _replicate(self, peer: Peer) -> None:
+        """Have the notification log and the silences gossiped."""
+        nflog, silences = self._nflog, self._silences
+        nflog.on_change, nflog.on_hurry = peer.add_state("nfl", nflog, nflog.merging), peer.hurry
+        silences.on_change = peer.add_state("sil", silences, silences.merging, is_urgent=True)
 
     async def _restore_alerts(self, config: Config) -> Restored:
         """Read the saved alerts, and hold them against what was notified since."""

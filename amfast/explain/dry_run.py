@@ -23,7 +23,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.relapses import key_of_recoveries
+from amfast.notify.relapses import key_of_corrections, key_of_recoveries
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tracing import Tracing
@@ -138,13 +138,15 @@ class DryRun:
         self._clock = ShiftedClock(clock, self._now_ns)
         self._integrations = [_DryIntegration(one.integration) for one in pipeline.deliveries]
         keys = [key_of(group.key, group.members.receiver, one) for one in self._integrations]
+        if pipeline.fallback is not None:
+            keys += [one.key_of(group.key, group.members.receiver) for one in pipeline.fallback.deliveries]
+        keys += [*map(key_of_recoveries, keys), *map(key_of_corrections, keys)]
         dry_context = replace(
             context,
             clock=self._clock,
             log=NO_LOG,
             nflog=context.nflog.part(
-                [*keys, *map(key_of_recoveries, keys), key_of_readings(group.key, group.members.receiver)],
-                self._clock,
+                [*keys, key_of_readings(group.key, group.members.receiver)], self._clock
             ),
             counts=Counts(),
             cluster_wait_s=lambda: 0.0,
@@ -156,6 +158,8 @@ class DryRun:
         )
         stop_watching_peers(dry_context)
         self._pipeline = Pipeline(pipeline.stages, self._integrations, dry_context, None, pipeline.min_age_ns)
+        for dry, real in zip(self._pipeline.deliveries, pipeline.deliveries, strict=True):
+            dry.corrects = real.corrects
 
     async def flush(self, at_ns: int, under_way: Callable[[], Alerts | None] = lambda: None) -> DryFlush:
         """Run a flush at a time, after the earlier ones.

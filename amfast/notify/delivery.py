@@ -23,7 +23,16 @@ from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.partial import forget_partial
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import ALL_LISTED_AT, KEY_SUFFIX, all_listed_ns, texts_in, with_texts
-from amfast.notify.relapses import note_recoveries, overlooked, owed_to_fallback, recovered_ns, relapsed
+from amfast.notify.relapses import (
+    note_corrections,
+    note_recoveries,
+    of_present_incidents,
+    overlooked,
+    owed_to_fallback,
+    recovered_ns,
+    relapsed,
+    to_correct,
+)
 from amfast.notify.urgency import News, news_of
 
 _NOTHING: frozenset[int] = frozenset()
@@ -72,6 +81,8 @@ class Delivery:
         self.on_lost: OnLost | None = None
         self.stands_in_for: Sequence[Delivery] = ()
         """For an integration of a fallback, those of the receiver that is notified first."""
+        self.corrects: Sequence[Delivery] = ()
+        """Without ``send_resolved``, the integrations of its fallback that have it (``relapses.py``)."""
 
     async def deliver(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None = None
@@ -110,8 +121,7 @@ class Delivery:
         fresh = self._deduplicate(due.key, flush, alerts)
         if fresh is not None and had_firing_news and fresh.missed and news_of(fresh)[0] is News.MISSED:
             # Only a peer that has tried knows whether the service was down. It says so by its next flush.
-            peer_wait_us = int((context.cluster_wait_s() + stagger_s) * 1e6)
-            context.outbox.note(flush, fresh).not_before_us = (flush.next_us or 0) + peer_wait_us
+            context.outbox.note(flush, fresh).first_turn_us = flush.next_us or 0
         return flush, fresh
 
     async def take_over(self, flush: Flush) -> bool:
@@ -151,9 +161,10 @@ class Delivery:
         return self._pending(key)
 
     def _inherit_acknowledged(self, flush: Flush) -> None:
-        if flush.number == 1 and flush.acknowledged is not None and self.integration.send_resolved:
+        if flush.number == 1 and flush.acknowledged is not None:
             renamed_groups = self._context.outbox.renamed_groups
-            renamed_groups.inherit_heard(self.key(flush), flush, flush.acknowledged.hashes)
+            for delivery in [self] if self.integration.send_resolved else self.corrects:
+                renamed_groups.inherit_heard(delivery.key(flush), flush, flush.acknowledged.hashes)
 
     def has_muted_news(self, flush: Flush) -> bool:
         """Whether a muted alert has resolved or relapsed, which may matter although none has passed the stages."""
@@ -164,18 +175,24 @@ class Delivery:
 
     def relapsed(self, flush: Flush) -> frozenset[int]:
         """See :func:`amfast.notify.relapses.relapsed`."""
-        if flush.acknowledged is None:
+        if (acknowledged := flush.acknowledged) is None:
             return _NOTHING
-        if not self.integration.send_resolved:
-            return owed_to_fallback(self._context.nflog, self.key(flush), flush.acknowledged)
         self._inherit_acknowledged(flush)
-        is_first = not (self.logged_as or flush.is_escalation)
-        hashes = relapsed(self._context.nflog, self.key(flush), flush.acknowledged, is_first=is_first)
-        return (
-            hashes - self._left_to_first(flush, flush.acknowledged, hashes)
-            if hashes and self.stands_in_for
-            else hashes
-        )
+        nflog, key = self._context.nflog, self.key(flush)
+        if not self.integration.send_resolved:
+            corrected = of_present_incidents(acknowledged, self._to_correct(flush, acknowledged.firing))
+            return owed_to_fallback(nflog, key, acknowledged).union(corrected)
+        hashes = relapsed(nflog, key, acknowledged, is_first=not (self.logged_as or flush.is_escalation))
+        if hashes and self.stands_in_for:
+            return hashes - self._left_to_first(flush, acknowledged, hashes)
+        return hashes
+
+    def _to_correct(self, flush: Flush, firing: Collection[int]) -> dict[int, int]:
+        """See :func:`amfast.notify.relapses.to_correct`."""
+        if not self.corrects:
+            return {}
+        fallback_keys = [stand_in.key(flush) for stand_in in self.corrects]
+        return to_correct(self._context.nflog, self.key(flush), fallback_keys, frozenset(firing))
 
     def _left_to_first(
         self, flush: Flush, acknowledged: Acknowledged, hashes: frozenset[int]
@@ -185,12 +202,12 @@ class Delivery:
         sent_ns = recovered_ns(nflog, self.key(flush), hashes - acknowledged.owed)
         hashes = frozenset(sent_ns)
         for first in self.stands_in_for:
+            if first.corrects:
+                continue
             entry = nflog.peek(key := first.key_of(flush.group_key, owner))
-            owed = recovered_ns(nflog, key, hashes) if first.integration.send_resolved else {}
             firing, paged_ns = ((), 0) if entry is None else (entry.firing, entry.timestamp_ns)
-            hashes = frozenset(one for one in hashes.intersection(firing) if paged_ns > sent_ns[one]).union(
-                owed
-            )
+            paged = frozenset(one for one in hashes.intersection(firing) if paged_ns > sent_ns[one])
+            hashes = paged.union(recovered_ns(nflog, key, hashes))
         return hashes
 
     def recovered_ns(self, flush: Flush, alerts: Alerts) -> dict[int, int]:
@@ -320,7 +337,7 @@ class Delivery:
             resolved += flush.muted_resolved
         interval_ns = flush.repeat_interval_ns if acknowledged is None else repeat_after_ns(flush)
         age_ns = 0 if entry is None else self._listed_ago_ns(key, entry, flush.now_ns)
-        returned = self.returned(alerts, entry)
+        returned = self.returned(alerts, entry) | self._corrected(flush, firing, entry)
         reason = reason_to_notify(
             entry._replace(firing=tuple(frozenset(entry.firing) - returned)) if entry and returned else entry,
             firing,
@@ -357,6 +374,16 @@ class Delivery:
             returned,
             reminded,
         )
+
+    def _corrected(self, flush: Flush, firing: Collection[int], entry: EntryFields | None) -> frozenset[int]:
+        """The alerts that are news although the entry has them, as the fallback has got their resolution since.
+
+        They stay so while they wait, even if the fallback gets them meanwhile. They would else count as never arrived.
+        """
+        if not self.corrects or entry is None:
+            return _NOTHING
+        waiting = self._context.nflog.unannounced.of(self.key(flush)).intersection(firing)
+        return waiting.union(self._to_correct(flush, firing)).intersection(entry.firing)
 
     def _without_resent(self, key: Key, alerts: Alerts, entry: EntryFields | None) -> Collection[int]:
         """The resolved alerts, except those whose present end an earlier message than the last one has had.
@@ -537,6 +564,8 @@ class Delivery:
             # After a crash the group may lack a notified alert. Its resolution would count as never notified.
             absent = frozenset(due.entry.firing).difference(due.firing, due.resolved)
             nflog.pending_resolved.keep(due.key, nflog.pending_resolved.of(due.key) | absent, flush.next_us)
+        if self.corrects:
+            note_corrections(nflog, due.key, self._to_correct(flush, due.firing), flush.now_ns)
         corrects_go = False
         if (acknowledged := flush.acknowledged) is not None and self.integration.send_resolved:
             note_recoveries(nflog, due, acknowledged, flush.now_ns)

@@ -37,6 +37,7 @@ from amfast.notify.missed import Missed, still_waiting
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outbox import DeferredError, Waiting
 from amfast.notify.outgoing import ANSWER_MIN_S, Failure, Outgoing
+from amfast.notify.pending_resolved import Key
 from amfast.notify.relapses import recovered_ns
 
 FOR_LABEL: Final = "amfast_fallback_for"
@@ -127,6 +128,8 @@ class Fallback:
             stand_in.stands_in_for = first
         for first_delivery in first:
             first_delivery.on_lost = partial(_owe_lost, context, self.deliveries, settings.after_ns)
+            if not first_delivery.integration.send_resolved:
+                first_delivery.corrects = [one for one in self.deliveries if one.integration.send_resolved]
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
@@ -164,9 +167,7 @@ class Fallback:
             if (since_ns := outage_since_ns(context.nflog, first.key(flush)))
         ]
         if clocks_ns:
-            left_ns = _due_ns(context, min(clocks_ns), self.settings.after_ns) - context.clock.now_ns()
-            now_us = context.clock.monotonic_us()
-            context.outbox.waiting[key] = Waiting(context.nflog.peek(key), now_us, now_us + left_ns // 1000)
+            _hold(context, key, _first_turn_ns(context, min(clocks_ns), self.settings.after_ns))
 
     async def _withdraw(self, delivery: Delivery, flush: Flush) -> None:
         """Drop a notification that still waits for the fallback, now that the first integrations have it."""
@@ -304,7 +305,8 @@ class Fallback:
         elif failure is not None and failure.sign == "no answer":
             # However old the outage is, a service that is well again gets its time to answer.
             left_ns = max(left_ns, min(after_ns, int(ANSWER_MIN_S * NS)))
-        return _due_ns(self._context, since_ns, left_ns)
+        peer_wait_ns = int((1 + STAGGER) * self._context.cluster_wait_s() * NS)
+        return _first_turn_ns(self._context, since_ns, left_ns) + peer_wait_ns
 
     def _text(self, delivery: Delivery, failure: Failure, lasted_ns: int) -> str:
         name = f"{self.settings.owner}/{delivery.integration.kind}[{delivery.integration.index}]"
@@ -373,20 +375,16 @@ class Fallback:
 
     def _early_s(self, delivery: Delivery, flush: Flush) -> float:
         """How long the alerts that never arrived still have to wait for the fallback."""
-        waiting = self._context.outbox.waiting.get(delivery.key(flush))
-        return (
-            0.0
-            if waiting is None
-            else max(waiting.not_before_us - self._context.clock.monotonic_us(), 0) / 1e6
-        )
+        held_until_us = self._context.outbox.held_until_us(delivery.key(flush))
+        return max(held_until_us - self._context.clock.monotonic_us(), 0) / 1e6 if held_until_us else 0.0
 
     def _relapsed(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """The alerts that fire again after only the fallback has got their resolution.
+        """The alerts that fire again after their resolution has reached the fallback, and not a first integration.
 
-        To the first integration they are no news, so no failure of it would bring them here.
+        To that one they are no news, so no failure of it would bring them here.
         """
-        sent_ns = delivery.recovered_ns(flush, alerts)
-        entries = (self._context.nflog.peek(first.key(flush)) for first in self._first_deliveries)
+        sent_ns, nflog = delivery.recovered_ns(flush, alerts), self._context.nflog
+        entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries if not first.corrects)
         return frozenset(
             alert_hash
             for entry in filter(None, entries if sent_ns else ())
@@ -452,25 +450,30 @@ def _is_deferred(task: asyncio.Task[frozenset[int]]) -> bool:
     return task.cancelled() or isinstance(task.exception(), DeferredError)
 
 
-def _due_ns(context: DeliveryContext, since_ns: int, after_ns: int) -> int:
-    """When this node notifies a fallback. Every node has had its attempt by then, and the peers their turn."""
+def _first_turn_ns(context: DeliveryContext, since_ns: int, after_ns: int) -> int:
+    """When the first node notifies a fallback. Every node has had its attempt by then."""
     attempts_ns = int((1 + STAGGER) * context.last_peer_wait_s() * NS)
     if attempts_ns:
         attempts_ns += COLLISION_NS  # The entry of the last node's success has to arrive.
-    return since_ns + max(after_ns, attempts_ns) + int((1 + STAGGER) * context.cluster_wait_s() * NS)
+    return since_ns + max(after_ns, attempts_ns)
+
+
+def _hold(context: DeliveryContext, key: Key, first_turn_ns: int) -> None:
+    """Have what is owed to an integration of the fallback wait until a wall time, unless it waits already."""
+    now_us = context.clock.monotonic_us()
+    first_turn_us = now_us + (first_turn_ns - context.clock.now_ns()) // 1000
+    context.outbox.waiting.setdefault(key, Waiting(context.nflog.peek(key), now_us, first_turn_us))
 
 
 def _owe_lost(
     context: DeliveryContext, deliveries: Sequence[Delivery], after_ns: int, flush: Flush, missed: Missed
 ) -> None:
     """Have the fallback get the alerts that never arrived, as resolved and at its usual time."""
-    now_us, since_ns = context.clock.monotonic_us(), missed.since_ns
+    since_ns = missed.since_ns
     left_ns = clock_since_ns(context.nflog, missed.key, since_ns) + after_ns - since_ns
-    due_us = now_us + (_due_ns(context, since_ns, left_ns) - context.clock.now_ns()) // 1000
     for delivery in deliveries:
         if _owe(context, delivery, flush, missed):
-            owed_key = delivery.key(flush)
-            context.outbox.waiting.setdefault(owed_key, Waiting(context.nflog.peek(owed_key), now_us, due_us))
+            _hold(context, delivery.key(flush), _first_turn_ns(context, since_ns, left_ns))
 
 
 def _owe(context: DeliveryContext, delivery: Delivery, flush: Flush, missed: Missed) -> bool:

@@ -51,6 +51,8 @@ class NotificationLog:
         self._retention_ns = retention_ns
         self.on_change: Callable[[bytes], object] | None = None
         """Is called with the delimited record of every entry that this node writes."""
+        self.on_hurry: Callable[[], object] = bool
+        """Is called if the peers have to get those records at once."""
         self.peer_watchers: list[Callable[[EntryFields], object]] = []
         """Each is called with every entry that is taken over from a peer."""
         self._writer, self._signature = "", b""
@@ -313,6 +315,11 @@ class NotificationLog:
     def settled(self) -> Awaitable[None] | None:
         """Something to wait for until all entries so far are on disk; None if they are."""
         return self.persistence.settled()
+
+    def hurry(self) -> None:
+        """Give all entries so far to the disk and the peers at once. Otherwise many share a write and a packet."""
+        self.persistence.hurry()
+        self.on_hurry()
 
     def marshal(self) -> bytes:
         return b"".join(self.marshalling())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import random
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
@@ -11,7 +12,7 @@ from functools import partial
 from typing import Final, NamedTuple, Protocol
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.dispatch.flush import Flush, FlushedGroup
+from amfast.dispatch.flush import STAGGER, Flush, FlushedGroup
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
@@ -31,7 +32,11 @@ _SWEPT_FROM: Final = 1000
 _JOINED_US: Final = 10_000_000
 """By this time after its start, a node has got the entries that its peers wrote before."""
 _REPORT_SPACING_S: Final = 0.1
-"""A burst of attempts is reported to the peers with its first one, and then once in this time."""
+"""The ends of a burst of attempts are reported to the peers once in this time."""
+_BURST_S: Final = 0.02
+"""Attempts that closely follow a report wait this long, and share the next. Gossip cannot be hurried more often."""
+_DISK_WAIT_S: Final = 0.2
+"""An attempt waits this long for the disk at most, so that one that hangs holds up no page."""
 
 
 class Retrying(NamedTuple):
@@ -50,10 +55,13 @@ class Waiting:
     entry: EntryFields | None
     """The entry of the log that it is to replace."""
     since_us: int
-    not_before_us: int = 0
-    """Neither a later flush nor its place in line brings it forward, but a new firing alert or a reload does."""
+    first_turn_us: int = 0
+    """The first node sends at this time, and the others do their peer waits from there.
+
+    Neither a later flush nor its place in line brings it forward, but a new firing alert or a reload does.
+    """
     estimate_us: int = 0
-    """The time that a 5xx has named. It holds like ``not_before_us``, but any success ends it too."""
+    """The time that a 5xx has named. It holds like ``first_turn_us``, but any success ends it too."""
     queued_us: int = 0
     """When it first came to the queue of its destination, which is after the peer wait."""
     news_us: int = 0
@@ -140,7 +148,7 @@ class Outbox:
         """Take the destination and ``send_resolved`` of the integrations in force. A reload may have mended them."""
         before, self._integrations = self._integrations, integrations
         for waiting in self.waiting.values():
-            waiting.not_before_us = waiting.estimate_us = 0
+            waiting.first_turn_us = waiting.estimate_us = 0
         added = {
             _address(destination): key for key, (destination, _) in integrations.items() if key not in before
         }
@@ -199,9 +207,16 @@ class Outbox:
             newly_firing = newly_firing.difference(entry.firing, entry.resolved)
         if newly_firing:
             self._nflog.unannounced.keep(due.key, unannounced | newly_firing, flush.next_us)
-            waiting.not_before_us, waiting.estimate_us, waiting.retrying = 0, 0, None
+            waiting.first_turn_us, waiting.estimate_us, waiting.retrying = 0, 0, None
             waiting.news_us, waiting.refusals = self._clock.monotonic_us(), 0
         return waiting
+
+    def held_until_us(self, key: Key) -> int:
+        """When this node's turn after :attr:`Waiting.first_turn_us` comes, by its present place among the peers."""
+        waiting = self.waiting.get(key)
+        if waiting is None or not waiting.first_turn_us:
+            return 0
+        return waiting.first_turn_us + int((1 + STAGGER) * self.traffic.peer_wait_s() * 1e6)
 
     async def take_over(self, key: Key, flush: Flush) -> bool:
         """End what an earlier flush of the group still does for a key. False if there is nothing.
@@ -249,7 +264,7 @@ class Outbox:
     # Peers
 
     def report_use(self, destination: Destination, *, is_delivered: bool = False) -> None:
-        """Tell the peers of an attempt that has begun or ended, if they have to leave room for it."""
+        """Tell the peers of a turn that has ended, if they have to leave room for it."""
         if destination.service is not None:
             self.report_use(destination.service)
         known = self._known_as(destination.kind, destination.digest)
@@ -264,7 +279,29 @@ class Outbox:
         if known.next_report is None:
             self._report(destination, known)
 
+    async def report_attempt(self, destination: Destination) -> None:
+        """Tell the peers and the disk of an attempt before it is made, if it counts against a rate.
+
+        After a crash, nobody would otherwise know that the service has counted it.
+        """
+        for counted in (destination.service, destination):
+            if counted is None or not self.queue(counted).rates(counted.pace):
+                continue
+            known = self._known_as(counted.kind, counted.digest)
+            known.is_reported = False
+            if known.next_report is not None:
+                await self._clock.sleep(_BURST_S)
+            if not known.is_reported:
+                self._report(counted, known)
+            self._nflog.hurry()
+            if (on_disk := self._nflog.settled()) is not None:
+                with suppress(TimeoutError):
+                    async with asyncio.timeout(_DISK_WAIT_S):
+                        await on_disk
+
     def _report(self, destination: Destination, known: _Known) -> None:
+        if known.next_report is not None:
+            known.next_report.cancel()
         known.next_report = None
         if known.is_reported:
             return

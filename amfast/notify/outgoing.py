@@ -16,7 +16,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue
 from amfast.notify.line import Ticket
 from amfast.notify.missed import note_too_large
-from amfast.notify.outbox import DeferredError, Retrying
+from amfast.notify.outbox import DeferredError, Retrying, Waiting
 from amfast.notify.partial import last_partial, record_partial
 from amfast.notify.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, place_in_line, ranking
 from amfast.runtime.slices import in_steps
@@ -178,8 +178,7 @@ class Outgoing:
 
     def _is_left_to_peers(self) -> bool:
         """Whether it waits for nothing but an earlier node's word on alerts that have ended in the peer wait."""
-        waiting = self._context.outbox.waiting.get(self.due.key)
-        return waiting is not None and waiting.not_before_us > self._context.clock.monotonic_us()
+        return self._context.outbox.held_until_us(self.due.key) > self._context.clock.monotonic_us()
 
     def _is_final(self, error: NotifyError) -> bool:
         """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""
@@ -330,9 +329,7 @@ class Outgoing:
             ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
             ticket.may_probe, self._may_probe = self._may_probe, False
             waiting.outage = self._outage(is_down=queue.is_down_for(ticket))
-            has_turn = await queue.turn(
-                ticket, max(self._not_before_us, waiting.not_before_us, waiting.estimate_us)
-            )
+            has_turn = await self._turn(queue, waiting)
             waiting.outage = self._outage(is_down=ticket.has_outlasted_outage or queue.is_down_for(ticket))
             if has_turn or self._ended is not None:
                 return has_turn
@@ -347,6 +344,20 @@ class Outgoing:
         peer_wait_s = (1 + STAGGER) * context.cluster_wait_s()
         self._not_before_us = max(earliest_us, context.clock.monotonic_us() + int(peer_wait_s * 1e6))
         return False
+
+    async def _turn(self, queue: DestinationQueue, waiting: Waiting) -> bool:
+        """Wait for a turn of the present ticket. False if the wait has ended without one."""
+        clock, held_until_us = self._context.clock, self._context.outbox.held_until_us(self.due.key)
+        not_before_us = max(self._not_before_us, held_until_us, waiting.estimate_us)
+        left_us = waiting.first_turn_us - clock.monotonic_us()
+        if held_until_us == waiting.first_turn_us or left_us <= TIMER_RESOLUTION_US:
+            return await queue.turn(self._ticket, not_before_us)
+        # In a rollout each node is the last for a while, and all would keep that same peer wait.
+        first_turn = clock.call_later(left_us / 1e6, self.look_again)
+        try:
+            return await queue.turn(self._ticket, not_before_us)
+        finally:
+            first_turn.cancel()
 
     def _never_left(self) -> bool:
         """Whether the latest attempt has failed without any answer to its message, and cannot have arrived."""
@@ -390,7 +401,6 @@ class Outgoing:
         # An answer may take half of a long time that is left, so that another attempt is possible.
         left_s = round((self.flush.deadline_us - self._context.clock.monotonic_us()) / 1e6)
         ANSWER_S.set(max(left_s // 2, min(left_s, _SLOW_ANSWER_S), ANSWER_MIN_S))
-        outbox.report_use(self._destination)
         self._report.begin(notification)
         failure, is_delivered, done = None, False, notification.done
         self._recall_partial()
@@ -398,6 +408,7 @@ class Outgoing:
         done |= left_out
         done_before = len(done)
         try:
+            await outbox.report_attempt(self._destination)
             await self._integration.notify(notification)
             is_delivered = True
         except NotifyError as error:

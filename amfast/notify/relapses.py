@@ -6,10 +6,15 @@ a fallback would hold it back, and leave "resolved" as the last word. So these t
 The next message replaces a group's entry in the notification log, so each node saves the replaced ones
 (``recoveries.py``). An acknowledgement may outlast all nodes, so the recoveries of its alerts are also in a second
 entry, which Alertmanager carries along.
+
+An integration without ``send_resolved`` has no relapses of its own. But its fallback may have got an alert as firing
+during an outage, and later as resolved. That is then the latest word that people have, so the integration gets the
+next relapse, once. If the fallback got it instead, it would be owed the next resolution, and so on without end.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping
 from itertools import islice
 from typing import Final
 
@@ -21,11 +26,17 @@ from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 
 RECOVERED: Final = " (recovered)"
+_READING_STEP_NS: Final = 1_000_000
 
 
 def key_of_recoveries(key: Key) -> Key:
     """The key under which the log has when acknowledged alerts were sent as resolved, in the form of readings."""
     return key[0], key[1] + RECOVERED, key[2], key[3]
+
+
+def key_of_corrections(key: Key) -> Key:
+    """The key under which the log has, as readings, the fallback's resolutions that an integration has corrected."""
+    return key[0], f"{key[1]} (corrected)", key[2], key[3]
 
 
 def recovered_ns(nflog: NotificationLog, key: Key, firing: frozenset[int]) -> dict[int, int]:
@@ -50,11 +61,41 @@ def relapsed(
     """
     owed = owed_to_fallback(nflog, key, acknowledged) | overlooked(nflog, key, acknowledged)
     sent_ns = recovered_ns(nflog, key, acknowledged.firing)
-    if is_first or not sent_ns:
-        return owed.union(sent_ns)
+    return owed.union(sent_ns if is_first else of_present_incidents(acknowledged, sent_ns))
+
+
+def of_present_incidents(acknowledged: Acknowledged, sent_ns: Mapping[int, int]) -> list[int]:
+    """Those of these acknowledged alerts whose incidents had begun when they were sent as resolved."""
+    if not sent_ns:
+        return []
     alerts = only(acknowledged.among, frozenset(sent_ns))
     incidents = zip(alerts.hashes, alerts.incidents_ns(0, len(alerts)), strict=True)
-    return owed.union(alert_hash for alert_hash, began_ns in incidents if began_ns <= sent_ns[alert_hash])
+    return [alert_hash for alert_hash, began_ns in incidents if began_ns <= sent_ns[alert_hash]]
+
+
+def to_correct(
+    nflog: NotificationLog, key: Key, fallback_keys: Iterable[Key], firing: frozenset[int]
+) -> dict[int, int]:
+    """When the fallback got each of these alerts as resolved, unless the integration has got it as firing since."""
+    sent_ns: dict[int, int] = {}
+    for fallback_key in fallback_keys:
+        for alert_hash, at_ns in recovered_ns(nflog, fallback_key, firing).items():
+            sent_ns[alert_hash] = max(at_ns, sent_ns.get(alert_hash, 0))
+    if not sent_ns:
+        return sent_ns
+    corrections = read_readings(nflog, key_of_corrections(key))
+    paged_ns = {alert_hash: reading.at_ns for alert_hash, reading in corrections.items()}
+    if (entry := nflog.peek(key)) is not None:
+        for alert_hash in sent_ns.keys() & entry.firing:
+            paged_ns[alert_hash] = max(entry.timestamp_ns, paged_ns.get(alert_hash, 0))
+    return {alert_hash: at_ns for alert_hash, at_ns in sent_ns.items() if at_ns > paged_ns.get(alert_hash, 0)}
+
+
+def note_corrections(nflog: NotificationLog, key: Key, sent_ns: Mapping[int, int], now_ns: int) -> None:
+    """After a notification: remember what :func:`to_correct` has found, as the entry forgets alerts when they end."""
+    # A reading has whole milliseconds, and must not be earlier than the resolution.
+    readings = {alert_hash: Reading(at_ns + _READING_STEP_NS) for alert_hash, at_ns in sent_ns.items()}
+    _add_readings(nflog, key_of_corrections(key), readings, now_ns)
 
 
 def owed_to_fallback(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
@@ -76,9 +117,12 @@ def overlooked(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> 
 
 def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged, now_ns: int) -> None:
     """After a notification: remember when its acknowledged alerts were sent as resolved."""
-    if recovered := acknowledged.hashes.intersection(due.resolved).difference(due.known_resolved()):
-        key = key_of_recoveries(due.key)
-        readings = dict.fromkeys(recovered, Reading(now_ns))
+    recovered = acknowledged.hashes.intersection(due.resolved).difference(due.known_resolved())
+    _add_readings(nflog, key_of_recoveries(due.key), dict.fromkeys(recovered, Reading(now_ns)), now_ns)
+
+
+def _add_readings(nflog: NotificationLog, key: Key, readings: dict[int, Reading], now_ns: int) -> None:
+    if readings:
         for alert_hash, reading in read_readings(nflog, key).items():
             if reading.at_ns > now_ns - KEPT_NS:
                 readings.setdefault(alert_hash, reading)

@@ -17,6 +17,10 @@ class Persistence(Protocol):
         """Return an awaitable that ends when all queued records are on disk or given up, or None if there are none."""
         ...
 
+    def hurry(self) -> None:
+        """Write the queued records at once, instead of waiting for others that could share the write."""
+        ...
+
 
 class NoPersistence:
     """Keeps nothing, for a state that lives in memory only."""
@@ -26,3 +30,6 @@ class NoPersistence:
 
     def settled(self) -> None:
         """Return None, because there is never anything to wait for."""
+
+    def hurry(self) -> None:
+        """Do nothing."""

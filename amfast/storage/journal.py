@@ -96,6 +96,7 @@ class Journal:
         self._spacing_s = spacing_s
         self._not_before_s = 0.0
         """The time of the event loop at which the next write may begin."""
+        self._is_hurried = asyncio.Event()
         self._lock = threading.Lock()
         self._file = -1
         self._generation = 0
@@ -165,6 +166,11 @@ class Journal:
         latest = self._next or self._under_way
         return None if latest is None else latest.settled()
 
+    def hurry(self) -> None:
+        """Write the records that wait without keeping the spacing."""
+        if self._next is not None:
+            self._is_hurried.set()
+
     def mark(self) -> Mark:
         """The place up to which a snapshot of the present state makes the journal superfluous."""
         return Mark(self._generation, self.size)
@@ -173,7 +179,10 @@ class Journal:
         loop = asyncio.get_running_loop()
         while self._next is not None:
             if (rest_s := self._not_before_s - loop.time()) > 0:
-                await asyncio.sleep(rest_s)
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(rest_s):
+                        await self._is_hurried.wait()
+            self._is_hurried.clear()
             self._not_before_s = loop.time() + self._spacing_s
             batch = self._under_way = self._next
             self._next = None

@@ -9,7 +9,7 @@ import pytest
 
 from tests.blackbox.draws import BEGIN_S, add_burst
 from tests.blackbox.kinds import AT_ONCE, COSTLY, windows_kept
-from tests.blackbox.plan import Outlet, Plan, Receiver, Server, Setup
+from tests.blackbox.plan import Downtime, Outlet, Plan, Receiver, Server, Setup
 from tests.blackbox.play import play
 from tests.blackbox.record import Record
 from tests.blackbox.report import stories
@@ -71,3 +71,15 @@ def test_a_service_that_accepts_everything_gets_all_within_a_second_that_its_win
     assert room == 100 or kind in COSTLY
     arrived_s = arrivals_s(play(plan, seed=1))
     assert sum(at_s <= FLUSH_S + 1 for at_s in arrived_s.values()) >= room
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.parametrize("killed_after_s", [0.07, 0.2])
+def test_a_kill_within_a_burst_hides_no_message_from_the_rate(nodes: int, killed_after_s: float) -> None:
+    server = Server("chat", "msteamsv2", is_strict=True, answer_s=2.0)
+    plan = Plan(Setup(nodes, (Receiver("ops", "ops", (Outlet(server),)),), GROUP_WAIT_S, 300), FLUSH_S + 700)
+    add_burst(plan, Random(1), ["warning"], Span(BEGIN_S))
+    add_burst(plan, Random(1), ["warning"] * 19, Span(BEGIN_S + 0.05))
+    add_burst(plan, Random(1), ["warning"] * 20, Span(BEGIN_S + 60))
+    plan.downtimes.append(Downtime(0, Span(FLUSH_S + killed_after_s, FLUSH_S + 30), is_killed=True))
+    assert {request.outcome for request in play(plan, seed=1).requests} == {"accepted"}

@@ -1,10 +1,13 @@
 """What on-call features owe is sent also while a service fails or others wait for it, and nothing else is."""
 
+from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
 
+from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.mute.stored_silences import record_of
+from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
@@ -133,14 +136,13 @@ def test_a_fallback_that_has_got_the_resolution_gets_the_relapse_that_fails_at_t
         assert [fires for _, fires, _ in got(nodes, "sms")] == [1, 0, 1]
 
 
-@pytest.mark.parametrize("is_acknowledged", [False, True])
-def test_beside_a_pager_without_resolutions_the_fallback_gets_the_relapse_of_what_it_got_as_resolved(
-    is_acknowledged,
-):
+@contextmanager
+def resolved_only_at_the_fallback(count, steady, *, is_acknowledged):
+    """B has gone to the fallback and then to a pager without resolutions, and has recovered."""
     config = ONLY_PAGER.replace("5m", "1m").replace('pager/"', 'pager/", send_resolved: false')
-    with Nodes(config, 1, "pager lead sms", FALLBACK) as nodes:
+    with Nodes(config, count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
-        nodes.post(A, B)
+        nodes.post(*steady, B)
         nodes.pass_s(200)
         nodes.receivers["pager"].mode = "well"
         nodes.pass_s(60)
@@ -148,9 +150,65 @@ def test_beside_a_pager_without_resolutions_the_fallback_gets_the_relapse_of_wha
             nodes.request("POST", "/acknowledgements?filter=host%3Db", {"createdBy": "ada"})
         nodes.post(B, ends_in_s=0)
         nodes.pass_s(120)
+        assert got(nodes, "sms")[-1][1:] == (len(steady), 1)
+        nodes.notified.clear()
+        yield nodes
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize(("steady", "is_acknowledged"), [([A], False), ([A], True), ([], True)])
+def test_a_pager_without_resolutions_gets_one_relapse_of_what_its_fallback_got_as_resolved(
+    count, steady, is_acknowledged
+):
+    with resolved_only_at_the_fallback(count, steady, is_acknowledged=is_acknowledged) as nodes:
+        flap(nodes, B, 120, 240, 2)
+        nodes.restart(0)
+        flap(nodes, B, 120, 240, 4)
+        assert [counts[1:] for counts in got(nodes, "pager")] == [(len(steady) + 1, 0)]
+        assert got(nodes, "sms") == []
+
+
+@pytest.mark.parametrize("mode", ["fails", "hangs", "denies"])
+@pytest.mark.parametrize(("steady", "is_acknowledged"), [([A], False), ([A], True), ([], True)])
+def test_the_fallback_gets_that_relapse_if_the_pager_is_down_again(mode, steady, is_acknowledged):
+    with resolved_only_at_the_fallback(1, steady, is_acknowledged=is_acknowledged) as nodes:
+        nodes.receivers["pager"].mode = mode
         nodes.post(B)
-        nodes.pass_s(120)
-        assert [counts[1:] for counts in got(nodes, "sms")] == [(2, 0), (1, 1), (2, 0)]
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = "well"
+        nodes.pass_s(200)
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(200)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(len(steady) + 1, 0), (len(steady), 1)]
+        assert not any(resolved for _, _, resolved in got(nodes, "pager"))
+
+
+def test_explain_expects_that_relapse_at_the_pager():
+    with resolved_only_at_the_fallback(1, [A], is_acknowledged=False) as nodes:
+        nodes.post(B)
+        _, (explained,) = nodes.explain("alertname=Down", "host=b")
+        nodes.pass_s(60)
+        expected_ns = parse_rfc3339(explained["groups"][0]["integrations"][0]["nextTold"]["at"]).ns
+        assert [(expected_ns - START_NS) // NS] == [second for second, _, _ in got(nodes, "pager")]
+
+
+@pytest.mark.parametrize("change", [Nodes.restart, Nodes.replace])
+def test_after_a_rollout_one_node_sends_the_fallback_what_never_arrived(change, monkeypatch):
+    # Without --cluster.peer-name, a node that starts has the latest name, and so the longest peer wait.
+    names = (f"node{number}" for number in range(100, 1000))
+    monkeypatch.setattr("amfast.sim.contract.node.name_of", lambda _index: next(names))
+    extra = "receivers: {pager: {fallback: sms, fallback_after: 10m}}"
+    with Nodes(ONLY_PAGER.replace("5m", "1m"), 3, "pager lead sms", extra) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A)
+        nodes.pass_s(70)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(130)
+        for index in range(3):
+            change(nodes, index)
+            nodes.pass_s(100)
+        nodes.pass_s(600)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(0, 1)]
 
 
 @pytest.mark.parametrize("other", ["lead", "sms"])
