@@ -176,6 +176,8 @@ class Flush(NamedTuple):
     """The hashes of alerts whose inhibiting alert may not have been received since the start."""
     fallback_for: str = ""
     """The receiver that has failed, if this flush goes to its fallback."""
+    fired_again: frozenset[int] = frozenset()
+    """For a fallback without ``send_resolved`` that is due, the alerts that have ended since it got them."""
     acknowledged: Acknowledged | None = None
     background: Background | None = None
     """This is set only for a stage that needs it."""

@@ -26,12 +26,14 @@ from amfast.notify.receiver_data import ALL_LISTED_AT, KEY_SUFFIX, all_listed_ns
 from amfast.notify.relapses import (
     note_corrections,
     note_recoveries,
+    note_unsent_ends,
     of_present_incidents,
     overlooked,
     owed_to_fallback,
     recovered_ns,
     relapsed,
     to_correct,
+    unsent_ends,
 )
 from amfast.notify.urgency import News, news_of
 
@@ -181,7 +183,9 @@ class Delivery:
         nflog, key = self._context.nflog, self.key(flush)
         if not self.integration.send_resolved:
             corrected = of_present_incidents(acknowledged, self._to_correct(flush, acknowledged.firing))
-            return owed_to_fallback(nflog, key, acknowledged).union(corrected)
+            return owed_to_fallback(nflog, key, acknowledged).union(
+                corrected, flush.fired_again & acknowledged.owed
+            )
         hashes = relapsed(nflog, key, acknowledged, is_first=not (self.logged_as or flush.is_escalation))
         if hashes and self.stands_in_for:
             return hashes - self._left_to_first(flush, acknowledged, hashes)
@@ -337,7 +341,7 @@ class Delivery:
             resolved += flush.muted_resolved
         interval_ns = flush.repeat_interval_ns if acknowledged is None else repeat_after_ns(flush)
         age_ns = 0 if entry is None else self._listed_ago_ns(key, entry, flush.now_ns)
-        returned = self.returned(alerts, entry) | self._corrected(flush, firing, entry)
+        returned = self.returned(alerts, entry) | self._fired_again(flush, firing, entry)
         reason = reason_to_notify(
             entry._replace(firing=tuple(frozenset(entry.firing) - returned)) if entry and returned else entry,
             firing,
@@ -352,6 +356,8 @@ class Delivery:
             reason = SOME_RESOLVED if firing else ALL_RESOLVED
         if reason is None:
             nflog.forget_omitted(key)
+            if entry is not None and resolved and not (send_resolved or self.logged_as):
+                note_unsent_ends(nflog, entry, flush, firing)
             return None
         reminded = _NOTHING if entry is None else reminders(flush, flush.now_ns - age_ns)
         if not restored.allows(reason, alerts):
@@ -375,15 +381,20 @@ class Delivery:
             reminded,
         )
 
-    def _corrected(self, flush: Flush, firing: Collection[int], entry: EntryFields | None) -> frozenset[int]:
-        """The alerts that are news although the entry has them, as the fallback has got their resolution since.
+    def _fired_again(
+        self, flush: Flush, firing: Collection[int], entry: EntryFields | None
+    ) -> frozenset[int]:
+        """Without ``send_resolved``, the alerts that are news although the entry has them as firing.
 
         They stay so while they wait, even if the fallback gets them meanwhile. They would else count as never arrived.
         """
-        if not self.corrects or entry is None:
+        if entry is None or self.integration.send_resolved:
             return _NOTHING
-        waiting = self._context.nflog.unannounced.of(self.key(flush)).intersection(firing)
-        return waiting.union(self._to_correct(flush, firing)).intersection(entry.firing)
+        nflog = self._context.nflog
+        hashes = flush.fired_again if self.logged_as else unsent_ends(nflog, entry)
+        if self.corrects:
+            hashes = hashes.union(self._to_correct(flush, firing), nflog.unannounced.of(self.key(flush)))
+        return hashes.intersection(firing, entry.firing) if hashes else _NOTHING
 
     def _without_resent(self, key: Key, alerts: Alerts, entry: EntryFields | None) -> Collection[int]:
         """The resolved alerts, except those whose present end an earlier message than the last one has had.
@@ -462,6 +473,11 @@ class Delivery:
             # The next entry will lack the notified ones among them, whose resolution is still owed.
             left_out = frozenset(alerts.firing).difference(trusted.firing).intersection(entry.firing)
             pending.keep(key, pending.of(key) | left_out, flush.next_us)
+        if len(trusted) < len(alerts) and not (self.logged_as or flush.is_escalation):
+            known = self.notified(flush).union(() if entry is None else entry.resolved)
+            if overtaken := context.restored.overtaken(alerts) - known:
+                unannounced = context.nflog.unannounced
+                unannounced.keep(key, unannounced.of(key) | overtaken, flush.next_us)
         left_us = (context.restored.doubted_until_ns - context.clock.now_ns()) // 1000
         if (has_lapsed or len(trusted) < len(alerts)) and left_us > 0:
             # Once something is notified, further flushes out of turn would page for every change of the group.

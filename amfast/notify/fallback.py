@@ -20,6 +20,7 @@ from typing import Final, NamedTuple
 from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
+from amfast.model.news import only
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
 from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, Renew, Target
@@ -423,7 +424,20 @@ class Fallback:
         if (acknowledged := flush.acknowledged) is not None:
             owed = frozenset[int]().union(*[first.relapsed(flush) for first in self._first_deliveries])
             flush = flush._replace(acknowledged=acknowledged._replace(owed=owed))
+        flush = flush._replace(fired_again=self._fired_again(delivery, flush, alerts))
         return self._redirected(flush, reason), alerts
+
+    def _fired_again(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        """See :attr:`amfast.dispatch.flush.Flush.fired_again`. Their senders or the first integrations show it."""
+        entry = self._context.nflog.peek(delivery.key(flush))
+        if entry is None or delivery.integration.send_resolved:
+            return frozenset()
+        among = alerts if flush.acknowledged is None else flush.acknowledged.among
+        logged = only(among.still_firing(), frozenset(entry.firing))
+        times_ns = list(zip(logged.hashes, logged.starts_ns(0, len(logged)), strict=True))
+        for first in self._first_deliveries:
+            times_ns += first.recovered_ns(flush, logged).items()
+        return frozenset(one for one, at_ns in times_ns if entry.timestamp_ns < at_ns <= flush.now_ns)
 
     def _has_caught_up(self, first: Delivery, flush: Flush, alerts: Alerts) -> bool:
         """Whether a first integration has got all firing alerts, and has nothing left on its way."""

@@ -18,7 +18,8 @@ from collections.abc import Iterable, Mapping
 from itertools import islice
 from typing import Final
 
-from amfast.dispatch.flush import Acknowledged
+from amfast._ext.codec.pb import EntryFields
+from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.news import only
 from amfast.notify.ages import KEPT_NS, READINGS_MAX, Reading, read_readings, write_readings
 from amfast.notify.dedup import Due
@@ -113,6 +114,23 @@ def overlooked(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> 
     if entry is None or entry.firing or not nflog.is_of_go_member(entry):
         return frozenset()
     return acknowledged.firing & nflog.omitted(key)
+
+
+def note_unsent_ends(nflog: NotificationLog, entry: EntryFields, flush: Flush, firing: Iterable[int]) -> None:
+    """Without ``send_resolved``: remember that the others of an entry have ended, if only acknowledged alerts fire.
+
+    To Alertmanager those are silenced. It clears the entry then, and so it notifies the next outage of the others.
+    """
+    if flush.acknowledged is not None and flush.acknowledged.hashes.issuperset(firing):
+        ended = frozenset(entry.firing) - flush.acknowledged.hashes - unsent_ends(nflog, entry)
+        reading = Reading(max(flush.now_ns, entry.timestamp_ns) + _READING_STEP_NS)
+        _add_readings(nflog, key_of_recoveries(entry[:4]), dict.fromkeys(ended, reading), flush.now_ns)
+
+
+def unsent_ends(nflog: NotificationLog, entry: EntryFields) -> frozenset[int]:
+    """The alerts that :func:`note_unsent_ends` has noted since an entry."""
+    readings = read_readings(nflog, key_of_recoveries(entry[:4]))
+    return frozenset(one for one, reading in readings.items() if reading.at_ns > entry.timestamp_ns)
 
 
 def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged, now_ns: int) -> None:

@@ -6,7 +6,8 @@ have been posted only once, and nobody will ever confirm it. So it counts like a
 * The notification log speaks against it: a later entry has it as resolved, or it was notified as firing, and a peer
   or another program has left it out while this node was down, although nothing muted it. Likewise a saved resolution
   does not count if a later entry has the alert as firing.
-* The end that its sender gave it has passed, so that it lives only on the time that the start has lent it.
+* The end that its sender gave it has passed, so that it lives only on the time that the start has lent it. If a script
+  has posted it and it was never notified, it is sent as over when that time has passed too (``missed.py``).
 * It may be one that Prometheus repeats, as it ends within the lease, and a younger entry lacks it. Then it is doubted
   for the two minutes in which the repeat would come.
 
@@ -30,6 +31,7 @@ from amfast.model.alert import LEASE_NS
 from amfast.model.flush_alerts import Alerts
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
+from amfast.model.news import only
 from amfast.model.timestamp import NS
 from amfast.notify.cold_start import REPEATED_S
 from amfast.notify.dedup import REPEAT
@@ -72,19 +74,32 @@ class RestoredAlerts:
         Without ``lists_all``, as for an escalation, an entry also lacks alerts that fire.
         """
         logged = frozenset(() if entry is None else entry.firing)
-        lapsed = {
-            position: hashed
-            for position, hashed, updated_ns, ends_ns in alerts.restored(self.downtimes[-1][1], ())
-            if self._given_end_ns(updated_ns, ends_ns) <= alerts.now_ns < ends_ns
-            and not self._is_recent(updated_ns)
-            and not _came_without_times(alerts, position, updated_ns)
-        }
+        lapsed = self._lapsed(alerts)
         doubted = set() if entry is None else self._contradicted(alerts, entry, logged | pending, lists_all)
         are_alone = bool(lapsed) and not alerts.without(sorted(doubted.union(lapsed))).firing
         doubted.update(
             position for position, hashed in lapsed.items() if not (are_alone and hashed in logged)
         )
         return alerts.without(sorted(doubted)) if doubted else alerts, are_alone
+
+    def _lapsed(self, alerts: Alerts) -> dict[int, int]:
+        """By their positions, the hashes of the alerts that live only on the time that a start has lent them."""
+        return {
+            position: hashed
+            for position, hashed, updated_ns, ends_ns in alerts.restored(self.downtimes[-1][1], ())
+            if self._given_end_ns(updated_ns, ends_ns) <= alerts.now_ns < ends_ns
+            and not _came_without_times(alerts, position, updated_ns)
+        }
+
+    def overtaken(self, alerts: Alerts) -> frozenset[int]:
+        """The alerts of scripts that have ended in a downtime, unless the log shows that a peer has dealt with them."""
+        lapsed = frozenset(self._lapsed(alerts).values()).difference(self.doubted_ns)
+        saved = only(alerts, lapsed)
+        return frozenset(
+            hashed
+            for hashed, alert in zip(saved.hashes, saved, strict=True)
+            if not alert.generator_url or self._is_recent(alert.updated_at.ns)
+        )
 
     def _contradicted(
         self, alerts: Alerts, entry: EntryFields, notified: frozenset[int], lists_all: bool

@@ -26,7 +26,10 @@ from amfast.storage.frames import frame, frames_of
 
 HEADER: Final = b"amfast recent alerts 1\n"
 WAIT_MAX_S: Final = 1.0
-"""A request waits this long for the disk. While one write takes longer, further requests do not wait at all."""
+"""Between two files of all alerts, requests wait for the disk this long in all.
+
+A script that posts its alerts one by one would otherwise have the last of them notified much later on a slow disk.
+"""
 SPARE_BYTES: Final = 1 << 20
 """The files of alerts leave this much of the disk to silences and the notification log."""
 
@@ -76,8 +79,10 @@ class RecentAlertsFile:
         self._disk = disk
         self._content = b""
         self._has_changed = asyncio.Event()
-        self._next_write = Gate()
-        """Opens when a write that has not begun yet has ended."""
+        self._latest_write, self._next_write = Gate(), Gate()
+        """These open when the write has ended that has begun last, and when the one after it has."""
+        self._latest_write.set()
+        self._patience_s = WAIT_MAX_S
         self._is_overdue = self._is_failing = self._may_exist = False
 
     def read(self, *, is_ours: bool) -> None:
@@ -123,6 +128,7 @@ class RecentAlertsFile:
     def note_saved(self, count: int) -> None:
         """Note that the file of all alerts now has the oldest ``count`` changes."""
         self._rows.forget(count)
+        self._patience_s = WAIT_MAX_S
         if self._may_exist:
             self._has_changed.set()
 
@@ -135,23 +141,24 @@ class RecentAlertsFile:
         while True:
             await self._has_changed.wait()
             self._has_changed.clear()
-            waiting, self._next_write = self._next_write, Gate()
-            timer = self._clock.call_later(WAIT_MAX_S, partial(self._stop_waiting, waiting))
+            self._latest_write, self._next_write = self._next_write, Gate()
+            began_us = self._clock.monotonic_us()
+            timer = self._clock.call_later(max(self._patience_s, 0), self._stop_waiting)
             try:
                 await self._write()
             finally:
                 timer.cancel()
-                waiting.set()
+                self._latest_write.set()
+            self._patience_s -= (self._clock.monotonic_us() - began_us) / 1e6
             if self._is_overdue:
                 self._is_overdue, self._next_write = False, Gate()
 
     def _saved(self) -> asyncio.Future[None]:
-        self._has_changed.set()
-        return self._next_write.wait()
+        return (self._next_write if self._has_changed.is_set() else self._latest_write).wait()
 
-    def _stop_waiting(self, waiting: Gate) -> None:
+    def _stop_waiting(self) -> None:
         self._is_overdue = True
-        waiting.set()
+        self._latest_write.set()
         self._next_write.set()
 
     async def _write(self) -> None:

@@ -630,6 +630,21 @@ def test_one_with_a_near_end_is_notified_when_its_silence_ends_after_a_crash():
         assert news(nodes) == [(1, 0)]
 
 
+@pytest.mark.parametrize("is_killed", [False, True])
+@pytest.mark.parametrize("send_resolved", ["true", "false"])
+def test_one_whose_end_passes_in_a_downtime_before_its_first_flush_is_sent_as_over(is_killed, send_resolved):
+    config = CONFIG.replace("group_wait: 1s", "group_wait: 30s").replace("true}]}", send_resolved + "}]}")
+    with Nodes(config, 1, "page lead", EXTRA) as nodes:
+        confirm(nodes, DB1, startsAt=in_s(nodes, -1), endsAt=in_s(nodes, 60))
+        lose_power(nodes) if is_killed else stop(nodes, 0)
+        nodes.pass_s(100)
+        nodes.start(0)
+        nodes.pass_s(900)
+        assert [(one.receiver, len(one.firing), len(one.resolved)) for one in nodes.notified] == [
+            ("page", 0, 1)
+        ]
+
+
 def test_alerts_as_prometheus_sends_them_cost_no_write():
     with cluster() as nodes:
         for ends_in_s in (240, 240, 0):
@@ -658,6 +673,19 @@ def test_recent_alerts_that_are_older_than_the_file_of_all_alerts_are_ignored():
         machine.names["alerts.recent"] = outdated
         nodes.start(0)
         assert firing(nodes, 0) == []
+
+
+def test_requests_one_after_the_other_wait_for_one_write_each_and_for_a_second_in_all(monkeypatch):
+    with cluster() as nodes:
+        app = nodes.nodes[0].app
+        monkeypatch.setattr(app._folder._alerts.recent, "_run", lambda _work: app._clock.sleep(0.3))
+        waits_s = []
+        for number in range(7):
+            nodes.pass_s(60 if number == 6 else 0)
+            began_s = nodes.now_s
+            confirm(nodes, {"alertname": f"Job{number}"})
+            waits_s.append(round(nodes.now_s - began_s, 1))
+        assert waits_s == [0.3, 0.3, 0.3, 0.1, 0, 0, 0.3]
 
 
 def test_a_request_waits_no_longer_than_a_second_for_a_disk_that_hangs(monkeypatch):

@@ -1,0 +1,88 @@
+"""An alert that fails again is news to a receiver without resolutions, whatever else fires in its group."""
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.notify.test_min_age import A, B, flap, got
+from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
+
+FALLBACK = "receivers: {pager: {fallback: sms, fallback_after: 2m}}"
+C = {"alertname": "Down", "host": "c"}
+
+
+def without_resolutions(receiver):
+    return ONLY_PAGER.replace("5m", "1m").replace(f'{receiver}/"', f'{receiver}/", send_resolved: false')
+
+
+def counts(nodes, receiver):
+    return [(fires, resolved) for _, fires, resolved in got(nodes, receiver)]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("gap_s", [120, 900])
+def test_beside_an_acknowledged_alert_it_pages_as_it_does_beside_a_silenced_one(count, gap_s):
+    with Nodes(without_resolutions("pager"), count, "pager lead sms", "") as nodes:
+        nodes.post(A)
+        nodes.pass_s(100)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        flap(nodes, B, 120, 120 + gap_s, 1)
+        nodes.restart(0)
+        flap(nodes, B, 120, 120 + gap_s, 2)
+        assert counts(nodes, "pager") == [(1, 0), (2, 0), (2, 0), (2, 0)]
+
+
+def test_beside_an_alert_that_nobody_has_acknowledged_it_waits_for_the_repeat_as_with_alertmanager():
+    with Nodes(without_resolutions("pager"), 1, "pager lead sms", "") as nodes:
+        nodes.post(A, C)
+        nodes.pass_s(100)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        flap(nodes, B, 120, 240, 3)
+        assert counts(nodes, "pager") == [(2, 0), (3, 0)]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("gap_s", [120, 900])
+@pytest.mark.parametrize("mode_in_gap", ["well", "fails"])
+def test_a_fallback_gets_it_while_the_pager_is_down(count, gap_s, mode_in_gap):
+    with Nodes(without_resolutions("sms"), count, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, B)
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = mode_in_gap
+        nodes.pass_s(60)
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(gap_s)
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(B)
+        nodes.pass_s(900)
+        assert counts(nodes, "sms") == [(2, 0), (2, 0)]
+
+
+def test_a_fallback_gets_the_acknowledged_relapse_that_a_dead_pager_is_owed():
+    with Nodes(without_resolutions("sms"), 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, B)
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = "well"
+        nodes.pass_s(60)
+        nodes.request("POST", "/acknowledgements?filter=host%3Db", {"createdBy": "ada"})
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(120)
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(B)
+        nodes.pass_s(900)
+        assert counts(nodes, "sms") == [(2, 0), (2, 0)]
+
+
+def test_a_fallback_does_not_get_it_beside_a_pager_that_works_again():
+    with Nodes(without_resolutions("sms"), 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, B, C)
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = "well"
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(900)
+        nodes.post(B)
+        nodes.post(C, ends_in_s=0)
+        nodes.pass_s(900)
+        assert counts(nodes, "sms") == [(3, 0)]
