@@ -494,12 +494,18 @@ def _owe(context: DeliveryContext, delivery: Delivery, flush: Flush, missed: Mis
     """Make lost alerts due for an integration of the fallback. False if it has heard of them all."""
     nflog, key = context.nflog, delivery.key(flush)
     owed = missed.lost - delivery.notified(flush)
+    if not delivery.integration.send_resolved and (entry := nflog.peek(key)) is not None:
+        # Its entry keeps an alert as firing after the end, and says nothing of a later outage.
+        later = {
+            one for one, span in missed.spans.items() if entry.timestamp_ns < span.since_ns <= flush.now_ns
+        }
+        owed |= later.intersection(entry.firing) - nflog.unannounced.of(key)
     if owed:
         sent_ns = recovered_ns(nflog, key, owed)
         owed = owed.difference(
             alert_hash
             for alert_hash, at_ns in sent_ns.items()
-            if at_ns >= min(missed.since_ns, missed.ends_ns.get(alert_hash, 0))
+            if at_ns >= min(missed.since_ns, missed.spans[alert_hash].until_ns)
         )
     if owed:
         nflog.unannounced.keep(key, nflog.unannounced.of(key) | owed, flush.next_us)

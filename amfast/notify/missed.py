@@ -21,6 +21,7 @@ from amfast.events import NotNotified
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.model.notification import NotifyError
+from amfast.model.span import Span
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.nflog import NotificationLog
@@ -46,8 +47,8 @@ class Missed(NamedTuple):
     lost: frozenset[int]
     since_ns: int
     """The wall time since which the lost ones have waited."""
-    ends_ns: Mapping[int, int] = MappingProxyType({})
-    """The wall time at which each of them ended."""
+    spans: Mapping[int, Span] = MappingProxyType({})
+    """When each of them fired."""
 
 
 def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool) -> Missed:
@@ -76,7 +77,7 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
         if waiting is not None and (maybe_open := lost & waiting.unconfirmed):
             nflog.pending_resolved.keep(key, nflog.pending_resolved.of(key) | maybe_open, flush.next_us)
     nflog.unannounced.keep(key, unannounced - lost, flush.next_us)
-    return Missed(key, ended - lost, lost, since_ns, _ends_ns(alerts, lost))
+    return Missed(key, ended - lost, lost, since_ns, _spans(alerts, lost))
 
 
 def still_owed(nflog: NotificationLog, key: Key, flush: Flush) -> frozenset[int]:
@@ -115,7 +116,7 @@ def still_waiting(context: DeliveryContext, key: Key, alerts: Alerts) -> Missed:
     """The missed alerts that an integration has yet to get. Once the fallback is due, they count as lost for it."""
     ended = context.nflog.unannounced.of(key).intersection(alerts.resolved)
     since_ns = context.clock.now_ns() - _waited_us(context, key) * 1000
-    return Missed(key, _NOTHING, ended, since_ns, _ends_ns(alerts, ended))
+    return Missed(key, _NOTHING, ended, since_ns, _spans(alerts, ended))
 
 
 def key_of_lost(key: Key) -> Key:
@@ -128,11 +129,14 @@ def _waited_us(context: DeliveryContext, key: Key) -> int:
     return 0 if waiting is None else context.clock.monotonic_us() - waiting.since_us
 
 
-def _ends_ns(alerts: Alerts, hashes: frozenset[int]) -> dict[int, int]:
+def _spans(alerts: Alerts, hashes: frozenset[int]) -> dict[int, Span]:
     if not hashes:
         return {}
     ended = only(alerts, hashes)
-    return {alert_hash: alert.ends_at_ns for alert_hash, alert in zip(ended.hashes, ended, strict=True)}
+    return {
+        alert_hash: Span(alert.starts_at.ns, alert.ends_at_ns)
+        for alert_hash, alert in zip(ended.hashes, ended, strict=True)
+    }
 
 
 def _report(

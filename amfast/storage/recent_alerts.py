@@ -25,7 +25,7 @@ from amfast.storage.disk import Disk
 from amfast.storage.frames import frame, frames_of
 
 HEADER: Final = b"amfast recent alerts 1\n"
-WAIT_MAX_S: Final = 1.0
+WAIT_MAX_S: Final = 0.5
 """Between two files of all alerts, requests wait for the disk this long in all.
 
 A script that posts its alerts one by one would otherwise have the last of them notified much later on a slow disk.

@@ -675,20 +675,20 @@ def test_recent_alerts_that_are_older_than_the_file_of_all_alerts_are_ignored():
         assert firing(nodes, 0) == []
 
 
-def test_requests_one_after_the_other_wait_for_one_write_each_and_for_a_second_in_all(monkeypatch):
+def test_requests_one_after_the_other_wait_for_one_write_each_and_for_half_a_second_in_all(monkeypatch):
     with cluster() as nodes:
         app = nodes.nodes[0].app
-        monkeypatch.setattr(app._folder._alerts.recent, "_run", lambda _work: app._clock.sleep(0.3))
+        monkeypatch.setattr(app._folder._alerts.recent, "_run", lambda _work: app._clock.sleep(0.2))
         waits_s = []
         for number in range(7):
             nodes.pass_s(60 if number == 6 else 0)
             began_s = nodes.now_s
             confirm(nodes, {"alertname": f"Job{number}"})
             waits_s.append(round(nodes.now_s - began_s, 1))
-        assert waits_s == [0.3, 0.3, 0.3, 0.1, 0, 0, 0.3]
+        assert waits_s == [0.2, 0.2, 0.1, 0, 0, 0, 0.2]
 
 
-def test_a_request_waits_no_longer_than_a_second_for_a_disk_that_hangs(monkeypatch):
+def test_a_request_waits_no_longer_than_half_a_second_for_a_disk_that_hangs(monkeypatch):
     with cluster() as nodes:
         app = nodes.nodes[0].app
         monkeypatch.setattr(app._folder._alerts.recent, "_run", lambda _work: app._clock.sleep(1000))
@@ -696,8 +696,8 @@ def test_a_request_waits_no_longer_than_a_second_for_a_disk_that_hangs(monkeypat
         for labels in (DB1, DB2):
             began_s = nodes.now_s
             confirm(nodes, labels)
-            waits_s.append(round(nodes.now_s - began_s))
-        assert waits_s == [1, 0]
+            waits_s.append(round(nodes.now_s - began_s, 1))
+        assert waits_s == [0.5, 0]
 
 
 @pytest.mark.parametrize("is_silenced", [False, True])

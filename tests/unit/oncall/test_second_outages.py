@@ -58,6 +58,19 @@ def test_a_fallback_gets_it_while_the_pager_is_down(count, gap_s, mode_in_gap):
         assert counts(nodes, "sms") == [(2, 0), (2, 0)]
 
 
+def test_a_fallback_gets_it_as_over_if_it_ends_before_it_has_arrived():
+    with Nodes(without_resolutions("sms"), 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, B)
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = "well"
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(900)
+        nodes.receivers["pager"].mode = "fails"
+        flap(nodes, B, 70, 900, 1)
+        assert counts(nodes, "sms") == [(2, 0), (1, 1)]
+
+
 def test_a_fallback_gets_the_acknowledged_relapse_that_a_dead_pager_is_owed():
     with Nodes(without_resolutions("sms"), 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
