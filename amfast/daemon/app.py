@@ -62,7 +62,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.hand_over import hand_over
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
+from amfast.notify.restored_alerts import MissedNews
 from amfast.notify.stages import Muters, Stage, build_stages
 from amfast.oncall import rules
 from amfast.receivers.mail.client import MailClient
@@ -253,6 +253,7 @@ class App:
             inhibitor = Inhibitor(config.inhibit_rules, clock)
             mutes = PastMutes(self._silences, inhibitor, restored.saved_at_ns, clock.now_ns())
             await missed.doubt_left_out(table, mutes.may_have_muted, clock)
+            missed.was_silenced = mutes.was_silenced
         else:
             missed.close()
         return restored
@@ -384,7 +385,7 @@ class App:
             is_on_call=self.on_call.is_on_call,
             release_ended=self.on_call.release_ended,
             external_url=external_url,
-            restored=RestoredAlerts(restored.pauses, self._missed.doubted_ns, self._missed.left_out_ns),
+            restored=self._missed.restored_alerts(restored.pauses),
             cold_start=None if restored.saved_at_ns else self._cold_start(),
             tracing=self._tracing,
             recording=self._recording,

@@ -22,15 +22,15 @@ class PastMutes:
 
     def may_have_muted(self, labels: Labels, at_ns: int) -> bool:
         """Whether a silence matched then, or a rule could have inhibited the alert, of which there is no record."""
-        return (
-            self._inhibitor.can_inhibit(labels)
-            or bool(self._silences.active(self._silences.matching(labels), at_ns))
-            or any(
-                all(matcher.matches_labels(labels) for matcher in matchers)
-                for starts_ns, ends_ns, matcher_sets in self._ended
-                if starts_ns <= at_ns <= ends_ns
-                for matchers in matcher_sets
-            )
+        return self._inhibitor.can_inhibit(labels) or self.was_silenced(labels, at_ns)
+
+    def was_silenced(self, labels: Labels, at_ns: int) -> bool:
+        """Whether a silence matched then."""
+        return bool(self._silences.active(self._silences.matching(labels), at_ns)) or any(
+            all(matcher.matches_labels(labels) for matcher in matchers)
+            for starts_ns, ends_ns, matcher_sets in self._ended
+            if starts_ns <= at_ns <= ends_ns
+            for matchers in matcher_sets
         )
 
     @cached_property

@@ -177,7 +177,10 @@ class Flush(NamedTuple):
     fallback_for: str = ""
     """The receiver that has failed, if this flush goes to its fallback."""
     fired_again: frozenset[int] = frozenset()
-    """For a fallback without ``send_resolved`` that is due, the alerts that have ended since it got them."""
+    """For a fallback without ``send_resolved`` that is due, the alerts that are news although it has got them.
+
+    Since then a new incident has begun, or the failing receiver has got their resolution.
+    """
     acknowledged: Acknowledged | None = None
     background: Background | None = None
     """This is set only for a stage that needs it."""

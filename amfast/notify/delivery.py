@@ -10,6 +10,7 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Acknowledged, Flush
 from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
@@ -221,11 +222,19 @@ class Delivery:
         return recovered_ns(self._context.nflog, self.key(flush), frozenset(alerts.firing))
 
     def returned(self, alerts: Alerts, entry: EntryFields | None) -> frozenset[int]:
-        """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
+        """Those of :meth:`new_incidents` that are a reason to notify.
 
         Alertmanager leaves them to the next repeat. Without ``send_resolved`` that is an everyday case, so it stays
-        as it is unless somebody is on call for the alert.
+        as it is unless somebody is on call for the alert. A fallback gets them only when it is due.
         """
+        if self.integration.send_resolved:
+            return self.new_incidents(alerts, entry)
+        return _NOTHING if self.logged_as else self.new_incidents(alerts, entry, self._context.is_on_call)
+
+    def new_incidents(
+        self, alerts: Alerts, entry: EntryFields | None, is_wanted: Callable[[Labels], bool] = bool
+    ) -> frozenset[int]:
+        """The alerts of a new incident that the entry still has as firing, because no resolution was sent."""
         if entry is None or len(earlier := alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
             return _NOTHING
         context = self._context
@@ -238,7 +247,7 @@ class Delivery:
             if context.restored.is_new_incident(
                 began_ns, alert.starts_at.ns, entry.timestamp_ns, context.started_ns
             )
-            and (self.integration.send_resolved or context.is_on_call(alert.labels))
+            and is_wanted(alert.labels)
         )
 
     def _has_muted_resolution(self, flush: Flush) -> bool:

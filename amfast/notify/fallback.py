@@ -20,7 +20,6 @@ from typing import Final, NamedTuple
 from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
-from amfast.model.news import only
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
 from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, Renew, Target
@@ -428,16 +427,17 @@ class Fallback:
         return self._redirected(flush, reason), alerts
 
     def _fired_again(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """See :attr:`amfast.dispatch.flush.Flush.fired_again`. Their senders or the first integrations show it."""
+        """See :attr:`amfast.dispatch.flush.Flush.fired_again`."""
         entry = self._context.nflog.peek(delivery.key(flush))
         if entry is None or delivery.integration.send_resolved:
             return frozenset()
         among = alerts if flush.acknowledged is None else flush.acknowledged.among
-        logged = only(among.still_firing(), frozenset(entry.firing))
-        times_ns = list(zip(logged.hashes, logged.starts_ns(0, len(logged)), strict=True))
-        for first in self._first_deliveries:
-            times_ns += first.recovered_ns(flush, logged).items()
-        return frozenset(one for one, at_ns in times_ns if entry.timestamp_ns < at_ns <= flush.now_ns)
+        return delivery.new_incidents(among, entry).union(
+            alert_hash
+            for first in self._first_deliveries
+            for alert_hash, resolved_ns in first.recovered_ns(flush, among).items()
+            if resolved_ns > entry.timestamp_ns
+        )
 
     def _has_caught_up(self, first: Delivery, flush: Flush, alerts: Alerts) -> bool:
         """Whether a first integration has got all firing alerts, and has nothing left on its way."""
@@ -496,9 +496,9 @@ def _owe(context: DeliveryContext, delivery: Delivery, flush: Flush, missed: Mis
     owed = missed.lost - delivery.notified(flush)
     if not delivery.integration.send_resolved and (entry := nflog.peek(key)) is not None:
         # Its entry keeps an alert as firing after the end, and says nothing of a later outage.
-        later = {
-            one for one, span in missed.spans.items() if entry.timestamp_ns < span.since_ns <= flush.now_ns
-        }
+        begun_ns = {alert_hash: span.since_ns for alert_hash, span in missed.spans.items()}
+        signs_ns = *begun_ns.items(), *recovered_ns(nflog, missed.key, missed.lost).items()
+        later = {alert_hash for alert_hash, at_ns in signs_ns if at_ns > entry.timestamp_ns}
         owed |= later.intersection(entry.firing) - nflog.unannounced.of(key)
     if owed:
         sent_ns = recovered_ns(nflog, key, owed)

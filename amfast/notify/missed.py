@@ -48,7 +48,7 @@ class Missed(NamedTuple):
     since_ns: int
     """The wall time since which the lost ones have waited."""
     spans: Mapping[int, Span] = MappingProxyType({})
-    """When each of them fired."""
+    """When the incident of each began, and when it last fired."""
 
 
 def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool) -> Missed:
@@ -133,10 +133,8 @@ def _spans(alerts: Alerts, hashes: frozenset[int]) -> dict[int, Span]:
     if not hashes:
         return {}
     ended = only(alerts, hashes)
-    return {
-        alert_hash: Span(alert.starts_at.ns, alert.ends_at_ns)
-        for alert_hash, alert in zip(ended.hashes, ended, strict=True)
-    }
+    incidents = zip(ended.hashes, ended.incidents_ns(0, len(ended)), ended, strict=True)
+    return {alert_hash: Span(began_ns, alert.ends_at_ns) for alert_hash, began_ns, alert in incidents}
 
 
 def _report(

@@ -57,6 +57,8 @@ class RestoredAlerts:
     """See :attr:`MissedNews.doubted_ns`."""
     left_out_ns: Mapping[int, int] = field(default_factory=dict)
     """See :attr:`MissedNews.left_out_ns`."""
+    was_silenced: Callable[[Labels, int], bool] = lambda _labels, _at_ns: False
+    """See :attr:`MissedNews.was_silenced`."""
 
     def trusted(
         self,
@@ -92,13 +94,14 @@ class RestoredAlerts:
         }
 
     def overtaken(self, alerts: Alerts) -> frozenset[int]:
-        """The alerts of scripts that have ended in a downtime, unless the log shows that a peer has dealt with them."""
-        lapsed = frozenset(self._lapsed(alerts).values()).difference(self.doubted_ns)
-        saved = only(alerts, lapsed)
+        """The alerts of scripts that have ended unsilenced in a downtime, unless a peer has dealt with them."""
+        lapsed = only(alerts, frozenset(self._lapsed(alerts).values()).difference(self.doubted_ns))
+        saved = zip(lapsed.restored(self.downtimes[-1][1], ()), lapsed, strict=True)
         return frozenset(
             hashed
-            for hashed, alert in zip(saved.hashes, saved, strict=True)
-            if not alert.generator_url or self._is_recent(alert.updated_at.ns)
+            for (_, hashed, updated_ns, ends_ns), alert in saved
+            if (not alert.generator_url or self._is_recent(updated_ns))
+            and not self.was_silenced(alert.labels, self._given_end_ns(updated_ns, ends_ns))
         )
 
     def _contradicted(
@@ -227,8 +230,14 @@ class MissedNews:
         """By the hash of an alert, the time of an entry that speaks against what was known of it before."""
         self.left_out_ns: dict[int, int] = {}
         """By the hash of an alert that was notified as firing, the time of an entry of the downtime that lacks it."""
+        self.was_silenced = NOTHING_RESTORED.was_silenced
+        """Says whether a silence matched some labels at a time of the last downtime."""
         self._resolved_ns: dict[int, int] = {}
         self._started_ns: int | None = None
+
+    def restored_alerts(self, downtimes: Sequence[tuple[int, int]]) -> RestoredAlerts:
+        """What deliveries ask. It follows what is collected later."""
+        return RestoredAlerts(downtimes, self.doubted_ns, self.left_out_ns, self.was_silenced)
 
     def begin(self) -> None:
         """Begin to collect, after the log is read from disk and before the node joins the cluster."""

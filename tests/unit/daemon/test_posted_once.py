@@ -645,6 +645,19 @@ def test_one_whose_end_passes_in_a_downtime_before_its_first_flush_is_sent_as_ov
         ]
 
 
+@pytest.mark.parametrize(("silenced_s", "messages"), [(40, 1), (80, 0), (150, 0)])
+def test_one_that_ends_in_a_downtime_is_not_sent_if_it_was_silenced_until_its_end(silenced_s, messages):
+    with cluster() as nodes:
+        nodes.silence("instance=db1", for_s=silenced_s)
+        confirm(nodes, DB1, startsAt=in_s(nodes, -1), endsAt=in_s(nodes, 60))
+        nodes.pass_s(5)
+        stop(nodes, 0)
+        nodes.pass_s(100)
+        nodes.start(0)
+        nodes.pass_s(600)
+        assert news(nodes) == [(0, 1)] * messages
+
+
 def test_alerts_as_prometheus_sends_them_cost_no_write():
     with cluster() as nodes:
         for ends_in_s in (240, 240, 0):

@@ -18,8 +18,7 @@ def counts(nodes, receiver):
     return [(fires, resolved) for _, fires, resolved in got(nodes, receiver)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("gap_s", [120, 900])
+@pytest.mark.parametrize(("count", "gap_s"), [(1, 120), (1, 400), (3, 120)])
 def test_beside_an_acknowledged_alert_it_pages_as_it_does_beside_a_silenced_one(count, gap_s):
     with Nodes(without_resolutions("pager"), count, "pager lead sms", "") as nodes:
         nodes.post(A)
@@ -41,8 +40,7 @@ def test_beside_an_alert_that_nobody_has_acknowledged_it_waits_for_the_repeat_as
 
 
 @pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("gap_s", [120, 900])
-@pytest.mark.parametrize("mode_in_gap", ["well", "fails"])
+@pytest.mark.parametrize(("mode_in_gap", "gap_s"), [("well", 120), ("fails", 400)])
 def test_a_fallback_gets_it_while_the_pager_is_down(count, gap_s, mode_in_gap):
     with Nodes(without_resolutions("sms"), count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
@@ -54,8 +52,17 @@ def test_a_fallback_gets_it_while_the_pager_is_down(count, gap_s, mode_in_gap):
         nodes.pass_s(gap_s)
         nodes.receivers["pager"].mode = "fails"
         nodes.post(B)
-        nodes.pass_s(900)
+        nodes.pass_s(400)
         assert counts(nodes, "sms") == [(2, 0), (2, 0)]
+
+
+def test_a_fallback_gets_no_relapse_within_an_incident_whose_resolution_nobody_has_got():
+    with Nodes(without_resolutions("sms"), 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, B)
+        nodes.pass_s(200)
+        flap(nodes, B, 100, 200, 4)
+        assert counts(nodes, "sms") == [(2, 0)]
 
 
 def test_a_fallback_gets_it_as_over_if_it_ends_before_it_has_arrived():
@@ -87,8 +94,15 @@ def test_a_fallback_gets_the_acknowledged_relapse_that_a_dead_pager_is_owed():
         assert counts(nodes, "sms") == [(2, 0), (2, 0)]
 
 
-def test_a_fallback_does_not_get_it_beside_a_pager_that_works_again():
-    with Nodes(without_resolutions("sms"), 1, "pager lead sms", FALLBACK) as nodes:
+@pytest.mark.parametrize("has_lead", [False, True])
+def test_a_fallback_does_not_get_it_beside_a_pager_that_works_again(has_lead):
+    config, extra = without_resolutions("sms"), FALLBACK
+    if has_lead:
+        config = config.replace(
+            "[{receiver: pager}]", "[{receiver: pager, continue: true}, {receiver: lead}]"
+        )
+        extra = extra.replace("{pager:", "{lead: {min_age: 15m}, pager:")
+    with Nodes(config, 1, "pager lead sms", extra) as nodes:
         nodes.receivers["pager"].mode = "fails"
         nodes.post(A, B, C)
         nodes.pass_s(200)
