@@ -19,10 +19,13 @@ settings.load_profile("patient")
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Put the quick unit tests last, so that no process works for minutes after the others are done."""
+    """Put the longest file first and the quick unit tests last, so that no process works long after the others."""
     unit = Path(__file__).parent / "unit"
     slow = {item.path for item in items if item.get_closest_marker("slow")}
-    items.sort(key=lambda item: item.path.is_relative_to(unit) and item.path not in slow)
+    longest = unit / "sim" / "test_contract.py"
+    items.sort(
+        key=lambda item: (item.path != longest, item.path.is_relative_to(unit) and item.path not in slow)
+    )
 
 
 @pytest.fixture

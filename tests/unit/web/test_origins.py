@@ -15,7 +15,7 @@ from tests.e2e.api import matcher, silence
 from tests.support.web import BUILD, Answer, ServerThread, StandIns, SteeredClock, ask, make_site
 
 OTHER = "https://other.example"
-SILENCE = json.dumps(silence(matcher("a", "b")))
+SILENCE = json.dumps(silence(matcher("a", "b"), ends_in_s=86_400))
 WRITES = [
     ("POST", "/api/v2/silences", SILENCE),
     ("POST", "/api/v2/alerts", '[{"labels":{"a":"b"}}]'),
