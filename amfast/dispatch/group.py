@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import partial
 from typing import Final
+from weakref import WeakKeyDictionary
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.grouping import Members, Places
@@ -74,6 +75,8 @@ class _Awaited(Enum):
     NONE = auto()
     RELAPSE = auto()
     """An alert has ended while its notification waited, and may fire again."""
+    RELAPSED = auto()
+    """It has done so. The flush out of turn is only for the integrations that lack it."""
     ANY = auto()
     """Alertmanager may not have this group, or would have sent all that it has."""
     NEW_LIFE = auto()
@@ -124,6 +127,8 @@ class GroupRoute:
     context: GroupContext
     interval_us: int
     ended: EndedGroups = field(default_factory=EndedGroups)
+    recorded_infos: WeakKeyDictionary[Group, GroupInfo] = field(default_factory=WeakKeyDictionary)
+    """How the event recorder names each group. Without it, they need no room for that."""
 
 
 @dataclass(slots=True, eq=False)
@@ -135,6 +140,8 @@ class _RunningFlush:
     """When it began, or when the flush did that a reload has cut off and which it replaces."""
     deadline_us: int
     task: asyncio.Task[None] = field(init=False)
+    only_for: frozenset[int] = _NONE
+    """See :attr:`amfast.dispatch.flush.Flush.only_for`."""
     snapshot: Snapshot | None = None
     held: list[StoredAlert] = field(default_factory=list)
     """Keeps the alerts of its snapshots in the table when another flush removes them from the group."""
@@ -160,6 +167,7 @@ class Group:
         "_awaited",
         "_blips",
         "_cut_off_began_us",
+        "_dropped",
         "_first_starts_ns",
         "_flushes",
         "_id",
@@ -167,7 +175,6 @@ class Group:
         "_key",
         "_labels",
         "_pending",
-        "_recorded_info",
         "_running",
         "_shared",
         "_undelivered",
@@ -213,11 +220,12 @@ class Group:
         """The hashes of resolved alerts that stay in the group because their resolution is pending."""
         self._undelivered = _NONE
         """The hashes of the resolved alerts of a flush that has begun to deliver and has not succeeded."""
+        self._dropped = _NONE
+        """The hashes of the alerts that fired at the last flush, and have ended while its notification waited."""
         self._blips = NO_BLIPS
         self._key = self._id = ""
         self._labels: Labels | None = None
         self._info: GroupInfo | None = None
-        self._recorded_info: GroupInfo | None = None
         self.escalation = NO_ESCALATION
         self._await(_Awaited.NONE)
 
@@ -283,10 +291,11 @@ class Group:
 
     @property
     def _info_with_route(self) -> GroupInfo:
-        if self._recorded_info is None:
+        recorded = self._shared.recorded_infos
+        if self not in recorded:
             uuid = self._shared.context.recording.new_id()
-            self._recorded_info = self.info._replace(matchers=self.route.matchers, uuid=uuid)
-        return self._recorded_info
+            recorded[self] = self.info._replace(matchers=self.route.matchers, uuid=uuid)
+        return recorded[self]
 
     # Starting and stopping
 
@@ -302,8 +311,8 @@ class Group:
             self.members.muted_by = old.members.muted_by
         self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
         self._pending = old._pending
-        self._undelivered = old._undelivered
-        self._await(old._awaited)
+        self._undelivered, self._dropped = old._undelivered, old._dropped
+        self._await(_Awaited.NONE if old._awaited is _Awaited.RELAPSED else old._awaited)
         if at_once and self.flushed_us is not None:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
@@ -397,6 +406,8 @@ class Group:
 
     def flush_by(self, time_us: int) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
+        if self._awaited is _Awaited.RELAPSED:
+            self._await(_Awaited.NONE)
         self.timer.ask_for(time_us)
 
     def on_older_incidents(self) -> None:
@@ -443,8 +454,9 @@ class Group:
             if self.due_us is not None and not self.is_halted:
                 self.timer.set_phase(waited_us)
         elif self._is_awaited(alert, has_joined=has_joined):
-            self._await(_Awaited.NONE)
-            self.flush_by(waited_us)
+            is_only_reason = awaited is _Awaited.RELAPSE and not self.timer.is_asked_for
+            self._await(_Awaited.RELAPSED if is_only_reason else _Awaited.NONE)
+            self.timer.ask_for(waited_us)
         elif self._blips.is_in_step(alert) and self._shared.pipeline.is_on_call(alert.labels):
             clock.call_later(self.pager.group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
@@ -457,7 +469,9 @@ class Group:
             clock = self._shared.context.clock
             flushed_ns = clock.now_ns() - (clock.monotonic_us() - self.flushed_us) * 1000
             return has_joined and alert.starts_at_ns < flushed_ns
-        return self._awaited is _Awaited.ANY or (self._awaited is _Awaited.RELAPSE and not has_joined)
+        if self._awaited is _Awaited.RELAPSE:
+            return not has_joined and alert_hash(alert.labels) in self._dropped
+        return self._awaited is _Awaited.ANY
 
     def _flush_if_still_firing(self, alert: StoredAlert) -> None:
         """Flush out of turn for an alert that no regular flush would see firing."""
@@ -513,12 +527,13 @@ class Group:
         self.state = GroupState.PREPARING
         self._flushes += 1
         is_early = self._flushes == 1 or self.timer.was_asked_for(due_us)
+        only_for = self._dropped if is_early and self._awaited is _Awaited.RELAPSED else _NONE
         self.timer.forget_asked()
         self._await(_STILL_AWAITED.get(self._awaited, _Awaited.NONE) if is_early else _Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
-        running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us)
-        self._cut_off_began_us = 0
+        running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us, only_for)
+        self._cut_off_began_us, self._dropped = 0, only_for
         running.task = asyncio.get_running_loop().create_task(self._run_flush(due_us))
         self._running += (running,)
         context.flushing[running.task] = self
@@ -533,8 +548,8 @@ class Group:
             self._log(logging.DEBUG, "Flushing", alerts=len(self.members))
         flush, snapshot = await self._prepare(now_ns, running.deadline_us, running.began_us, running.number)
         running.snapshot, alerts = snapshot, snapshot.alerts()
-        if self._undelivered:
-            flush = flush._replace(lingering=self._undelivered)
+        if self._undelivered or running.only_for:
+            flush = flush._replace(lingering=self._undelivered, only_for=running.only_for)
         is_pager = self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns
         if is_pager and (alerts.resolved or self._blips.found_ns):
             self._blips = self._blips.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
@@ -558,6 +573,8 @@ class Group:
         )
         alerts = snapshot.alerts()
         has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
+        if has_ended and self._running and (flushed := self._running[-1].snapshot) is not None:
+            self._dropped |= frozenset(alerts.resolved).intersection(flushed.alerts().firing)
         is_calm = self._awaited in (_Awaited.NONE, _Awaited.MISSED)
         if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.

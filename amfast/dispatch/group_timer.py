@@ -99,6 +99,11 @@ class GroupTimer:
         if self._group is not None and self.due_us is not None and time_us < self.due_us:
             self._put(time_us)
 
+    @property
+    def is_asked_for(self) -> bool:
+        """Whether :meth:`ask_for` was called since the last flush began."""
+        return self._asked_us is not None
+
     def was_asked_for(self, due_us: int) -> bool:
         """Whether the flush that is due at a time is out of turn."""
         return self._asked_us is not None and self._asked_us <= due_us

@@ -181,6 +181,29 @@ def test_an_alert_that_fires_again_after_a_retry_has_dropped_it_waits_only_group
     run_virtual(main)
 
 
+def test_relapses_that_a_broken_chat_is_owed_do_not_page_a_working_pager_out_of_turn() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat, pager = Hook(), Hook()
+        both = "webhook_configs: [{url: 'http://chat/hook'}, {url: 'http://pager/hook'}]"
+        text = config(both).replace("[i], group_wait: 0s", "[], group_wait: 30s")
+        async with Cluster(clock, text, {"chat": chat, "pager": pager}) as cluster:
+            chat.outage = DOWN
+            cluster.post(*alerts(3))
+            await clock.sleep(75)
+            cluster.post(*alerts(2), is_resolved=True)
+            await clock.sleep(15)
+            chat.outage = None
+            await clock.sleep(90)
+            cluster.post(*alerts(1))
+            await clock.sleep(31)
+            assert ("g0g" in chat.texts[-1], len(chat.texts), len(pager.texts)) == (True, 2, 1)
+            await clock.sleep(120)
+            statuses = [alert["status"] for alert in pager.arrived[-1].message["alerts"]]
+            assert (len(pager.texts), statuses) == (2, ["firing", "resolved", "firing"])
+
+    run_virtual(main)
+
+
 @pytest.mark.parametrize("nodes", [1, 3])
 @pytest.mark.parametrize("pace", ["off", "60/1h", "20/1m"])
 def test_a_pace_of_one_receiver_gets_no_robot_banned_that_it_shares(pace: str, nodes: int) -> None:
