@@ -167,7 +167,7 @@ class Group:
         "_awaited",
         "_blips",
         "_cut_off_began_us",
-        "_dropped",
+        "_fired",
         "_first_starts_ns",
         "_flushes",
         "_id",
@@ -220,8 +220,8 @@ class Group:
         """The hashes of resolved alerts that stay in the group because their resolution is pending."""
         self._undelivered = _NONE
         """The hashes of the resolved alerts of a flush that has begun to deliver and has not succeeded."""
-        self._dropped = _NONE
-        """The hashes of the alerts that fired at the last flush, and have ended while its notification waited."""
+        self._fired = _NONE
+        """The hashes of the firing alerts of the last flush for all, once one has ended while a notification waited."""
         self._blips = NO_BLIPS
         self._key = self._id = ""
         self._labels: Labels | None = None
@@ -311,7 +311,7 @@ class Group:
             self.members.muted_by = old.members.muted_by
         self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
         self._pending = old._pending
-        self._undelivered, self._dropped = old._undelivered, old._dropped
+        self._undelivered, self._fired = old._undelivered, old._fired
         self._await(_Awaited.NONE if old._awaited is _Awaited.RELAPSED else old._awaited)
         if at_once and self.flushed_us is not None:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
@@ -470,7 +470,7 @@ class Group:
             flushed_ns = clock.now_ns() - (clock.monotonic_us() - self.flushed_us) * 1000
             return has_joined and alert.starts_at_ns < flushed_ns
         if self._awaited is _Awaited.RELAPSE:
-            return not has_joined and alert_hash(alert.labels) in self._dropped
+            return not has_joined and alert_hash(alert.labels) in self._fired
         return self._awaited is _Awaited.ANY
 
     def _flush_if_still_firing(self, alert: StoredAlert) -> None:
@@ -527,13 +527,15 @@ class Group:
         self.state = GroupState.PREPARING
         self._flushes += 1
         is_early = self._flushes == 1 or self.timer.was_asked_for(due_us)
-        only_for = self._dropped if is_early and self._awaited is _Awaited.RELAPSED else _NONE
+        only_for = (
+            self._fired if self._awaited is _Awaited.RELAPSED and self.timer.is_extra(due_us) else _NONE
+        )
         self.timer.forget_asked()
         self._await(_STILL_AWAITED.get(self._awaited, _Awaited.NONE) if is_early else _Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us, only_for)
-        self._cut_off_began_us, self._dropped = 0, only_for
+        self._cut_off_began_us, self._fired = 0, only_for
         running.task = asyncio.get_running_loop().create_task(self._run_flush(due_us))
         self._running += (running,)
         context.flushing[running.task] = self
@@ -573,8 +575,13 @@ class Group:
         )
         alerts = snapshot.alerts()
         has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
-        if has_ended and self._running and (flushed := self._running[-1].snapshot) is not None:
-            self._dropped |= frozenset(alerts.resolved).intersection(flushed.alerts().firing)
+        if (
+            has_ended
+            and not self._fired
+            and self._running
+            and (flushed := self._running[-1].snapshot) is not None
+        ):
+            self._fired = frozenset(flushed.alerts().firing)
         is_calm = self._awaited in (_Awaited.NONE, _Awaited.MISSED)
         if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
@@ -613,6 +620,7 @@ class Group:
             route.mute_time_intervals,
             number,
             info,
+            interval_us=self._shared.interval_us,
         )
 
     async def _prepare(

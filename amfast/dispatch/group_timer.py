@@ -108,6 +108,11 @@ class GroupTimer:
         """Whether the flush that is due at a time is out of turn."""
         return self._asked_us is not None and self._asked_us <= due_us
 
+    def is_extra(self, due_us: int) -> bool:
+        """Whether the flush that begins was asked for, and is not also the one of a regular time."""
+        asked_us = self._asked_us
+        return asked_us is not None and asked_us <= due_us and self.due_after(asked_us - 1) == self.due_us
+
     def forget_asked(self) -> None:
         """Note that a flush begins, which asks anew for what it needs."""
         self._asked_us = None

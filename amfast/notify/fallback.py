@@ -333,6 +333,8 @@ class Fallback:
             if unannounced.of(key) <= owed_before:
                 return frozenset()
             return await self._resolve(delivery, *await renew(flush, alerts), renew, stagger_s, due)
+        if self._is_served(delivery, flush, alerts):
+            return frozenset(alerts.resolved)
         renew_all = partial(self._renew_all, delivery, renew, reason)
         watched = _Watched(delivery, flush, alerts, self._context)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
@@ -367,11 +369,28 @@ class Fallback:
             reason = due.result() if due.done() else ""
             if reason or (reason is None and self._early_s(delivery, flush)):
                 return frozenset()
+            if self._is_served(delivery, flush, alerts):
+                return frozenset(alerts.resolved)
             flush, alerts = await renew(flush, alerts)
         renew_notified = partial(self._renew_notified, delivery, renew)
         return await delivery.deliver(
             *self._only_notified(delivery, flush, alerts), renew_notified, stagger_s
         )
+
+    def _is_served(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> bool:
+        """Whether the fallback has got the message of this ``group_interval``.
+
+        Each later node, and each flush out of turn, would otherwise send it what has changed since.
+        """
+        context, key = self._context, delivery.key(flush)
+        entry = context.nflog.peek(key)
+        if entry is None or key in context.nflog.unannounced or key in context.outbox.sending:
+            return False
+        if flush.only_for:
+            regular_ns = flush.now_ns - (flush.began_us + flush.interval_us - (flush.next_us or 0)) * 1000
+            return entry.timestamp_ns >= regular_ns
+        listed = frozenset((*entry.firing, *entry.resolved))
+        return entry.timestamp_ns >= flush.now_ns and listed.issuperset(alerts.firing)
 
     def _early_s(self, delivery: Delivery, flush: Flush) -> float:
         """How long the alerts that never arrived still have to wait for the fallback."""

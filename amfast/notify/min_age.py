@@ -148,9 +148,8 @@ class MinAge(Stage):
         """By the position of each alert that has yet to escalate, what was known of its age before this flush."""
         alerts, downtimes = background.alerts, self._context.restored.downtimes
         if not (flushed_ns := flush.group.escalation.flushed_ns) and downtimes:
-            # The last process has flushed within an interval before its end, and this flush has about as long left.
-            left_us = max(flush.deadline_us - self._context.clock.monotonic_us(), 0)
-            flushed_ns = downtimes[-1][0] - left_us * 1000
+            # The last process has flushed within an interval before its end.
+            flushed_ns = downtimes[-1][0] - flush.interval_us * 1000
         earlier = {}
         for start in range(0, len(alerts), STEP_ITEMS):
             for position, began_ns in enumerate(alerts.incidents_ns(start, STEP_ITEMS), start):

@@ -28,6 +28,10 @@ from tests.unit.notify.test_pace import (
 )
 from tests.unit.notify.test_waiting import DINGTALK, DOWN, NOTHING_ELSE, answering_late, giving_up
 
+CHAT_AND_PAGER = config("webhook_configs: [{url: 'http://chat/hook'}, {url: 'http://pager/hook'}]").replace(
+    "[i], group_wait: 0s", "[], group_wait: 30s"
+)
+
 
 def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_window() -> None:
     async def main(clock: VirtualClock) -> None:
@@ -181,12 +185,26 @@ def test_an_alert_that_fires_again_after_a_retry_has_dropped_it_waits_only_group
     run_virtual(main)
 
 
+def test_a_relapse_whose_flush_falls_on_a_regular_one_keeps_no_news_from_the_pager() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat, pager = Hook(), Hook()
+        async with Cluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
+            chat.outage = DOWN
+            cluster.post(*alerts(2))
+            await clock.sleep(75)
+            cluster.post(*alerts(1), is_resolved=True)
+            await clock.sleep(225)
+            cluster.post(*alerts(1), *alerts(1, 2))
+            await clock.sleep(31)
+            assert "g2g" in pager.texts[-1]
+
+    run_virtual(main)
+
+
 def test_relapses_that_a_broken_chat_is_owed_do_not_page_a_working_pager_out_of_turn() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, pager = Hook(), Hook()
-        both = "webhook_configs: [{url: 'http://chat/hook'}, {url: 'http://pager/hook'}]"
-        text = config(both).replace("[i], group_wait: 0s", "[], group_wait: 30s")
-        async with Cluster(clock, text, {"chat": chat, "pager": pager}) as cluster:
+        async with Cluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
             chat.outage = DOWN
             cluster.post(*alerts(3))
             await clock.sleep(75)

@@ -1,5 +1,7 @@
 """An alert that fails again is news to a receiver without resolutions, whatever else fires in its group."""
 
+from random import Random
+
 import pytest
 
 from tests.support.nodes import Nodes
@@ -63,6 +65,20 @@ def test_a_fallback_gets_no_relapse_within_an_incident_whose_resolution_nobody_h
         nodes.pass_s(200)
         flap(nodes, B, 100, 200, 4)
         assert counts(nodes, "sms") == [(2, 0)]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_fallback_keeps_to_group_interval_while_many_alerts_flap(count):
+    with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        hosts, random = [{**A, "host": f"h{number}"} for number in range(8)], Random(5)
+        nodes.post(A, *hosts)
+        nodes.pass_s(200)
+        for _ in range(100):
+            nodes.pass_s(10)
+            nodes.post(random.choice(hosts), ends_in_s=random.choice((0, 1000)))
+        first_s, *later_s = [second for second, _, _ in got(nodes, "sms")]
+        assert [round(second - first_s, -1) for second in later_s] == [180, 480, 780]
 
 
 def test_a_fallback_gets_it_as_over_if_it_ends_before_it_has_arrived():
