@@ -75,10 +75,12 @@ class _Awaited(Enum):
     NONE = auto()
     RELAPSE = auto()
     """An alert has ended while its notification waited, and may fire again."""
-    RELAPSED = auto()
-    """It has done so. The flush out of turn is only for the integrations that lack it."""
+    SUCCESSOR = auto()
+    """All alerts have ended in that way, so any alert is awaited."""
+    EXTRA_FLUSH = auto()
+    """One of these two has come. Its flush is only for the integrations that lack the last message."""
     ANY = auto()
-    """Alertmanager may not have this group, or would have sent all that it has."""
+    """Alertmanager may not have this group."""
     NEW_LIFE = auto()
     """The group would have ended, if it had not resolutions to deliver. The next alert gives it a new phase."""
     NONE_YET = auto()
@@ -89,6 +91,7 @@ class _Awaited(Enum):
 
 _STILL_AWAITED: Final = {
     _Awaited.ANY: _Awaited.ANY,
+    _Awaited.SUCCESSOR: _Awaited.SUCCESSOR,
     _Awaited.NONE_YET: _Awaited.MISSED,
     _Awaited.MISSED: _Awaited.MISSED,
 }
@@ -312,7 +315,7 @@ class Group:
         self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
         self._pending = old._pending
         self._undelivered, self._fired = old._undelivered, old._fired
-        self._await(_Awaited.NONE if old._awaited is _Awaited.RELAPSED else old._awaited)
+        self._await(_Awaited.NONE if old._awaited is _Awaited.EXTRA_FLUSH else old._awaited)
         if at_once and self.flushed_us is not None:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
@@ -406,7 +409,7 @@ class Group:
 
     def flush_by(self, time_us: int) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
-        if self._awaited is _Awaited.RELAPSED:
+        if self._awaited is _Awaited.EXTRA_FLUSH:
             self._await(_Awaited.NONE)
         self.timer.ask_for(time_us)
 
@@ -454,8 +457,8 @@ class Group:
             if self.due_us is not None and not self.is_halted:
                 self.timer.set_phase(waited_us)
         elif self._is_awaited(alert, has_joined=has_joined):
-            is_only_reason = awaited is _Awaited.RELAPSE and not self.timer.is_asked_for
-            self._await(_Awaited.RELAPSED if is_only_reason else _Awaited.NONE)
+            is_only_reason = awaited in (_Awaited.RELAPSE, _Awaited.SUCCESSOR) and not self.timer.is_asked_for
+            self._await(_Awaited.EXTRA_FLUSH if is_only_reason else _Awaited.NONE)
             self.timer.ask_for(waited_us)
         elif self._blips.is_in_step(alert) and self._shared.pipeline.is_on_call(alert.labels):
             clock.call_later(self.pager.group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
@@ -471,7 +474,7 @@ class Group:
             return has_joined and alert.starts_at_ns < flushed_ns
         if self._awaited is _Awaited.RELAPSE:
             return not has_joined and alert_hash(alert.labels) in self._fired
-        return self._awaited is _Awaited.ANY
+        return self._awaited in (_Awaited.ANY, _Awaited.SUCCESSOR)
 
     def _flush_if_still_firing(self, alert: StoredAlert) -> None:
         """Flush out of turn for an alert that no regular flush would see firing."""
@@ -528,7 +531,7 @@ class Group:
         self._flushes += 1
         is_early = self._flushes == 1 or self.timer.was_asked_for(due_us)
         only_for = (
-            self._fired if self._awaited is _Awaited.RELAPSED and self.timer.is_extra(due_us) else _NONE
+            self._fired if self._awaited is _Awaited.EXTRA_FLUSH and self.timer.is_extra(due_us) else _NONE
         )
         self.timer.forget_asked()
         self._await(_STILL_AWAITED.get(self._awaited, _Awaited.NONE) if is_early else _Awaited.NONE)
@@ -585,7 +588,7 @@ class Group:
         is_calm = self._awaited in (_Awaited.NONE, _Awaited.MISSED)
         if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
-            self._await(_Awaited.RELAPSE if alerts.firing else _Awaited.ANY)
+            self._await(_Awaited.RELAPSE if alerts.firing else _Awaited.SUCCESSOR)
         return renewed._replace(lingering=flush.lingering), alerts
 
     def mark_muted(self, intervals: tuple[str, ...]) -> None:

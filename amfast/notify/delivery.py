@@ -96,7 +96,7 @@ class Delivery:
         be older than what the peers have notified meanwhile.
         """
         context, key = self._context, self.key(flush)
-        if flush.only_for and self._is_passed_over(flush, key, alerts):
+        if flush.only_for and self._is_passed_over(flush, key):
             return self._pending(key).union(alerts.resolved)
         if await self.take_over(flush):
             flush, alerts = await renew(flush, alerts)
@@ -112,12 +112,12 @@ class Delivery:
             await on_disk
         return self._pending(key)
 
-    def _is_passed_over(self, flush: Flush, key: Key, alerts: Alerts) -> bool:
+    def _is_passed_over(self, flush: Flush, key: Key) -> bool:
         """Whether a flush is out of turn for another integration. This one then keeps to ``group_interval``."""
         entry = self._context.nflog.peek(key)
         if entry is None or self.logged_as or key in self._context.outbox.sending:
             return False
-        return flush.only_for.intersection(alerts.firing).issubset(entry.firing)
+        return bool(entry.firing) and flush.only_for.difference(flush.muted).issubset(entry.firing)
 
     async def _stagger(
         self, flush: Flush, due: Due, renew: Renew, stagger_s: float

@@ -388,7 +388,7 @@ class Fallback:
             return False
         if flush.only_for:
             regular_ns = flush.now_ns - (flush.began_us + flush.interval_us - (flush.next_us or 0)) * 1000
-            return entry.timestamp_ns >= regular_ns
+            return bool(entry.firing) and entry.timestamp_ns >= regular_ns
         listed = frozenset((*entry.firing, *entry.resolved))
         return entry.timestamp_ns >= flush.now_ns and listed.issuperset(alerts.firing)
 

@@ -48,7 +48,7 @@ def wait_written(node: Node) -> None:
 
 
 def firing(case: str) -> dict[str, object]:
-    return alert(case) | {"endsAt": in_seconds(REPEATED_S)}
+    return alert(case) | {"endsAt": in_seconds(REPEATED_S), "generatorURL": "http://prometheus/graph"}
 
 
 def test_a_killed_node_has_every_silence_it_answered_and_repeats_no_notification(

@@ -201,6 +201,26 @@ def test_a_relapse_whose_flush_falls_on_a_regular_one_keeps_no_news_from_the_pag
     run_virtual(main)
 
 
+def test_alerts_that_follow_each_other_beside_a_broken_chat_page_a_working_pager_once_an_interval() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat, pager = Hook(), Hook()
+        async with Cluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
+            chat.outage = DOWN
+            for number in range(3):
+                cluster.post(*alerts(1, number))
+                await clock.sleep(60)
+                cluster.post(*alerts(1, number), is_resolved=True)
+                await clock.sleep(25)
+            chat.outage = None
+            cluster.post(*alerts(1, 3))
+            await clock.sleep(31)
+            assert ("g3g" in chat.texts[-1], len(pager.texts)) == (True, 1)
+            await clock.sleep(50)
+            assert pager.texts[1:] == ["firing g0g g1g g2g g3g"]
+
+    run_virtual(main)
+
+
 def test_relapses_that_a_broken_chat_is_owed_do_not_page_a_working_pager_out_of_turn() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, pager = Hook(), Hook()
