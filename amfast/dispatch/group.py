@@ -459,7 +459,10 @@ class Group:
         elif self._is_awaited(alert, has_joined=has_joined):
             is_only_reason = awaited in (_Awaited.RELAPSE, _Awaited.SUCCESSOR) and not self.timer.is_asked_for
             self._await(_Awaited.EXTRA_FLUSH if is_only_reason else _Awaited.NONE)
-            self.timer.ask_for(waited_us)
+            # A flush that still waits for the peers would delay the regular one, and put this node out of step.
+            turn_us = waited_us + int(self._shared.context.timing.cluster_wait_s() * (1 + STAGGER) * 1e6)
+            if not is_only_reason or self.due_us is None or turn_us < self.due_us:
+                self.timer.ask_for(waited_us)
         elif self._blips.is_in_step(alert) and self._shared.pipeline.is_on_call(alert.labels):
             clock.call_later(self.pager.group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:

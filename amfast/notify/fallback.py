@@ -378,7 +378,7 @@ class Fallback:
         )
 
     def _is_served(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> bool:
-        """Whether the fallback has got the message of this ``group_interval``.
+        """Whether the fallback has got the message of this ``group_interval``, and lacks no relapse.
 
         Each later node, and each flush out of turn, would otherwise send it what has changed since.
         """
@@ -388,7 +388,8 @@ class Fallback:
             return False
         if flush.only_for:
             regular_ns = flush.now_ns - (flush.began_us + flush.interval_us - (flush.next_us or 0)) * 1000
-            return bool(entry.firing) and entry.timestamp_ns >= regular_ns
+            is_true = bool(entry.firing) and flush.only_for.intersection(alerts.firing).issubset(entry.firing)
+            return is_true and entry.timestamp_ns >= regular_ns
         listed = frozenset((*entry.firing, *entry.resolved))
         return entry.timestamp_ns >= flush.now_ns and listed.issuperset(alerts.firing)
 

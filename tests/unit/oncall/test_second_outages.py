@@ -73,12 +73,23 @@ def test_a_fallback_keeps_to_group_interval_while_many_alerts_flap(count):
         nodes.receivers["pager"].mode = "fails"
         hosts, random = [{**A, "host": f"h{number}"} for number in range(8)], Random(5)
         nodes.post(A, *hosts)
-        nodes.pass_s(200)
+        nodes.pass_s(205)
         for _ in range(100):
             nodes.pass_s(10)
             nodes.post(random.choice(hosts), ends_in_s=random.choice((0, 1000)))
         first_s, *later_s = [second for second, _, _ in got(nodes, "sms")]
         assert [round(second - first_s, -1) for second in later_s] == [180, 480, 780]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_fallback_that_got_an_alert_only_as_over_does_not_wait_for_the_interval_when_it_fires_again(count):
+    with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A)
+        flap(nodes, B, 100, 200, 1)
+        nodes.post(B)
+        nodes.pass_s(35)
+        assert counts(nodes, "sms") == [(1, 1), (2, 0)]
 
 
 def test_a_fallback_gets_it_as_over_if_it_ends_before_it_has_arrived():
