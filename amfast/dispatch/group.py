@@ -433,7 +433,11 @@ class Group:
         if latest.snapshot is not None and not (
             latest.snapshot.alerts().still_firing() or self._has_firing()
         ):
-            self._await(_Awaited.NEW_LIFE)
+            self._await_new_life(latest.only_for)
+
+    def _await_new_life(self, only_for: frozenset[int]) -> None:
+        """Note that nothing fires. After a flush for some integrations only, the others need the phase as it is."""
+        self._await(_Awaited.SUCCESSOR if only_for else _Awaited.NEW_LIFE)
 
     def _has_firing(self) -> bool:
         """Whether an alert fires now. It may have begun to since the snapshot of a flush."""
@@ -663,7 +667,7 @@ class Group:
         self._pending, self._undelivered = pending or _NONE, _NONE
         snapshot.forget_resolved(pending)
         if pending and len(pending) == len(self.members) and not self._has_firing():
-            self._await(_Awaited.NEW_LIFE)
+            self._await_new_life(flush.only_for)
 
     async def _run_flush(self, due_us: int) -> None:
         """Flush, log what goes wrong, and go on with the next flush or end the group."""

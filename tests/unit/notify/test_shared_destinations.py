@@ -221,6 +221,23 @@ def test_alerts_that_follow_each_other_beside_a_broken_chat_page_a_working_pager
     run_virtual(main)
 
 
+def test_a_blip_beside_a_broken_chat_does_not_put_off_the_regular_flush_of_a_working_pager() -> None:
+    async def main(clock: VirtualClock) -> None:
+        chat, pager = Hook(), Hook()
+        async with Cluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
+            chat.outage = DOWN
+            for number, fires_s, rests_s in ((0, 60, 60), (1, 10, 190)):
+                cluster.post(*alerts(1, number))
+                await clock.sleep(fires_s)
+                cluster.post(*alerts(1, number), is_resolved=True)
+                await clock.sleep(rests_s)
+            cluster.post(*alerts(1, 2))
+            await clock.sleep(11)
+            assert pager.texts[1:] == ["firing g0g g1g g2g"]
+
+    run_virtual(main)
+
+
 def test_relapses_that_a_broken_chat_is_owed_do_not_page_a_working_pager_out_of_turn() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, pager = Hook(), Hook()
