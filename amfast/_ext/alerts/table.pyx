@@ -350,8 +350,7 @@ cdef class Table:
         return 0
 
     cdef bint _has_generator_url(self, uint32_t form) noexcept:
-        cdef uint32_t url = self.forms[form].url
-        return url != NOTHING and self.pool.pairs[url].value_size != 0
+        return self.forms[form].url != NOTHING and self.pool.pairs[self.forms[form].url].value_size != 0
 
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept:
         self.states[id] = (self.states[id] & ~<int>TIMEOUT) | (TIMEOUT if is_timeout else 0)
