@@ -14,7 +14,7 @@ import pytest
 from tests.fuzz.seeds import seeds
 from tests.fuzz.targets import TARGETS
 
-RUNS = 8_000
+RUNS = 20_000
 SEEDED_AND_QUICK = "-seed=1", "-entropic_scale_per_exec_time=1"
 
 
