@@ -173,6 +173,7 @@ class Flush(NamedTuple):
     lingering: frozenset[int] = frozenset()
     """The hashes of resolved alerts that are still in the group because an earlier flush has not reached everybody."""
     interval_us: int = 0
+    """The ``group_interval`` of the route."""
     only_for: frozenset[int] = frozenset()
     """If not empty, the flush is out of turn, and only for the integrations that lack one of these as firing."""
     maybe_inhibited: frozenset[int] = frozenset()

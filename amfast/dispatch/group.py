@@ -76,9 +76,9 @@ class _Awaited(Enum):
     RELAPSE = auto()
     """An alert has ended while its notification waited, and may fire again."""
     SUCCESSOR = auto()
-    """All alerts have ended in that way, so any alert is awaited."""
+    """All alerts have ended while their notification waited, so any alert that fires next is awaited."""
     EXTRA_FLUSH = auto()
-    """One of these two has come. Its flush is only for the integrations that lack the last message."""
+    """The relapse or successor has come. Its flush is only for the integrations that lack the last message."""
     ANY = auto()
     """Alertmanager may not have this group."""
     NEW_LIFE = auto()

@@ -36,7 +36,7 @@ _REPORT_SPACING_S: Final = 0.1
 _BURST_S: Final = 0.02
 """Attempts that closely follow a report wait this long, and share the next. Gossip cannot be hurried more often."""
 _DISK_WAIT_S: Final = 0.2
-"""An attempt waits this long for the disk at most, so that one that hangs holds up no page."""
+"""An attempt waits at most this long for the disk, so that a disk that hangs holds up no page."""
 
 
 class Retrying(NamedTuple):
