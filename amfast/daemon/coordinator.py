@@ -302,7 +302,7 @@ class Coordinator:
             dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name))
         )
         parts.context.outbox.on_peer_page = {
-            name: pipeline.fallback.on_peer_page
+            name: pipeline.fallback.debts.on_peer_page
             for name, pipeline in new.pipelines.items()
             if pipeline.fallback
         }

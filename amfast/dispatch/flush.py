@@ -213,7 +213,7 @@ class FlushPipeline(Protocol):
         ...
 
     def is_on_call(self, labels: Labels) -> bool:
-        """Whether an alert is acknowledged, or can escalate."""
+        """Whether an alert is acknowledged or can escalate, or the receiver has a fallback."""
         ...
 
     def notified_ns(self, group_key: str, receiver: str) -> int:

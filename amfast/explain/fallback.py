@@ -44,5 +44,5 @@ def fallback_of(
         )
         for one in fallback.deliveries
     )
-    due_ns = min((fallback.due_ns(*times_ns) for times_ns in clocks_ns), default=None)
+    due_ns = min((fallback.clock.due_ns(*times_ns) for times_ns in clocks_ns), default=None)
     return ex.Fallback(settings.receiver, settings.after_ns, since_ns, due_ns, integrations)

@@ -43,6 +43,15 @@ class Due(NamedTuple):
         """Whether an acknowledgement has ended, and no alert is new."""
         return bool(self.reminders) and not self.newly_firing()
 
+    @property
+    def has_only_resolutions(self) -> bool:
+        """Whether nothing fires, or the only news is the end of alerts that the integration has got."""
+        if self.missed or not self.firing:
+            return not self.missed
+        if self.entry is None or self.reason != SOME_RESOLVED or self.is_repeat_due:
+            return False
+        return not frozenset(self.resolved).difference(self.entry.firing, self.entry.resolved)
+
     def known_firing(self) -> Sequence[int]:
         """The hashes of the alerts whose present firing was notified."""
         firing = () if self.entry is None else self.entry.firing

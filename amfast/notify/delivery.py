@@ -243,8 +243,15 @@ class Delivery:
     def new_incidents(
         self, alerts: Alerts, entry: EntryFields | None, is_wanted: Callable[[Labels], bool] = bool
     ) -> frozenset[int]:
-        """The alerts of a new incident that the entry still has as firing, because no resolution was sent."""
-        if entry is None or len(earlier := alerts.begun_before(entry.timestamp_ns + 1)) == len(alerts):
+        """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
+
+        A node that senders reach late takes old alerts for new incidents, so their starts have to be later too. Only a
+        fallback goes by the incident alone: there a copy is better than an outage hidden by a start that is used again.
+        """
+        if entry is None:
+            return _NOTHING
+        earlier = [] if self.logged_as else alerts.begun_before(entry.timestamp_ns + 1)
+        if len(earlier) == len(alerts):
             return _NOTHING
         context = self._context
         later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))

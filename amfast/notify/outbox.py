@@ -20,6 +20,7 @@ from amfast.notify import rate_log
 from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import Due
 from amfast.notify.destination_queue import DestinationQueue, Traffic
+from amfast.notify.failure_log import outage_since_ns
 from amfast.notify.metrics import INTEGRATIONS
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
@@ -48,6 +49,13 @@ class Retrying(NamedTuple):
     not_before_us: int
 
 
+class TurnWithoutOutage(NamedTuple):
+    """The later turn that a fallback gets if a success ends the outage of the integration with this key."""
+
+    key: Key
+    turn_us: int
+
+
 @dataclass(slots=True, eq=False)
 class Waiting:
     """What is remembered from flush to flush of a notification that could not be delivered at once."""
@@ -60,6 +68,8 @@ class Waiting:
 
     Neither a later flush nor its place in line brings it forward, but a new firing alert or a reload does.
     """
+    without_outage: TurnWithoutOutage | None = None
+    """This is set if an older outage has brought ``first_turn_us`` forward."""
     estimate_us: int = 0
     """The time that a 5xx has named. It holds like ``first_turn_us``, but any success ends it too."""
     queued_us: int = 0
@@ -216,6 +226,8 @@ class Outbox:
         waiting = self.waiting.get(key)
         if waiting is None or not waiting.first_turn_us:
             return 0
+        if (later := waiting.without_outage) is not None and outage_since_ns(self._nflog, later.key) is None:
+            waiting.first_turn_us, waiting.without_outage = later.turn_us, None
         return waiting.first_turn_us + int((1 + STAGGER) * self.traffic.peer_wait_s() * 1e6)
 
     async def take_over(self, key: Key, flush: Flush) -> bool:

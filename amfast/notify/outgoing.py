@@ -152,11 +152,7 @@ class Outgoing:
             return None
         is_only_late = not self.queue.outage.failures and not self._report.is_unanswered
         has_news = self.due.missed or self.due.newly_firing() or self.due.reminders
-        if (
-            is_only_late
-            and (error is None or error.is_too_many)
-            and (not has_news or self._is_left_to_peers())
-        ):
+        if is_only_late and (error is None or error.is_too_many) and (not has_news or self._is_held()):
             return None  # The service works, and has heard of all alerts or is about to.
         waiting = context.outbox.waiting.get(self.due.key)
         since_us = self._began_us if waiting is None else waiting.since_us
@@ -176,9 +172,10 @@ class Outgoing:
         )
         return Failure(since_us, why, "no answer" if self.queue.outage.error else "pace")
 
-    def _is_left_to_peers(self) -> bool:
-        """Whether it waits for nothing but an earlier node's word on alerts that have ended in the peer wait."""
-        return self._context.outbox.held_until_us(self.due.key) > self._context.clock.monotonic_us()
+    def _is_held(self) -> bool:
+        """Whether it waits for a fallback's time, or for a peer's word on alerts that ended in the peer wait."""
+        now_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US
+        return self._context.outbox.held_until_us(self.due.key) > now_us
 
     def _is_final(self, error: NotifyError) -> bool:
         """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""
@@ -294,7 +291,7 @@ class Outgoing:
                         return True
                     rank = await in_steps(ranking(self.due), context.clock.pause)
                 # If its news has become less urgent meanwhile, the turn belongs to another notification.
-                keeps_turn = has_turn and rank <= rank_before
+                keeps_turn = has_turn and rank <= rank_before and not self._is_held()
                 if keeps_turn:
                     return True
             finally:

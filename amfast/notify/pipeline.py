@@ -103,7 +103,7 @@ class Pipeline:
             yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
 
     def is_on_call(self, labels: Labels) -> bool:
-        return self.context.is_on_call(labels)
+        return self.fallback is not None or self.context.is_on_call(labels)
 
     def notified_ns(self, group_key: str, receiver: str) -> int:
         entries = (self.context.nflog.peek(one.key_of(group_key, receiver)) for one in self.deliveries)

@@ -453,9 +453,10 @@ def test_a_fallback_that_got_a_resolution_is_notified_of_the_relapse(count: int)
         nodes.pass_s(60)
         nodes.receivers["page"].mode = "fails"
         nodes.post(DB2, ends_in_s=0)
-        assert after(nodes, 200) == [("1", "2")]
+        nodes.post(DB3)
+        assert after(nodes, 200) == [("13", "2")]
         nodes.post(DB2)
-        assert after(nodes, 600) == [("12", "")]
+        assert after(nodes, 600) == [("123", "")]
 
 
 def test_the_answer_names_the_alerts_that_nobody_was_notified_of() -> None:

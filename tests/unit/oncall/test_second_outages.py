@@ -140,3 +140,26 @@ def test_a_fallback_does_not_get_it_beside_a_pager_that_works_again(has_lead):
         nodes.post(C, ends_in_s=0)
         nodes.pass_s(900)
         assert counts(nodes, "sms") == [(3, 0)]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_fallback_gets_it_although_its_sender_names_the_start_of_the_first_outage(count):
+    with Nodes(without_resolutions("sms"), count, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, B)
+        nodes.pass_s(200)
+        nodes.post(B, ends_in_s=0, began_s=200)
+        nodes.pass_s(400)
+        nodes.post(B, began_s=600)
+        nodes.pass_s(400)
+        assert counts(nodes, "sms") == [(2, 0), (2, 0)]
+
+
+@pytest.mark.parametrize("mode", ["well", "fails"])
+def test_an_alert_in_step_with_the_flushes_pages_if_its_receiver_has_a_fallback(mode):
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = mode
+        nodes.post(A)
+        nodes.until(400)
+        flap(nodes, B, 180, 300, 4)
+        assert 2 in [fires for fires, _ in counts(nodes, "pager" if mode == "well" else "sms")]

@@ -15,7 +15,7 @@ from amfast.cluster.peer import Peer
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError
 from amfast.notify import delivery
-from amfast.notify.fallback import Fallback
+from amfast.notify.fallback_clock import FallbackClock
 from amfast.notify.nflog import NotificationLog
 from amfast.sharing.policy import Policy
 from amfast.sim import __main__ as command
@@ -269,7 +269,7 @@ def test_a_broken_dedup_is_noticed(monkeypatch):
 
 
 def test_a_fallback_that_is_never_notified_is_noticed(monkeypatch):
-    monkeypatch.setattr(Fallback, "due_ns", lambda *_given, **_named: 10**30)
+    monkeypatch.setattr(FallbackClock, "due_ns", lambda *_given, **_named: 10**30)
     promises = Promises(2, 0, 30, 900, 3, 10, answer_s=2, evaluation_s=15, fallback_after_s=10)
     assert "spare was not notified" in " ".join(run("fallbacks", 101, promises=promises).violation_texts)
 
@@ -278,7 +278,7 @@ def test_a_fallback_that_is_notified_without_a_failure_is_noticed(monkeypatch):
     async def always(*_given):
         return "no reason"
 
-    monkeypatch.setattr(Fallback, "_reason", always)
+    monkeypatch.setattr(FallbackClock, "reason", always)
     promises = Promises(2, 0, 30, 900, 3, 10, fallback_after_s=10)
     assert "needlessly" in " ".join(run("calm", 101, promises=promises).violation_texts)
 

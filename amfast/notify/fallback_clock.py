@@ -1,0 +1,193 @@
+"""Watches the notifications of a receiver, and says when its fallback is due.
+
+A group goes to the fallback when its own notification is failing, and either that failure or the outage of the
+integration has lasted for ``fallback_after`` (``failure_log.py``). An outage alone sends nothing, because the service
+may have recovered while there was nothing to send.
+
+An example with ``fallback_after: 2m``. The pager is down, and an alert fires for 100 s of every 200 s. Its first
+attempt begins the outage. At 100 s it ends without having arrived, so at 120 s the fallback gets it as resolved. At
+200 s it fires again, the pager is tried and fails, and the fallback gets it at once.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from typing import Final, NamedTuple
+
+from amfast.dispatch.flush import STAGGER, Flush
+from amfast.model.duration import format_duration
+from amfast.model.flush_alerts import Alerts
+from amfast.model.timestamp import NS
+from amfast.notify.delivery import Delivery
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.failure_log import (
+    clock_since_ns,
+    end_outage,
+    failing_since_ns,
+    record_failure,
+    record_outage,
+)
+from amfast.notify.nflog import COLLISION_NS
+from amfast.notify.outbox import DeferredError
+from amfast.notify.outgoing import ANSWER_MIN_S, Failure, Outgoing
+
+UNANSWERED_S: Final = 5.0
+"""A notification counts as undelivered once it has waited or had no answer for this long.
+
+Failures are looked for this often.
+"""
+FIRST_LOOK_S: Final = 0.5
+_ERROR_CHARS: Final = 200
+
+
+class _Undelivered(NamedTuple):
+    """The alerts that an integration has not got, and why."""
+
+    failure: Failure
+    hashes: tuple[int, ...]
+
+
+class Watched:
+    """The delivery of one flush to one integration."""
+
+    def __init__(self, delivery: Delivery, flush: Flush, alerts: Alerts, context: DeliveryContext) -> None:
+        self.delivery = delivery
+        self.flush = flush
+        self.alerts = alerts
+        self.began_us = context.clock.monotonic_us()
+        self.entry = context.nflog.peek(delivery.key(flush))
+        """A later entry in the log shows that a peer has delivered."""
+        self.outgoing: Outgoing | None = None
+
+    def watch(self, outgoing: Outgoing) -> None:
+        self.outgoing = outgoing
+
+
+class FallbackClock:
+    """The clock of the receiver ``owner``, whose ``fallback_after`` is ``after_ns``."""
+
+    def __init__(self, owner: str, after_ns: int, context: DeliveryContext) -> None:
+        self._owner = owner
+        self.after_ns = after_ns
+        self._context = context
+
+    def keep_outage(self, watched: Watched) -> None:
+        """Begin or end the outage of a first integration by what the attempts of a notification have shown."""
+        outgoing, nflog, clock = watched.outgoing, self._context.nflog, self._context.clock
+        if outgoing is None:
+            return
+        key = outgoing.due.key
+        if outgoing.is_delivered:
+            end_outage(nflog, key)
+        elif (began_us := outgoing.failed_attempt_us) and nflog.peek(key) is outgoing.due.entry:
+            now_ns, send_resolved = clock.now_ns(), watched.delivery.integration.send_resolved
+            began_ns = now_ns - (clock.monotonic_us() - began_us) * 1000
+            record_outage(nflog, key, began_ns, now_ns, send_resolved=send_resolved)
+
+    async def reason(self, flush: Flush, watched: dict[asyncio.Task[frozenset[int]], Watched]) -> str | None:
+        """Wait until the fallback is due, and say why.
+
+        The answer is empty if that is not so within this flush, and None if a later flush has taken over.
+        """
+        clock, look_s = self._context.clock, FIRST_LOOK_S
+        left_s = (flush.deadline_us - clock.monotonic_us()) / 1e6
+        unanswered_us = int(min(UNANSWERED_S, left_s / 2, self.after_ns / NS) * 1e6)
+        while not any(task.done() and _is_deferred(task) for task in watched):
+            for task, each in watched.items():
+                if not task.done():
+                    self.keep_outage(each)
+            failing = [
+                failure for each in watched.values() if (failure := self._failing(each, unanswered_us))
+            ]
+            due_in_s, reason = min(failing, default=(math.inf, ""))
+            if due_in_s <= 0:
+                return reason
+            if running := [task for task in watched if not task.done()]:
+                await asyncio.wait(
+                    running, timeout=min(due_in_s, look_s), return_when=asyncio.FIRST_COMPLETED
+                )
+            elif due_in_s < (flush.deadline_us - clock.monotonic_us()) / 1e6:
+                await clock.sleep(min(due_in_s, UNANSWERED_S))
+            else:
+                return ""
+            look_s = min(2 * look_s, max(unanswered_us / 1e6, FIRST_LOOK_S))
+        return None
+
+    def _own_failure(self, outgoing: Outgoing, unanswered_us: int) -> _Undelivered | None:
+        """What a notification has failed to deliver; None if it has not failed, or has nothing but resolutions."""
+        due = outgoing.due
+        if due.has_only_resolutions or (failure := outgoing.failure(unanswered_us)) is None:
+            return None
+        if outgoing.is_unanswered:
+            # A first attempt has not waited in line, so nothing else remembers its alerts if they end while it hangs.
+            self._context.outbox.note(outgoing.flush, due)
+        return _Undelivered(failure, tuple(due.newly_firing() | due.missed) or due.firing)
+
+    def _held_up(self, watched: Watched, unanswered_us: int) -> _Undelivered | None:
+        """The new alerts of a flush that cannot begin its notification, because an earlier flush's attempt hangs."""
+        context, delivery, flush = self._context, watched.delivery, watched.flush
+        nflog, key = context.nflog, delivery.key(flush)
+        earlier, waited_us = delivery.outgoing(key), context.clock.monotonic_us() - watched.began_us
+        if earlier is None or not earlier.is_unanswered or waited_us < unanswered_us:
+            return None
+        entry = nflog.peek(key)
+        logged = frozenset(() if entry is None else entry.firing) - delivery.returned(watched.alerts, entry)
+        new = frozenset(watched.alerts.firing).difference(logged, flush.maybe_inhibited)
+        if entry is not watched.entry or not (undelivered := new | delivery.relapsed(flush)):
+            return None
+        nflog.unannounced.keep(key, nflog.unannounced.of(key) | new, flush.next_us)
+        return _Undelivered(Failure(watched.began_us, "no answer", "no answer"), tuple(undelivered))
+
+    def _failing(self, watched: Watched, unanswered_us: int) -> tuple[float, str] | None:
+        """In how many seconds an integration's failure makes the fallback due, and the reason; None without one."""
+        if watched.outgoing is None:
+            undelivered = self._held_up(watched, unanswered_us)
+        else:
+            undelivered = self._own_failure(watched.outgoing, unanswered_us)
+        if undelivered is None:
+            return None
+        context, key, failure = self._context, watched.delivery.key(watched.flush), undelivered.failure
+        now_ns = context.clock.now_ns()
+        since_ns = failing_since_ns(context.nflog, key)
+        if since_ns is None or since_ns > now_ns:
+            since_ns = now_ns - (context.clock.monotonic_us() - failure.since_us) * 1000
+            record_failure(context.nflog, key, since_ns, undelivered.hashes)
+        # A notification that only waits for its turn does not show that an outage goes on.
+        clock_ns = since_ns if failure.sign == "pace" else clock_since_ns(context.nflog, key, since_ns)
+        due_in_s = (self.due_ns(since_ns, clock_ns, failure) - now_ns) / NS
+        return round(due_in_s, 3), self._text(watched.delivery, failure, now_ns - clock_ns)
+
+    def due_ns(self, since_ns: int, clock_ns: int, failure: Failure | None = None) -> int:
+        """When this node notifies the fallback of a notification that has failed from ``since_ns`` on.
+
+        ``fallback_after`` counts from ``clock_ns``.
+        """
+        after_ns = self.after_ns
+        left_ns = clock_ns + after_ns - since_ns
+        if failure is not None and failure.is_final:
+            left_ns = 0
+        elif failure is not None and failure.sign == "no answer":
+            # However old the outage is, a service that is well again gets its time to answer.
+            left_ns = max(left_ns, min(after_ns, int(ANSWER_MIN_S * NS)))
+        peer_wait_ns = int((1 + STAGGER) * self._context.cluster_wait_s() * NS)
+        return self.first_turn_ns(since_ns, left_ns) + peer_wait_ns
+
+    def first_turn_ns(self, since_ns: int, after_ns: int) -> int:
+        """When the first node notifies a fallback. Every node has had its attempt by then."""
+        attempts_ns = int((1 + STAGGER) * self._context.last_peer_wait_s() * NS)
+        if attempts_ns:
+            attempts_ns += COLLISION_NS  # The entry of the last node's success has to arrive.
+        return since_ns + max(after_ns, attempts_ns)
+
+    def _text(self, delivery: Delivery, failure: Failure, lasted_ns: int) -> str:
+        name = f"{self._owner}/{delivery.integration.kind}[{delivery.integration.index}]"
+        lasted = format_duration(max(round(lasted_ns / NS), 1) * NS)
+        what = "was refused" if failure.is_final else f"has failed for {lasted}"
+        error = failure.error if len(failure.error) <= _ERROR_CHARS else f"{failure.error[:_ERROR_CHARS]}..."
+        return f"Notifying {name} {what}: {error}"
+
+
+def _is_deferred(task: asyncio.Task[frozenset[int]]) -> bool:
+    """Whether a later flush has taken over the delivery of a task that has ended."""
+    return task.cancelled() or isinstance(task.exception(), DeferredError)
