@@ -70,6 +70,17 @@ class Destination:
             if alert in message.firing
         )
 
+    def outdated_by_spare(self, alert: Alert) -> list[Span]:
+        """Return the times in which the fallback's resolution is the latest word, as this outlet gets none."""
+        if self.outlet.send_resolved or (spare := self.spare()) is None:
+            return []
+        pages_s = [*(message.at_s for message in self.naming(alert) if alert in message.firing), inf]
+        return joined(
+            Span(message.at_s, min(page_s for page_s in pages_s if page_s >= message.at_s))
+            for message in spare.naming(alert)
+            if alert in message.resolved
+        )
+
     def naming(self, alert: Alert) -> list[Request]:
         """Return the accepted messages that name the alert."""
         return [

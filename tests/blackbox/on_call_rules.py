@@ -27,8 +27,11 @@ def heard(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
     for alert in facts.firing:
         if alert.team != destination.receiver.team or facts.is_over_limit(alert.group):
             continue
-        told = [*destination.told_firing(alert), *(spare.told_firing(alert) if spare else ())]
+        told = without(destination.told_firing(alert), destination.outdated_by_spare(alert))
         owed = [*destination.wanted(alert), *destination.relapses(alert)]
+        if spare is not None:
+            told += spare.told_firing(alert)
+            owed += () if destination.outlet.send_resolved else spare.relapses(alert)
         for span in without(owed, [*told, *excuses, *facts.unconfirmed[alert]]):
             if span.length_s > (stated_s := _stated_s(destination, span)):
                 text = f"{alert.name} fired unheard from {span.begin_s:.1f} to {span.end_s:.1f}, over {stated_s:.0f} s"
@@ -67,6 +70,10 @@ def _is_settled(destination: Destination, alert: Alert, message: Request) -> boo
     last_word = destination.last_word(alert, at_s)
     if last_word is None or last_word.at_s < around(incidents.possible, at_s).begin_s:
         return destination.receiver.min_age_s > 0
+    if any(span.end_s == at_s for span in destination.outdated_by_spare(alert)):
+        return (
+            False  # This is the one relapse that follows the fallback's resolution, which ``heard`` demands.
+        )
     # A node that has not heard of the last message sends a copy of it.
     return alert in last_word.firing and not touches(
         destination.facts.unsteady, last_word.at_s, last_word.ended_s + NEWS_S
