@@ -407,6 +407,12 @@ class Group:
         if latest.due_us is None:
             self._shared.context.deadlines.put(latest.deadline_us, latest)
 
+    def only_for(self, *, is_under_way: bool) -> frozenset[int]:
+        """What :attr:`amfast.dispatch.flush.Flush.only_for` is for the latest flush, or will be for the next."""
+        if is_under_way:
+            return self._running[-1].only_for if self._running else _NONE
+        return self._fired if self._awaited is _Awaited.EXTRA_FLUSH and self.timer.is_next_extra else _NONE
+
     def flush_by(self, time_us: int) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         if self._awaited is _Awaited.EXTRA_FLUSH:

@@ -113,6 +113,11 @@ class GroupTimer:
         asked_us = self._asked_us
         return asked_us is not None and asked_us <= due_us and self.due_after(asked_us - 1) == self.due_us
 
+    @property
+    def is_next_extra(self) -> bool:
+        """Whether the next flush was asked for, and comes before the next regular time."""
+        return self.due_us is not None and self._asked_us == self.due_us != self.due_after(self.due_us - 1)
+
     def forget_asked(self) -> None:
         """Note that a flush begins, which asks anew for what it needs."""
         self._asked_us = None

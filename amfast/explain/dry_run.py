@@ -162,7 +162,12 @@ class DryRun:
         for dry, real in zip(self._pipeline.deliveries, pipeline.deliveries, strict=True):
             dry.corrects = real.corrects
 
-    async def flush(self, at_ns: int, under_way: Callable[[], Alerts | None] = lambda: None) -> DryFlush:
+    async def flush(
+        self,
+        at_ns: int,
+        under_way: Callable[[], Alerts | None] = lambda: None,
+        only_for: frozenset[int] = frozenset(),
+    ) -> DryFlush:
         """Run a flush at a time, after the earlier ones.
 
         For a flush that has begun already, ``under_way`` gives its alerts, as others may have joined the group since.
@@ -180,7 +185,7 @@ class DryRun:
                 chosen = await self._choose(chosen, self._pipeline.context.nflog)
             self._alerts = self._left = chosen
         alerts, group = under_way() or self._left, DetachedGroup(self.escalation)
-        flush = self._group.flush_at(at_ns, self._clock.monotonic_us(), group)
+        flush = self._group.flush_at(at_ns, self._clock.monotonic_us(), group)._replace(only_for=only_for)
         pending = await self._pipeline(flush, alerts)
         if alerts is self._left:  # Those of a flush under way are only a part of the group.
             self.escalation = group.escalation
@@ -195,7 +200,7 @@ class DryRun:
         return DryFlush(
             [integration.notification for integration in self._integrations],
             group.flush_by_us,
-            await self._pipeline.next_change_ns(flush, watched),
+            at_ns if only_for else await self._pipeline.next_change_ns(flush, watched),
         )
 
     async def inspect(self) -> None:

@@ -308,7 +308,8 @@ class _Explainer:
             has_alert = dry_run.has(about.hash)
             is_restored = about.hash in dry_run.restored
             held_until_us = dry_run.held_until_us if about.hash in dry_run.maybe_inhibited else None
-        labels = route.group_labels(values)
+        labels, last = route.group_labels(values), partial(self._last, about)
+        regular_ns = self._wall_ns(group.timer.due_after(self._parts.clock.monotonic_us()) if group else None)
         return ex.Group(
             id=id_of((route.name, values)),
             labels=labels,
@@ -337,7 +338,7 @@ class _Explainer:
                 )
                 for its in zip(deliveries, coming, strict=True)
             ),
-            fallback=fallback_of(pipeline, route.group_key(labels), partial(self._last, about), self._attempt)
+            fallback=fallback_of(pipeline, route.group_key(labels), regular_ns, last, self._attempt)
             if isinstance(pipeline, Pipeline)
             else None,
         )

@@ -14,6 +14,7 @@ from amfast.notify.pipeline import Pipeline
 def fallback_of(
     pipeline: Pipeline,
     group_key: str,
+    regular_flush_ns: int | None,
     last: Callable[[LogKey, bool], ex.LastNotification | None],
     attempt: Callable[[Attempt | None], ex.Attempt | None],
 ) -> ex.Fallback | None:
@@ -45,4 +46,8 @@ def fallback_of(
         for one in fallback.deliveries
     )
     due_ns = min((fallback.clock.due_ns(*times_ns) for times_ns in clocks_ns), default=None)
+    is_lacking = not all(one.last and one.last.fires for one in integrations)
+    if is_lacking and regular_flush_ns and since_ns and due_ns and due_ns <= pipeline.context.clock.now_ns():
+        # A fallback that has been due already gets further alerts at the group's interval.
+        due_ns = fallback.clock.due_ns(regular_flush_ns, since_ns)
     return ex.Fallback(settings.receiver, settings.after_ns, since_ns, due_ns, integrations)

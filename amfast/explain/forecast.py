@@ -56,6 +56,9 @@ class Forecast:
         self._shift_ns = clock.now_ns() - clock.monotonic_us() * 1000
         self._deliveries = pipeline.deliveries
         self._is_flushing = group.is_flushing
+        self._only_for = [group.only_for(is_under_way=True)] if group.is_flushing else []
+        """Whom the flush under way and the next one are for. All later flushes are for everybody."""
+        self._only_for.append(group.only_for(is_under_way=False))
         # Once a group has escalated, no flush is skipped while an alert is too young.
         interval_ns = min(group.pager.group_interval_ns, group.route.options.group_interval_ns)
         self._flushes_max = flushes_max + min(pipeline.min_age_ns // interval_ns, _YOUNG_MAX)
@@ -93,9 +96,8 @@ class Forecast:
         if at_ns is None:
             return False
         is_under_way = not self._flushes and self._is_flushing
-        result = await (
-            self.dry_run.flush(at_ns, self._under_way) if is_under_way else self.dry_run.flush(at_ns)
-        )
+        only_for = self._only_for.pop(0) if self._only_for else frozenset()
+        result = await self.dry_run.flush(at_ns, self._under_way if is_under_way else lambda: None, only_for)
         self._flushes.append(_Flushed(at_ns, result.notifications, self._earliest_ns))
         self._earliest_ns, change_ns = None, result.next_change_ns
         if is_under_way:
