@@ -7,7 +7,7 @@ pipeline gets a copy of the notification log, integrations that only record, and
 from __future__ import annotations
 
 import logging
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -56,6 +56,20 @@ class DryFlush(NamedTuple):
     """The monotonic time by which the pipeline asks for another flush."""
     next_change_ns: int | None
     """See :meth:`amfast.notify.pipeline.Pipeline.next_change_ns`."""
+
+
+class Scope(NamedTuple):
+    """How a flush that has begun already, or is out of turn, differs from a regular one."""
+
+    only_for: frozenset[int] = frozenset()
+    """See :attr:`amfast.dispatch.flush.Flush.only_for`."""
+    alerts: Callable[[], Alerts | None] = lambda: None
+    """Gives the alerts that are being delivered, as others may have joined the group since."""
+    positions: Sequence[int] | None = None
+    """The integrations that it has yet to reach; None for all. The others wait for the next flush."""
+
+
+WHOLE: Final = Scope()
 
 
 class ShiftedClock:
@@ -158,20 +172,19 @@ class DryRun:
             cold_start=context.cold_start and replace(context.cold_start, clock=self._clock),
         )
         stop_watching_peers(dry_context)
-        self._pipeline = Pipeline(pipeline.stages, self._integrations, dry_context, None, pipeline.min_age_ns)
-        for dry, real in zip(self._pipeline.deliveries, pipeline.deliveries, strict=True):
-            dry.corrects = real.corrects
+        self._real = pipeline
+        self._pipeline = self._pipeline_for(range(len(self._integrations)), dry_context)
 
-    async def flush(
-        self,
-        at_ns: int,
-        under_way: Callable[[], Alerts | None] = lambda: None,
-        only_for: frozenset[int] = frozenset(),
-    ) -> DryFlush:
-        """Run a flush at a time, after the earlier ones.
+    def _pipeline_for(self, positions: Sequence[int], context: DeliveryContext) -> Pipeline:
+        """A pipeline like the node's for some of its integrations."""
+        real, integrations = self._real, [self._integrations[position] for position in positions]
+        pipeline = Pipeline(real.stages, integrations, context, None, real.min_age_ns)
+        for dry, position in zip(pipeline.deliveries, positions, strict=True):
+            dry.corrects = real.deliveries[position].corrects
+        return pipeline
 
-        For a flush that has begun already, ``under_way`` gives its alerts, as others may have joined the group since.
-        """
+    async def flush(self, at_ns: int, scope: Scope = WHOLE) -> DryFlush:
+        """Run a flush at a time, after the earlier ones."""
         await self._clock.pause()
         self._clock.move(at_ns)
         for integration in self._integrations:
@@ -184,12 +197,20 @@ class DryRun:
             if self._choose is not None:
                 chosen = await self._choose(chosen, self._pipeline.context.nflog)
             self._alerts = self._left = chosen
-        alerts, group = under_way() or self._left, DetachedGroup(self.escalation)
-        flush = self._group.flush_at(at_ns, self._clock.monotonic_us(), group)._replace(only_for=only_for)
-        pending = await self._pipeline(flush, alerts)
+        alerts, group = scope.alerts() or self._left, DetachedGroup(self.escalation)
+        flush = self._group.flush_at(at_ns, self._clock.monotonic_us(), group)._replace(
+            only_for=scope.only_for
+        )
+        pipeline = self._pipeline
+        if scope.positions is not None:
+            pipeline = self._pipeline_for(scope.positions, pipeline.context)
+        pending = await pipeline(flush, alerts)
+        is_for_all = not scope.only_for and len(pipeline.deliveries) == len(self._integrations)
         if alerts is self._left:  # Those of a flush under way are only a part of the group.
             self.escalation = group.escalation
-        if forgotten := frozenset(alerts.resolved).intersection(self._left.resolved) - pending:
+        if is_for_all and (
+            forgotten := frozenset(alerts.resolved).intersection(self._left.resolved) - pending
+        ):
             self._left = _without(self._left, forgotten.__contains__)
         watched = self._alerts
         if group.escalation.has_young and not group.escalation.has_begun and group.flush_by_us is not None:
@@ -200,7 +221,7 @@ class DryRun:
         return DryFlush(
             [integration.notification for integration in self._integrations],
             group.flush_by_us,
-            at_ns if only_for else await self._pipeline.next_change_ns(flush, watched),
+            await pipeline.next_change_ns(flush, watched) if is_for_all else at_ns,
         )
 
     async def inspect(self) -> None:

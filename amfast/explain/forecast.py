@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from amfast.dispatch.group import Group
-from amfast.explain.dry_run import Choose, DryNotification, DryRun
+from amfast.dispatch.group import Group, GroupState
+from amfast.explain.dry_run import WHOLE, Choose, DryNotification, DryRun, Scope
 from amfast.explain.explanation import NextNotification
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.nflog import NotificationLog
@@ -56,9 +56,9 @@ class Forecast:
         self._shift_ns = clock.now_ns() - clock.monotonic_us() * 1000
         self._deliveries = pipeline.deliveries
         self._is_flushing = group.is_flushing
-        self._only_for = [group.only_for(is_under_way=True)] if group.is_flushing else []
-        """Whom the flush under way and the next one are for. All later flushes are for everybody."""
-        self._only_for.append(group.only_for(is_under_way=False))
+        self._scopes = [self._present_scope()] if group.is_flushing else []
+        """These are for the flush under way and the next one. All later flushes are regular."""
+        self._scopes.append(Scope(group.only_for(is_under_way=False)))
         # Once a group has escalated, no flush is skipped while an alert is too young.
         interval_ns = min(group.pager.group_interval_ns, group.route.options.group_interval_ns)
         self._flushes_max = flushes_max + min(pipeline.min_age_ns // interval_ns, _YOUNG_MAX)
@@ -96,8 +96,7 @@ class Forecast:
         if at_ns is None:
             return False
         is_under_way = not self._flushes and self._is_flushing
-        only_for = self._only_for.pop(0) if self._only_for else frozenset()
-        result = await self.dry_run.flush(at_ns, self._under_way if is_under_way else lambda: None, only_for)
+        result = await self.dry_run.flush(at_ns, self._scopes.pop(0) if self._scopes else WHOLE)
         self._flushes.append(_Flushed(at_ns, result.notifications, self._earliest_ns))
         self._earliest_ns, change_ns = None, result.next_change_ns
         if is_under_way:
@@ -120,6 +119,16 @@ class Forecast:
         """Take into account that a flush has asked for another. A regular one may come first."""
         if self._next_ns is None or asked_ns <= self._next_ns:
             self._next_ns, self._earliest_ns = asked_ns, None
+
+    def _present_scope(self) -> Scope:
+        group = self._group
+        scope = Scope(group.only_for(is_under_way=True), self._under_way)
+        if group.state is not GroupState.DELIVERING:
+            return scope
+        outgoing = [one.outgoing(one.key_of(group.key, group.members.receiver)) for one in self._deliveries]
+        return scope._replace(
+            positions=[position for position, one in enumerate(outgoing) if one is not None]
+        )
 
     def _under_way(self) -> Alerts | None:
         """The alerts of the present flush, if an integration is attempting to deliver them or will retry."""

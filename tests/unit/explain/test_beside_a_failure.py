@@ -1,4 +1,4 @@
-"""A flush out of turn for an integration that fails passes over the others, and explain knows that."""
+"""The retries and extra flushes for an integration that fails pass over the others, and explain knows that."""
 
 import pytest
 
@@ -12,10 +12,10 @@ from tests.unit.oncall.test_second_outages import FALLBACK
 WITH_CHAT = ONLY_PAGER.replace('{url: "http://pager/"}', '{url: "http://pager/"}, {url: "http://lead/"}')
 
 
-def explain_successor(nodes, after_s):
+def explain_successor(nodes, after_s, ends_in_s):
     nodes.post(A)
     nodes.pass_s(160)
-    nodes.post(A, ends_in_s=0)
+    nodes.post(A, ends_in_s=ends_in_s)
     nodes.pass_s(70)
     nodes.post(B)
     nodes.pass_s(after_s)
@@ -28,17 +28,19 @@ def second_of(text):
     return (parse_rfc3339(text).ns - START_NS) // NS
 
 
-@pytest.mark.parametrize("after_s", [5, 50])
-def test_a_pager_beside_a_broken_chat_is_expected_at_its_regular_flush(after_s):
+@pytest.mark.parametrize("ends_in_s", [0, 1000])
+@pytest.mark.parametrize("after_s", [5, 50, 90])
+def test_a_pager_beside_a_broken_chat_is_expected_at_its_regular_flush(after_s, ends_in_s):
     with Nodes(WITH_CHAT, 1, "pager lead sms", "") as nodes:
         nodes.receivers["lead"].mode = "fails"
-        pager = explain_successor(nodes, after_s)["integrations"][0]
+        pager = explain_successor(nodes, after_s, ends_in_s)["integrations"][0]
         assert second_of(pager["nextTold"]["at"]) == got(nodes, "pager")[1][0]
 
 
-@pytest.mark.parametrize("after_s", [5, 50])
-def test_a_fallback_that_has_got_a_message_is_expected_at_the_regular_flush(after_s):
+@pytest.mark.parametrize("ends_in_s", [0, 1000])
+@pytest.mark.parametrize("after_s", [5, 50, 90])
+def test_a_fallback_that_has_got_a_message_is_expected_at_the_regular_flush(after_s, ends_in_s):
     with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
-        fallback = explain_successor(nodes, after_s)["fallback"]
+        fallback = explain_successor(nodes, after_s, ends_in_s)["fallback"]
         assert second_of(fallback["dueAt"]) == got(nodes, "sms")[1][0]
