@@ -25,6 +25,7 @@ from amfast.notify.partial import forget_partial
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import ALL_LISTED_AT, KEY_SUFFIX, all_listed_ns, texts_in, with_texts
 from amfast.notify.relapses import (
+    ends_among_sent,
     note_corrections,
     note_recoveries,
     note_unsent_ends,
@@ -430,11 +431,7 @@ class Delivery:
         unlogged = frozenset(alerts.resolved).difference(() if entry is None else entry.resolved)
         if not unlogged or not (sent_ns := recovered_ns(self._context.nflog, key, unlogged)):
             return alerts.resolved
-        sent = only(alerts, frozenset(sent_ns))
-        ends = zip(sent.hashes, sent, strict=True)
-        return frozenset(alerts.resolved).difference(
-            alert_hash for alert_hash, alert in ends if alert.ends_at_ns < sent_ns[alert_hash]
-        )
+        return frozenset(alerts.resolved) - ends_among_sent(alerts, sent_ns)
 
     def _sent_alerts(
         self, flush: Flush, alerts: Alerts, entry: EntryFields | None, missed: frozenset[int]

@@ -25,7 +25,7 @@ from amfast.notify.failure_log import (
 from amfast.notify.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
 from amfast.notify.fallback_debts import FallbackDebts
 from amfast.notify.missed import still_waiting
-from amfast.notify.relapses import recovered_ns
+from amfast.notify.relapses import ends_among_sent, recovered_ns
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""
@@ -254,7 +254,8 @@ class Fallback:
         """The positions of the resolutions that all first integrations have got, of alerts that the fallback lacks."""
         hashes = frozenset(alerts.resolved) - delivery.notified(flush)
         for first in self._first_deliveries:
-            hashes = frozenset(recovered_ns(self._context.nflog, first.key(flush), hashes))
+            sent_ns = recovered_ns(self._context.nflog, first.key(flush), hashes)
+            hashes = ends_among_sent(alerts, sent_ns)
         return [position for position, one in enumerate(alerts.hashes) if one in hashes] if hashes else []
 
     def _fired_again(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:

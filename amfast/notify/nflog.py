@@ -222,8 +222,8 @@ class NotificationLog:
         for group_key, receiver, *rest in self.unannounced.rows():
             yield [group_key, f"{receiver}{_UNANNOUNCED}", *rest]
 
-    def restore_pending(self, rows: Sequence[object]) -> None:
-        """Take back what :meth:`pending_rows` gave, except the alerts that peers have notified since.
+    def restore_pending(self, rows: Sequence[object], saved_ns: int) -> None:
+        """Take back what :meth:`pending_rows` gave at a time, except the alerts that were notified since.
 
         Raises ValueError for rows that make no sense, once it has taken the others.
         """
@@ -231,20 +231,22 @@ class NotificationLog:
             self.pending_resolved.restore(rows)
         finally:
             for key in list(self.pending_resolved):
+                hashes = self.pending_resolved.of(key)
                 if key[1].endswith(_UNANNOUNCED):
-                    self._restore_unannounced(key)
-                elif self.recoveries.restore(key, self.pending_resolved.of(key)):
                     self.pending_resolved.keep(key, _NOTHING, None)
-                elif (entry := self.peek(key)) is not None:
-                    self.pending_resolved.settle(key, (*entry.firing, *entry.resolved))
+                    own_key = key[0], key[1].removesuffix(_UNANNOUNCED), key[2], key[3]
+                    self.unannounced.keep(own_key, hashes - self._notified_since(own_key, saved_ns), None)
+                elif self.recoveries.restore(key, hashes):
+                    self.pending_resolved.keep(key, _NOTHING, None)
+                else:
+                    self.pending_resolved.settle(key, self._notified_since(key, saved_ns))
 
-    def _restore_unannounced(self, saved_key: Key) -> None:
-        key = saved_key[0], saved_key[1].removesuffix(_UNANNOUNCED), *saved_key[2:]
-        hashes, entry = self.pending_resolved.of(saved_key), self.peek(key)
-        self.pending_resolved.keep(saved_key, _NOTHING, None)
-        self.unannounced.keep(
-            key, hashes.difference(() if entry is None else (*entry.firing, *entry.resolved)), None
-        )
+    def _notified_since(self, key: Key, time_ns: int) -> frozenset[int]:
+        """The alerts of a key's entry, unless it is older. It may then list an alert for an earlier outage."""
+        entry = self.peek(key)
+        if entry is None or entry.timestamp_ns < time_ns:
+            return _NOTHING
+        return frozenset((*entry.firing, *entry.resolved))
 
     def _note_omitted(self, key: Key, old: LogRecord | None, new: EntryFields) -> None:
         """Note the firing alerts of the old entry that the new one does not have.

@@ -20,6 +20,7 @@ from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Acknowledged, Flush
+from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.notify.ages import KEPT_NS, READINGS_MAX, Reading, read_readings, write_readings
 from amfast.notify.dedup import Due
@@ -50,6 +51,15 @@ def recovered_ns(nflog: NotificationLog, key: Key, firing: frozenset[int]) -> di
         for alert_hash in unknown.intersection(resolved):
             times_ns[alert_hash] = max(at_ns, times_ns.get(alert_hash, 0))
     return times_ns
+
+
+def ends_among_sent(alerts: Alerts, sent_ns: Mapping[int, int]) -> frozenset[int]:
+    """The resolved alerts whose present end is the one that was sent at the time which :func:`recovered_ns` gave."""
+    if not sent_ns:
+        return frozenset()
+    sent = only(alerts, frozenset(sent_ns))
+    ends = zip(sent.hashes, sent, strict=True)
+    return frozenset(alert_hash for alert_hash, alert in ends if alert.ends_at_ns < sent_ns[alert_hash])
 
 
 def relapsed(

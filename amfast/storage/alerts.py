@@ -57,8 +57,8 @@ class Contents:
     """This yields every group with the wall time of its next flush, in nanoseconds."""
     pending_resolved: Callable[[], Iterator[object]]
     """This yields the muted alerts whose resolved notifications are pending."""
-    take_pending_resolved: Callable[[Sequence[object]], None]
-    """This restores the pending resolutions. If some are invalid, it restores the others and raises ValueError."""
+    take_pending_resolved: Callable[[Sequence[object], int], None]
+    """This restores those that were written at a time. If some are invalid, it takes the rest and raises ValueError."""
     resolutions: Callable[[int], tuple[int, bytes]] = lambda _start: (0, b"")
     """This is like ``rows``, for the resolutions that a node has to know if it shares alerts."""
     take_resolutions: Callable[[bytes], None] = lambda _frame: None
@@ -216,7 +216,7 @@ class AlertsFile:
         elif kind == b"G":
             _take_timers(_read_list(body), restored.timers)
         elif kind == b"O":
-            self._contents.take_pending_resolved(_read_list(body))
+            self._contents.take_pending_resolved(_read_list(body), restored.saved_at_ns)
         elif kind == b"D":
             restored.doubted_ns.update(map(_doubt_of, _read_list(body)))
         elif kind == b"N":

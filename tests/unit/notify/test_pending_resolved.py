@@ -123,7 +123,7 @@ def test_a_resolution_that_was_notified_while_the_node_was_away_is_no_longer_pen
     async def main(clock: VirtualClock) -> None:
         log, key = NotificationLog(clock=clock, retention_ns=10**15), LogKey(b"{}:{}", "team", "webhook", 0)
         log.record(key, {1}, {2}, 10**15)
-        log.restore_pending([["{}:{}", "team", "webhook", 0, [1, 2, 3]]])
+        log.restore_pending([["{}:{}", "team", "webhook", 0, [1, 2, 3]]], clock.now_ns() - 1)
         assert log.pending_resolved.of(key) == {3}
 
     run_virtual(main)

@@ -163,3 +163,15 @@ def test_an_alert_in_step_with_the_flushes_pages_if_its_receiver_has_a_fallback(
         nodes.until(400)
         flap(nodes, B, 180, 300, 4)
         assert 2 in [fires for fires, _ in counts(nodes, "pager" if mode == "well" else "sms")]
+
+
+def test_a_crash_keeps_it_for_the_fallback_although_the_pager_has_got_the_end_of_the_first():
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
+        flap(nodes, A, 100, 600, 1)
+        nodes.receivers["pager"].mode = "hangs"
+        nodes.post(A, ends_in_s=45)
+        nodes.pass_s(50)
+        nodes.crash(0)
+        nodes.start(0)
+        nodes.pass_s(600)
+        assert counts(nodes, "sms") == [(0, 1)]

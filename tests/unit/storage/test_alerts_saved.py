@@ -246,7 +246,9 @@ def test_the_limit_per_alertname_holds_for_what_is_read_too() -> None:
 
 def with_timers(clock: VirtualClock, folder: Path, timers: dict[GroupName, int]) -> AlertsFile:
     store = make_store(clock)
-    contents = Contents(store.dump, store.restore, lambda: iter(timers.items()), lambda: iter(()), list)
+    contents = Contents(
+        store.dump, store.restore, lambda: iter(timers.items()), lambda: iter(()), lambda *_: None
+    )
     return AlertsFile(folder, contents, clock=clock, log=LOG, run=at_once)
 
 

@@ -32,7 +32,9 @@ class Process:
         self.silences = Silences(clock=clock, retention_ns=3600 * NS, new_id=lambda: "", log=LOG)
         self.store = make_store(clock)
         file = SnapshotFile(path, "silences", self.silences, clock=clock, log=LOG, run=at_once)
-        contents = Contents(self.store.dump, self.store.restore, lambda: iter(()), lambda: iter(()), list)
+        contents = Contents(
+            self.store.dump, self.store.restore, lambda: iter(()), lambda: iter(()), lambda *_: None
+        )
         alerts = AlertsFile(path, contents, clock=clock, log=LOG, run=at_once)
         self.folder = DataFolder(
             path, [file], alerts, keeps_alerts=keeps_alerts, take=take_folder, clock=clock, log=LOG
