@@ -382,6 +382,7 @@ class App:
             cluster_wait_s=self._cluster_wait_s,
             cluster_settled=self._settled,
             last_peer_wait_s=self._last_peer_wait_s,
+            can_escalate=self.on_call.can_escalate,
             is_on_call=self.on_call.is_on_call,
             release_ended=self.on_call.release_ended,
             external_url=external_url,

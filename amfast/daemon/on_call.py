@@ -200,8 +200,10 @@ class OnCall:
 
     def is_on_call(self, labels: Labels) -> bool:
         """See :attr:`amfast.notify.delivery_context.DeliveryContext.is_on_call`."""
-        if self._queries.mutes.silences.kinds.has_named(labels):
-            return True
+        return self._queries.mutes.silences.kinds.has_named(labels) or self.can_escalate(labels)
+
+    def can_escalate(self, labels: Labels) -> bool:
+        """See :attr:`amfast.notify.delivery_context.DeliveryContext.can_escalate`."""
         dispatcher = self._queries.dispatcher
         if dispatcher is None or not any(pipeline.min_age_ns for pipeline in dispatcher.pipelines().values()):
             return False

@@ -22,6 +22,8 @@ _KEPT_NS: Final = 2 * 3600 * NS
 """A blip is remembered this long beyond two intervals, so that those of an hourly job add up."""
 REMEMBERED: Final = 10_000
 """A group remembers this many blips, and a route this many ended groups. Short-lived alerts may come without end."""
+CATCHES_AT_ONCE: Final = 4
+"""A group is flushed out of turn this often in a row for different alerts, and then once in each interval."""
 
 
 class Blips(NamedTuple):
@@ -36,6 +38,8 @@ class Blips(NamedTuple):
     """When the group was last flushed out of turn for one of them. A regular flush has to come before the next."""
     caught: frozenset[int] = frozenset()
     """Those that such a flush has seen firing. The others need not wait, or the same one would always be first."""
+    booked_until_ns: int = 0
+    """Each such flush books one interval. Without that limit, a hundred flapping hosts would page every minute."""
 
     def after_flush(self, alerts: SnapshotAlerts, now_ns: int, interval_ns: int) -> Blips:
         """What is known after a flush of these alerts."""
@@ -61,17 +65,25 @@ class Blips(NamedTuple):
             found_ns = dict(islice(found_ns.items(), len(found_ns) - REMEMBERED, None))
             in_step.intersection_update(found_ns)
         caught = (self.caught | firing).intersection(in_step)
-        return Blips(found_ns, frozenset(in_step), interval_ns, self.caught_ns, caught)
+        return Blips(found_ns, frozenset(in_step), interval_ns, self.caught_ns, caught, self.booked_until_ns)
+
+    def catching(self, now_ns: int) -> Blips:
+        """What is known once a flush out of turn is asked for. Alerts that fire together share one."""
+        booking_ns = 0 if abs(now_ns - self.caught_ns) < NS else self.interval_ns
+        return self._replace(caught_ns=now_ns, booked_until_ns=max(self.booked_until_ns, now_ns) + booking_ns)
 
     def matters(self, now_ns: int) -> bool:
         """Whether a further blip could still be counted with one of these."""
         return any(now_ns - at_ns < _kept_ns(self.interval_ns) for at_ns in self.found_ns.values())
 
-    def is_in_step(self, alert: StoredAlert) -> bool:
-        """Whether an alert that fires is likely to become one more blip."""
+    def is_to_catch(self, alert: StoredAlert, now_ns: int) -> bool:
+        """Whether an alert that fires is likely to become one more blip, and may have a flush out of turn."""
         if not self.in_step or (hashed := alert_hash(alert.labels)) not in self.in_step:
             return False
-        return hashed not in self.caught or self.found_ns[hashed] > self.caught_ns + NS
+        booked_ns = self.booked_until_ns - now_ns
+        if hashed not in self.caught:
+            return booked_ns <= (CATCHES_AT_ONCE - 1) * self.interval_ns
+        return booked_ns < self.interval_ns and self.found_ns[hashed] > self.caught_ns + NS
 
 
 NO_BLIPS: Final = Blips()

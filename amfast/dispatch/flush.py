@@ -212,8 +212,11 @@ class FlushPipeline(Protocol):
         """How long an alert has to fire before it is notified; 0 if there is no such limit."""
         ...
 
-    def is_on_call(self, labels: Labels) -> bool:
-        """Whether an alert is acknowledged or can escalate, or the receiver has a fallback."""
+    def wants_blip(self, labels: Labels, *, is_rested: bool) -> bool:
+        """Whether an alert that no regular flush sees firing is worth one out of turn (``blips.py``).
+
+        The group ``is_rested`` if its last notification is a whole interval old.
+        """
         ...
 
     def notified_ns(self, group_key: str, receiver: str) -> int:

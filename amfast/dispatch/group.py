@@ -473,7 +473,7 @@ class Group:
             turn_us = waited_us + int(self._shared.context.timing.cluster_wait_s() * (1 + STAGGER) * 1e6)
             if not is_only_reason or self.due_us is None or turn_us < self.due_us:
                 self.timer.ask_for(waited_us)
-        elif self._blips.is_in_step(alert) and self._shared.pipeline.is_on_call(alert.labels):
+        elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
             clock.call_later(self.pager.group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
             self._flush_when_old_enough(alert, now_ns)
@@ -489,12 +489,17 @@ class Group:
             return not has_joined and alert_hash(alert.labels) in self._fired
         return self._awaited in (_Awaited.ANY, _Awaited.SUCCESSOR)
 
+    def _wants_blip(self, alert: StoredAlert, now_ns: int) -> bool:
+        pipeline = self._shared.pipeline
+        quiet_ns = now_ns - pipeline.notified_ns(self.key, self.members.receiver)
+        return pipeline.wants_blip(alert.labels, is_rested=quiet_ns >= self.route.options.group_interval_ns)
+
     def _flush_if_still_firing(self, alert: StoredAlert) -> None:
         """Flush out of turn for an alert that no regular flush would see firing."""
         clock = self._shared.context.clock
         now_ns = clock.now_ns()
-        if not self.is_halted and alert.ends_at_ns > now_ns and self._blips.is_in_step(alert):
-            self._blips = self._blips._replace(caught_ns=now_ns)
+        if not self.is_halted and alert.ends_at_ns > now_ns and self._blips.is_to_catch(alert, now_ns):
+            self._blips = self._blips.catching(now_ns)
             self.flush_by(clock.monotonic_us())
 
     def _move_flushes_to(self, time_us: int) -> None:

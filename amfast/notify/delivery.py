@@ -151,7 +151,8 @@ class Delivery:
         if context.outbox.waiting:
             context.outbox.waiting.pop(key, None)
         if key in (unannounced := context.nflog.unannounced):
-            unannounced.keep(key, still_owed(context.nflog, key, flush), flush.next_us)
+            owed = still_owed(context.nflog, key, flush, is_fallback=bool(self.logged_as))
+            unannounced.keep(key, owed, flush.next_us)
 
     def _pending(self, key: Key) -> frozenset[int]:
         """The alerts that the group has to keep when they are resolved, as the integration has yet to hear of that."""

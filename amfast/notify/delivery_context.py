@@ -39,6 +39,8 @@ class DeliveryContext:
     """Gives a function that waits until the cluster has settled; None if it has."""
     last_peer_wait_s: Callable[[], float] = lambda: 0.0
     """The peer wait of the last node of the cluster."""
+    can_escalate: Callable[[Labels], bool] = lambda _labels: False
+    """Whether a route takes an alert to a receiver with a ``min_age``."""
     is_on_call: Callable[[Labels], bool] = lambda _labels: False
     """Whether an alert can escalate, or somebody has acknowledged it in an earlier incident."""
     release_ended: ReleaseEnded | None = None

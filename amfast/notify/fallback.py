@@ -91,6 +91,12 @@ class Fallback:
             if not first_delivery.integration.send_resolved:
                 first_delivery.corrects = [one for one in self.deliveries if one.integration.send_resolved]
 
+    @property
+    def is_in_outage(self) -> bool:
+        """Whether one of the first integrations has failed without a success since."""
+        keys = (first.key_of("", self.settings.owner) for first in self._first_deliveries)
+        return any(outage_since_ns(self._context.nflog, key) for key in keys)
+
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
         renamed_groups = self._context.outbox.renamed_groups
@@ -175,11 +181,15 @@ class Fallback:
         if not (is_resolved or delivery.has_muted_news(flush) or self._relapsed(delivery, flush, alerts)):
             return delivery.keep_pending(flush, alerts)
         first_keys = [first.key(flush) for first in self._first_deliveries]
-        if any(outage_since_ns(nflog, key) or failing_since_ns(nflog, key) for key in first_keys):
+        if self.is_in_outage or any(failing_since_ns(nflog, key) for key in first_keys):
             # The first attempt will probably fail or wait, and the fallback then gets the whole group in one message.
             if self.debts.held_s(delivery, flush):
                 await delivery.take_over(flush)
-            await asyncio.wait([due], timeout=self.debts.held_s(delivery, flush) + 2 * FIRST_LOOK_S)
+            # Beside an alert that nobody has got, a resolution alone would read as the end of the whole group.
+            patience_s = (
+                self.clock.verdict_s() if self._has_unheard(delivery, flush, alerts) else 2 * FIRST_LOOK_S
+            )
+            await asyncio.wait([due], timeout=self.debts.held_s(delivery, flush) + patience_s)
             reason = due.result() if due.done() else ""
             if reason or (reason is None and self.debts.held_s(delivery, flush)):
                 return frozenset()
@@ -190,6 +200,12 @@ class Fallback:
         return await delivery.deliver(
             *self._only_notified(delivery, flush, alerts), renew_notified, stagger_s
         )
+
+    def _has_unheard(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> bool:
+        """Whether an alert fires that the fallback lacks, and one of the first integrations too."""
+        lacking = frozenset(alerts.firing) - delivery.notified(flush)
+        entries = (self._context.nflog.peek(first.key(flush)) for first in self._first_deliveries)
+        return any(lacking.difference(() if entry is None else entry.firing) for entry in entries)
 
     def _is_served(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> bool:
         """Whether the fallback has got the message of this ``group_interval``, and lacks no relapse.

@@ -54,7 +54,7 @@ class Missed(NamedTuple):
 def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool) -> Missed:
     """Find the missed ones among the alerts that have passed the stages, and report those that are lost."""
     nflog, waiting = context.nflog, context.outbox.waiting.get(key)
-    unannounced = still_owed(nflog, key, flush)
+    unannounced = still_owed(nflog, key, flush, is_fallback=bool(flush.fallback_for))
     ended, lost, since_ns = unannounced.intersection(alerts.resolved), _NOTHING, 0
     if ended:
         waited_us = _waited_us(context, key)
@@ -80,13 +80,18 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
     return Missed(key, ended - lost, lost, since_ns, _spans(alerts, lost))
 
 
-def still_owed(nflog: NotificationLog, key: Key, flush: Flush) -> frozenset[int]:
+def still_owed(nflog: NotificationLog, key: Key, flush: Flush, *, is_fallback: bool) -> frozenset[int]:
     """The unannounced alerts, without those that were silenced or inhibited meanwhile and are owed to nobody.
 
-    A quiet time only puts them off. They were due before it began, and nobody has chosen not to hear of them.
+    A quiet time only puts them off. They were due before it began, and nobody has chosen not to hear of them. The
+    same holds for what a fallback was owed as resolved before the mute, unless somebody has acknowledged it.
     """
     unannounced = nflog.unannounced.of(key)
-    return unannounced if flush.is_quiet_time else unannounced.difference(flush.muted)
+    if flush.is_quiet_time:
+        return unannounced
+    put_off = frozenset(flush.muted_resolved if is_fallback else ())
+    put_off -= _NOTHING if flush.acknowledged is None else flush.acknowledged.hashes
+    return unannounced - frozenset(flush.muted).difference(put_off)
 
 
 def refused_for_good(nflog: NotificationLog, key: Key, alerts: Alerts) -> frozenset[int]:

@@ -102,8 +102,11 @@ class Pipeline:
             is_first = not (self.min_age_ns or delivery.logged_as)
             yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
 
-    def is_on_call(self, labels: Labels) -> bool:
-        return self.fallback is not None or self.context.is_on_call(labels)
+    def wants_blip(self, labels: Labels, *, is_rested: bool) -> bool:
+        if self.context.can_escalate(labels) or (self.fallback is not None and self.fallback.is_in_outage):
+            return True
+        # An acknowledgement has to keep the last message true, but must not page more often than the alerts did before.
+        return is_rested and self.context.is_on_call(labels)
 
     def notified_ns(self, group_key: str, receiver: str) -> int:
         entries = (self.context.nflog.peek(one.key_of(group_key, receiver)) for one in self.deliveries)

@@ -389,3 +389,17 @@ def test_an_acknowledgement_that_the_limit_of_silences_refuses_uses_none_of_it(m
         nodes.post(*[{"alertname": f"A{number}", "team": "db"} for number in range(5)])
         assert nodes.request("POST", "/acknowledgements?filter=team%3Ddb", {"createdBy": "ada"})[0] == 400
         assert nodes.request("GET", "/silences")[1] == []
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize(("ends_first", "messages"), [(True, [(0, 1)]), (False, [])])
+def test_a_silence_that_begins_after_the_end_only_puts_off_what_never_arrived(ends_first, messages, count):
+    with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, ends_in_s=40 if ends_first else 200)
+        nodes.pass_s(120)
+        nodes.silence("host=a", for_s=600)
+        nodes.pass_s(600)
+        assert got(nodes, "sms") == []
+        nodes.pass_s(400)
+        assert [counts[1:] for counts in got(nodes, "sms")] == messages

@@ -155,14 +155,14 @@ def test_a_fallback_gets_it_although_its_sender_names_the_start_of_the_first_out
         assert counts(nodes, "sms") == [(2, 0), (2, 0)]
 
 
-@pytest.mark.parametrize("mode", ["well", "fails"])
-def test_an_alert_in_step_with_the_flushes_pages_if_its_receiver_has_a_fallback(mode):
+@pytest.mark.parametrize(("mode", "is_heard"), [("well", False), ("fails", True)])
+def test_an_alert_in_step_with_the_flushes_is_caught_for_a_fallback_only_in_an_outage(mode, is_heard):
     with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = mode
         nodes.post(A)
         nodes.until(400)
         flap(nodes, B, 180, 300, 4)
-        assert 2 in [fires for fires, _ in counts(nodes, "pager" if mode == "well" else "sms")]
+        assert ((2, 0) in counts(nodes, "pager") + counts(nodes, "sms")) == is_heard
 
 
 def test_a_crash_keeps_it_for_the_fallback_although_the_pager_has_got_the_end_of_the_first():
