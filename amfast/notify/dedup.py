@@ -45,12 +45,16 @@ class Due(NamedTuple):
 
     @property
     def has_only_resolutions(self) -> bool:
-        """Whether nothing fires, or the only news is the end of alerts that the integration has got."""
-        if self.missed or not self.firing:
-            return not self.missed
-        if self.entry is None or self.reason != SOME_RESOLVED or self.is_repeat_due:
+        """Whether the only news is the end of alerts that the integration has got."""
+        if self.missed or (self.firing and (self.reason != SOME_RESOLVED or self.is_repeat_due)):
             return False
-        return not frozenset(self.resolved).difference(self.entry.firing, self.entry.resolved)
+        return not self.unheard_resolved()
+
+    def unheard_resolved(self) -> tuple[int, ...]:
+        """The hashes of the resolved alerts that the last notification did not have at all."""
+        if self.entry is None:
+            return self.resolved
+        return tuple(frozenset(self.resolved).difference(self.entry.firing, self.entry.resolved))
 
     def known_firing(self) -> Sequence[int]:
         """The hashes of the alerts whose present firing was notified."""

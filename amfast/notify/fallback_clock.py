@@ -122,7 +122,9 @@ class FallbackClock:
         if outgoing.is_unanswered:
             # A first attempt has not waited in line, so nothing else remembers its alerts if they end while it hangs.
             self._context.outbox.note(outgoing.flush, due)
-        return _Undelivered(failure, tuple(due.newly_firing() | due.missed) or due.firing)
+        return _Undelivered(
+            failure, tuple(due.newly_firing() | due.missed) or due.firing or due.unheard_resolved()
+        )
 
     def _held_up(self, watched: Watched, unanswered_us: int) -> _Undelivered | None:
         """The new alerts of a flush that cannot begin its notification, because an earlier flush's attempt hangs."""

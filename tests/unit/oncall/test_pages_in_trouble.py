@@ -2,9 +2,11 @@
 
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
+from amfast.client.errors import HttpError
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.mute.stored_silences import record_of
 from amfast.sim.contract.loop import START_NS
@@ -403,3 +405,15 @@ def test_a_silence_that_begins_after_the_end_only_puts_off_what_never_arrived(en
         assert got(nodes, "sms") == []
         nodes.pass_s(400)
         assert [counts[1:] for counts in got(nodes, "sms")] == messages
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_an_alert_that_ends_between_two_timeouts_reaches_the_fallback_on_time(count, monkeypatch):
+    # The request may have arrived, so the pager is still tried with the resolution.
+    monkeypatch.setattr("amfast.sim.contract.receiver.HttpError", partial(HttpError, lost=True))
+    config = ONLY_PAGER.replace('pager/"', 'pager/", timeout: 40s')
+    with Nodes(config, count, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "hangs"
+        nodes.post(A, ends_in_s=100)
+        nodes.pass_s(900)
+        assert got(nodes, "sms") == [(180, 0, 1)]
