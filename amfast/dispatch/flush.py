@@ -168,8 +168,10 @@ class Flush(NamedTuple):
     """All alerts of the flush, if the stages have dropped some."""
     muted_resolved: tuple[int, ...] = ()
     """The hashes of the dropped alerts that are resolved."""
+    silenced_after_end: frozenset[int] = frozenset()
+    """Resolved alerts that no silence covered when they ended. This is set only while some alert is unannounced."""
     is_quiet_time: bool = False
-    """Whether a time interval has dropped them."""
+    """Whether a time interval has dropped the muted alerts."""
     lingering: frozenset[int] = frozenset()
     """The hashes of resolved alerts that are still in the group because an earlier flush has not reached everybody."""
     interval_us: int = 0
@@ -212,7 +214,7 @@ class FlushPipeline(Protocol):
         """How long an alert has to fire before it is notified; 0 if there is no such limit."""
         ...
 
-    def wants_blip(self, labels: Labels, *, is_rested: bool) -> bool:
+    def wants_blip(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:
         """Whether an alert that no regular flush sees firing is worth one out of turn (``blips.py``).
 
         The group ``is_rested`` if its last notification is a whole interval old.

@@ -492,7 +492,8 @@ class Group:
     def _wants_blip(self, alert: StoredAlert, now_ns: int) -> bool:
         pipeline = self._shared.pipeline
         quiet_ns = now_ns - pipeline.notified_ns(self.key, self.members.receiver)
-        return pipeline.wants_blip(alert.labels, is_rested=quiet_ns >= self.route.options.group_interval_ns)
+        is_rested = quiet_ns >= self.route.options.group_interval_ns
+        return pipeline.wants_blip(self.key, alert.labels, is_rested=is_rested)
 
     def _flush_if_still_firing(self, alert: StoredAlert) -> None:
         """Flush out of turn for an alert that no regular flush would see firing."""

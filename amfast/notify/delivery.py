@@ -88,6 +88,11 @@ class Delivery:
         self.corrects: Sequence[Delivery] = ()
         """Without ``send_resolved``, the integrations of its fallback that have it (``relapses.py``)."""
 
+    @property
+    def _has_fallback(self) -> bool:
+        """Whether the route's receiver has a fallback. This integration may be one of either."""
+        return self.on_lost is not None or bool(self.logged_as)
+
     async def deliver(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None = None
     ) -> frozenset[int]:
@@ -151,7 +156,7 @@ class Delivery:
         if context.outbox.waiting:
             context.outbox.waiting.pop(key, None)
         if key in (unannounced := context.nflog.unannounced):
-            owed = still_owed(context.nflog, key, flush, is_fallback=bool(self.logged_as))
+            owed = still_owed(context.nflog, key, flush, has_fallback=self._has_fallback)
             unannounced.keep(key, owed, flush.next_us)
 
     def _pending(self, key: Key) -> frozenset[int]:
@@ -515,7 +520,9 @@ class Delivery:
         integration = self.integration
         # A resolution would tell nobody anything, and could close an incident that people want to close by hand.
         is_unwanted = not integration.send_resolved and integration.kind in WITH_ONE_INCIDENT
-        missed = sort_out(self._context, key, flush, alerts, can_send=not is_unwanted)
+        missed = sort_out(
+            self._context, key, flush, alerts, can_send=not is_unwanted, has_fallback=self._has_fallback
+        )
         if missed.lost and self.on_lost is not None:
             self.on_lost(flush, missed)
         return missed.to_send

@@ -91,11 +91,11 @@ class Fallback:
             if not first_delivery.integration.send_resolved:
                 first_delivery.corrects = [one for one in self.deliveries if one.integration.send_resolved]
 
-    @property
-    def is_in_outage(self) -> bool:
-        """Whether one of the first integrations has failed without a success since."""
-        keys = (first.key_of("", self.settings.owner) for first in self._first_deliveries)
-        return any(outage_since_ns(self._context.nflog, key) for key in keys)
+    def is_failing(self, group_key: str) -> bool:
+        """Whether one of the first integrations has failed without a success since, for any group or for this one."""
+        nflog = self._context.nflog
+        keys = (first.key_of(group_key, self.settings.owner) for first in self._first_deliveries)
+        return any(outage_since_ns(nflog, key) or failing_since_ns(nflog, key) for key in keys)
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
@@ -176,20 +176,14 @@ class Fallback:
         due: asyncio.Future[str | None],
     ) -> frozenset[int]:
         """Notify the resolution of the alerts that the fallback has got or is owed, also if the first is well again."""
-        nflog = self._context.nflog
         is_resolved = alerts.resolved and not delivery.notified(flush).isdisjoint(alerts.resolved)
         if not (is_resolved or delivery.has_muted_news(flush) or self._relapsed(delivery, flush, alerts)):
             return delivery.keep_pending(flush, alerts)
-        first_keys = [first.key(flush) for first in self._first_deliveries]
-        if self.is_in_outage or any(failing_since_ns(nflog, key) for key in first_keys):
+        if self.is_failing(flush.group_key):
             # The first attempt will probably fail or wait, and the fallback then gets the whole group in one message.
             if self.debts.held_s(delivery, flush):
                 await delivery.take_over(flush)
-            # Beside an alert that nobody has got, a resolution alone would read as the end of the whole group.
-            patience_s = (
-                self.clock.verdict_s() if self._has_unheard(delivery, flush, alerts) else 2 * FIRST_LOOK_S
-            )
-            await asyncio.wait([due], timeout=self.debts.held_s(delivery, flush) + patience_s)
+            await asyncio.wait([due], timeout=self.debts.held_s(delivery, flush) + 2 * FIRST_LOOK_S)
             reason = due.result() if due.done() else ""
             if reason or (reason is None and self.debts.held_s(delivery, flush)):
                 return frozenset()
@@ -200,12 +194,6 @@ class Fallback:
         return await delivery.deliver(
             *self._only_notified(delivery, flush, alerts), renew_notified, stagger_s
         )
-
-    def _has_unheard(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> bool:
-        """Whether an alert fires that the fallback lacks, and one of the first integrations too."""
-        lacking = frozenset(alerts.firing) - delivery.notified(flush)
-        entries = (self._context.nflog.peek(first.key(flush)) for first in self._first_deliveries)
-        return any(lacking.difference(() if entry is None else entry.firing) for entry in entries)
 
     def _is_served(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> bool:
         """Whether the fallback has got the message of this ``group_interval``, and lacks no relapse.
@@ -240,11 +228,23 @@ class Fallback:
     def _only_notified(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         self.debts.drop_paged(delivery, flush.group_key, alerts.firing)
         notified = delivery.notified(flush) | self._relapsed(delivery, flush, alerts)
+        if notified.isdisjoint(alerts.firing):
+            notified |= self._unheard(delivery, flush, alerts)
         others = [position for position, one in enumerate(alerts.hashes) if one not in notified]
         reason = f"Notifying {self.settings.owner} had failed when these alerts fired"
         return self._redirected(flush, reason)._replace(repeat_interval_ns=FALLBACK_KEPT_NS), alerts.without(
             others
         )
+
+    def _unheard(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        """The firing alerts that a failing integration lacks, as the fallback must not take the group for resolved."""
+        nflog = self._context.nflog
+        entry = nflog.peek(delivery.key(flush))
+        if entry is None or not entry.firing or not self.is_failing(flush.group_key):
+            return frozenset()
+        entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries)
+        firing = frozenset(alerts.firing)
+        return firing - firing.intersection(*[() if entry is None else entry.firing for entry in entries])
 
     async def _renew_notified(
         self, delivery: Delivery, renew: Renew, flush: Flush, alerts: Alerts

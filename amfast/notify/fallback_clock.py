@@ -175,10 +175,6 @@ class FallbackClock:
         peer_wait_ns = int((1 + STAGGER) * self._context.cluster_wait_s() * NS)
         return self.first_turn_ns(since_ns, left_ns) + peer_wait_ns
 
-    def verdict_s(self) -> float:
-        """How long it takes in an old outage until a new notification without an answer makes the fallback due."""
-        return self.due_ns(0, -self.after_ns, Failure(0, "no answer", "no answer")) / NS + UNANSWERED_S
-
     def first_turn_ns(self, since_ns: int, after_ns: int) -> int:
         """When the first node notifies a fallback. Every node has had its attempt by then."""
         attempts_ns = int((1 + STAGGER) * self._context.last_peer_wait_s() * NS)

@@ -51,10 +51,12 @@ class Missed(NamedTuple):
     """When the incident of each began, and when it last fired."""
 
 
-def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool) -> Missed:
+def sort_out(
+    context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool, has_fallback: bool
+) -> Missed:
     """Find the missed ones among the alerts that have passed the stages, and report those that are lost."""
     nflog, waiting = context.nflog, context.outbox.waiting.get(key)
-    unannounced = still_owed(nflog, key, flush, is_fallback=bool(flush.fallback_for))
+    unannounced = still_owed(nflog, key, flush, has_fallback=has_fallback)
     ended, lost, since_ns = unannounced.intersection(alerts.resolved), _NOTHING, 0
     if ended:
         waited_us = _waited_us(context, key)
@@ -80,16 +82,16 @@ def sort_out(context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *
     return Missed(key, ended - lost, lost, since_ns, _spans(alerts, lost))
 
 
-def still_owed(nflog: NotificationLog, key: Key, flush: Flush, *, is_fallback: bool) -> frozenset[int]:
+def still_owed(nflog: NotificationLog, key: Key, flush: Flush, *, has_fallback: bool) -> frozenset[int]:
     """The unannounced alerts, without those that were silenced or inhibited meanwhile and are owed to nobody.
 
-    A quiet time only puts them off. They were due before it began, and nobody has chosen not to hear of them. The
-    same holds for what a fallback was owed as resolved before the mute, unless somebody has acknowledged it.
+    A quiet time only puts them off. They were due before it began, and nobody has chosen not to hear of them. Where
+    there is a fallback, the same holds for a silence that begins after their end, unless it is an acknowledgement.
     """
     unannounced = nflog.unannounced.of(key)
     if flush.is_quiet_time:
         return unannounced
-    put_off = frozenset(flush.muted_resolved if is_fallback else ())
+    put_off = flush.silenced_after_end if has_fallback else _NOTHING
     put_off -= _NOTHING if flush.acknowledged is None else flush.acknowledged.hashes
     return unannounced - frozenset(flush.muted).difference(put_off)
 

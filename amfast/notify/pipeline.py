@@ -102,8 +102,8 @@ class Pipeline:
             is_first = not (self.min_age_ns or delivery.logged_as)
             yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
 
-    def wants_blip(self, labels: Labels, *, is_rested: bool) -> bool:
-        if self.context.can_escalate(labels) or (self.fallback is not None and self.fallback.is_in_outage):
+    def wants_blip(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:
+        if self.context.can_escalate(labels) or (self.fallback and self.fallback.is_failing(group_key)):
             return True
         # An acknowledgement has to keep the last message true, but must not page more often than the alerts did before.
         return is_rested and self.context.is_on_call(labels)

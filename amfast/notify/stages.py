@@ -5,13 +5,15 @@ The daemon, explain, replay and the simulator all run :data:`STAGES`. A new stag
 
 from __future__ import annotations
 
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Sequence
 from typing import Final
 
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.model.news import only
+from amfast.model.span import Span
 from amfast.notify.cold_start import ColdStart
-from amfast.notify.delivery_context import DeliveryContext, ReleaseEnded
+from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.min_age import MinAge
 from amfast.notify.stage import Muters, Stage
 
@@ -78,12 +80,13 @@ class Silence(Stage):
     span_name = "notify.MuteStage.Exec"
     reason = "silence"
 
-    def __init__(self, muters: Muters, release_ended: ReleaseEnded | None = None) -> None:
+    def __init__(self, muters: Muters, context: DeliveryContext | None = None) -> None:
         super().__init__(muters)
-        self._release_ended = release_ended
+        self._release_ended = None if context is None else context.release_ended
+        self._unannounced = None if context is None else context.nflog.unannounced
 
     def in_pipeline(self, context: DeliveryContext, _min_age_ns: int) -> Stage:
-        return Silence(self._muters, context.release_ended)
+        return Silence(self._muters, context)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         is_recorded = flush.group_info is not None
@@ -92,7 +95,20 @@ class Silence(Stage):
         )
 
     def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
+        if self._unannounced and alerts.resolved:
+            return self._with_silenced_after_end(flush, alerts)
         return self._with_acknowledged(flush, alerts) if self._muters.silences.has_acknowledgements else None
+
+    async def _with_silenced_after_end(self, flush: Flush, alerts: Alerts) -> Flush:
+        silences, ended = self._muters.silences, only(alerts, frozenset(alerts.resolved))
+        if spans := await silences.muted_spans(ended, 0, flush.now_ns):
+            hashes = frozenset(
+                ended.hashes[position]
+                for position, alert in enumerate(ended)
+                if position in spans and _begins_between(spans[position], alert.ends_at_ns, flush.now_ns)
+            )
+            flush = flush._replace(silenced_after_end=hashes)
+        return await self._with_acknowledged(flush, alerts) if silences.has_acknowledgements else flush
 
     async def _with_acknowledged(self, flush: Flush, alerts: Alerts) -> Flush:
         silences, release_ended = self._muters.silences, self._release_ended
@@ -111,6 +127,14 @@ class Silence(Stage):
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         return await self._muters.silences.next_change_ns(alerts, flush.now_ns)
+
+
+def _begins_between(mutes: Sequence[Span], ended_ns: int, now_ns: int) -> bool:
+    """Whether an alert is muted now, and was not when it ended."""
+    was_muted, is_muted = (
+        any(mute.since_ns <= at_ns < mute.until_ns for mute in mutes) for at_ns in (ended_ns, now_ns)
+    )
+    return is_muted and not was_muted
 
 
 class AwaitInhibitors(Stage):

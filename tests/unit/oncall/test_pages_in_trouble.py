@@ -394,16 +394,19 @@ def test_an_acknowledgement_that_the_limit_of_silences_refuses_uses_none_of_it(m
 
 
 @pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("mode", ["fails", "hangs"])
 @pytest.mark.parametrize(("ends_first", "messages"), [(True, [(0, 1)]), (False, [])])
-def test_a_silence_that_begins_after_the_end_only_puts_off_what_never_arrived(ends_first, messages, count):
+def test_a_silence_that_begins_after_the_end_only_puts_off_what_never_arrived(
+    ends_first, messages, mode, count
+):
     with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
-        nodes.receivers["pager"].mode = "fails"
+        nodes.receivers["pager"].mode = mode
         nodes.post(A, ends_in_s=40 if ends_first else 200)
         nodes.pass_s(120)
         nodes.silence("host=a", for_s=600)
         nodes.pass_s(600)
         assert got(nodes, "sms") == []
-        nodes.pass_s(400)
+        nodes.pass_s(600)
         assert [counts[1:] for counts in got(nodes, "sms")] == messages
 
 

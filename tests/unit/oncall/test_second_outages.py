@@ -155,10 +155,14 @@ def test_a_fallback_gets_it_although_its_sender_names_the_start_of_the_first_out
         assert counts(nodes, "sms") == [(2, 0), (2, 0)]
 
 
-@pytest.mark.parametrize(("mode", "is_heard"), [("well", False), ("fails", True)])
-def test_an_alert_in_step_with_the_flushes_is_caught_for_a_fallback_only_in_an_outage(mode, is_heard):
+@pytest.mark.parametrize(("mode", "is_heard"), [("well", False), ("fails", True), ("forbids", True)])
+def test_an_alert_in_step_with_the_flushes_is_caught_for_a_fallback_only_in_an_outage(
+    mode, is_heard, monkeypatch
+):
     with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
-        nodes.receivers["pager"].mode = mode
+        if mode == "forbids":
+            monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 403)
+        nodes.receivers["pager"].mode = "well" if mode == "well" else "fails"
         nodes.post(A)
         nodes.until(400)
         flap(nodes, B, 180, 300, 4)
