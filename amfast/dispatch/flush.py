@@ -168,8 +168,8 @@ class Flush(NamedTuple):
     """All alerts of the flush, if the stages have dropped some."""
     muted_resolved: tuple[int, ...] = ()
     """The hashes of the dropped alerts that are resolved."""
-    silenced_after_end: frozenset[int] = frozenset()
-    """Resolved alerts that no silence covered when they ended. This is set only while some alert is unannounced."""
+    muted_after_end: frozenset[int] = frozenset()
+    """The resolved alerts whose silence or inhibition began after their end, if any alert is unannounced."""
     is_quiet_time: bool = False
     """Whether a time interval has dropped the muted alerts."""
     lingering: frozenset[int] = frozenset()

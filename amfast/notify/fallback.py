@@ -91,11 +91,21 @@ class Fallback:
             if not first_delivery.integration.send_resolved:
                 first_delivery.corrects = [one for one in self.deliveries if one.integration.send_resolved]
 
-    def is_failing(self, group_key: str) -> bool:
+    def _is_failing(self, group_key: str) -> bool:
         """Whether one of the first integrations has failed without a success since, for any group or for this one."""
         nflog = self._context.nflog
         keys = (first.key_of(group_key, self.settings.owner) for first in self._first_deliveries)
         return any(outage_since_ns(nflog, key) or failing_since_ns(nflog, key) for key in keys)
+
+    def stands_in(self, group_key: str) -> bool:
+        """Whether the receiver fails, or has taken no message of the group since the fallback was paged."""
+        nflog, owner = self._context.nflog, self.settings.owner
+        entries = [nflog.peek(first.key_of(group_key, owner)) for first in self._first_deliveries]
+        taken_ns = min((0 if entry is None else entry.timestamp_ns for entry in entries), default=0)
+        told = filter(None, (nflog.peek(delivery.key_of(group_key, owner)) for delivery in self.deliveries))
+        return self._is_failing(group_key) or any(
+            entry.firing and entry.timestamp_ns > taken_ns for entry in told
+        )
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
@@ -179,7 +189,7 @@ class Fallback:
         is_resolved = alerts.resolved and not delivery.notified(flush).isdisjoint(alerts.resolved)
         if not (is_resolved or delivery.has_muted_news(flush) or self._relapsed(delivery, flush, alerts)):
             return delivery.keep_pending(flush, alerts)
-        if self.is_failing(flush.group_key):
+        if self._is_failing(flush.group_key):
             # The first attempt will probably fail or wait, and the fallback then gets the whole group in one message.
             if self.debts.held_s(delivery, flush):
                 await delivery.take_over(flush)
@@ -228,8 +238,7 @@ class Fallback:
     def _only_notified(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         self.debts.drop_paged(delivery, flush.group_key, alerts.firing)
         notified = delivery.notified(flush) | self._relapsed(delivery, flush, alerts)
-        if notified.isdisjoint(alerts.firing):
-            notified |= self._unheard(delivery, flush, alerts)
+        notified |= self._unheard(delivery, flush, alerts)
         others = [position for position, one in enumerate(alerts.hashes) if one not in notified]
         reason = f"Notifying {self.settings.owner} had failed when these alerts fired"
         return self._redirected(flush, reason)._replace(repeat_interval_ns=FALLBACK_KEPT_NS), alerts.without(
@@ -237,10 +246,13 @@ class Fallback:
         )
 
     def _unheard(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """The firing alerts that a failing integration lacks, as the fallback must not take the group for resolved."""
+        """The firing alerts that a failing integration lacks. A fallback that knows the group gets them with any news.
+
+        A resolution alone could read as the end of the whole group, and a second message would follow within seconds.
+        """
         nflog = self._context.nflog
         entry = nflog.peek(delivery.key(flush))
-        if entry is None or not entry.firing or not self.is_failing(flush.group_key):
+        if entry is None or not entry.firing or not self._is_failing(flush.group_key):
             return frozenset()
         entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries)
         firing = frozenset(alerts.firing)

@@ -86,12 +86,12 @@ def still_owed(nflog: NotificationLog, key: Key, flush: Flush, *, has_fallback: 
     """The unannounced alerts, without those that were silenced or inhibited meanwhile and are owed to nobody.
 
     A quiet time only puts them off. They were due before it began, and nobody has chosen not to hear of them. Where
-    there is a fallback, the same holds for a silence that begins after their end, unless it is an acknowledgement.
+    there is a fallback, the same holds for a mute that begins after their end, unless it is an acknowledgement.
     """
     unannounced = nflog.unannounced.of(key)
     if flush.is_quiet_time:
         return unannounced
-    put_off = flush.silenced_after_end if has_fallback else _NOTHING
+    put_off = flush.muted_after_end if has_fallback else _NOTHING
     put_off -= _NOTHING if flush.acknowledged is None else flush.acknowledged.hashes
     return unannounced - frozenset(flush.muted).difference(put_off)
 

@@ -103,7 +103,7 @@ class Pipeline:
             yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
 
     def wants_blip(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:
-        if self.context.can_escalate(labels) or (self.fallback and self.fallback.is_failing(group_key)):
+        if self.context.can_escalate(labels) or (self.fallback and self.fallback.stands_in(group_key)):
             return True
         # An acknowledgement has to keep the last message true, but must not page more often than the alerts did before.
         return is_rested and self.context.is_on_call(labels)

@@ -15,16 +15,37 @@ from amfast.model.span import Span
 from amfast.notify.cold_start import ColdStart
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.min_age import MinAge
-from amfast.notify.stage import Muters, Stage
+from amfast.notify.stage import Muter, Muters, Stage
 
 __all__ = ["STAGES", "Muters", "Stage", "build_stages"]
 
 
-class Inhibit(Stage):
-    """Drops the alerts that another alert inhibits."""
+class _MuteStage(Stage):
+    """Drops single alerts, by their labels."""
 
     span_name = "notify.MuteStage.Exec"
+
+    def __init__(self, muters: Muters, context: DeliveryContext | None = None) -> None:
+        super().__init__(muters)
+        self._context = context
+
+    def in_pipeline(self, context: DeliveryContext, _min_age_ns: int) -> Stage:
+        return type(self)(self._muters, context)
+
+    def _may_put_off(self, alerts: Alerts) -> bool:
+        """Whether one of the alerts may have ended before it arrived (``missed.py``)."""
+        return self._context is not None and bool(self._context.nflog.unannounced and alerts.resolved)
+
+
+class Inhibit(_MuteStage):
+    """Drops the alerts that another alert inhibits."""
+
     reason = "inhibition"
+
+    def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
+        if not self._may_put_off(alerts):
+            return None
+        return _with_muted_after_end(self._muters.inhibitions, flush, alerts)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         # Explain assumes that alerts stay as they are, so the inhibiting ones are judged at the time of the snapshot.
@@ -74,19 +95,10 @@ class MuteIntervals(_IntervalStage):
         return alerts.first(0) if muting else alerts
 
 
-class Silence(Stage):
+class Silence(_MuteStage):
     """Drops the alerts that a silence mutes, and notes which of them are only acknowledged."""
 
-    span_name = "notify.MuteStage.Exec"
     reason = "silence"
-
-    def __init__(self, muters: Muters, context: DeliveryContext | None = None) -> None:
-        super().__init__(muters)
-        self._release_ended = None if context is None else context.release_ended
-        self._unannounced = None if context is None else context.nflog.unannounced
-
-    def in_pipeline(self, context: DeliveryContext, _min_age_ns: int) -> Stage:
-        return Silence(self._muters, context)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         is_recorded = flush.group_info is not None
@@ -95,23 +107,19 @@ class Silence(Stage):
         )
 
     def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
-        if self._unannounced and alerts.resolved:
-            return self._with_silenced_after_end(flush, alerts)
-        return self._with_acknowledged(flush, alerts) if self._muters.silences.has_acknowledgements else None
+        if self._muters.silences.has_acknowledgements or self._may_put_off(alerts):
+            return self._annotated(flush, alerts)
+        return None
 
-    async def _with_silenced_after_end(self, flush: Flush, alerts: Alerts) -> Flush:
-        silences, ended = self._muters.silences, only(alerts, frozenset(alerts.resolved))
-        if spans := await silences.muted_spans(ended, 0, flush.now_ns):
-            hashes = frozenset(
-                ended.hashes[position]
-                for position, alert in enumerate(ended)
-                if position in spans and _begins_between(spans[position], alert.ends_at_ns, flush.now_ns)
-            )
-            flush = flush._replace(silenced_after_end=hashes)
+    async def _annotated(self, flush: Flush, alerts: Alerts) -> Flush:
+        silences = self._muters.silences
+        if self._may_put_off(alerts):
+            flush = await _with_muted_after_end(silences, flush, alerts)
         return await self._with_acknowledged(flush, alerts) if silences.has_acknowledgements else flush
 
     async def _with_acknowledged(self, flush: Flush, alerts: Alerts) -> Flush:
-        silences, release_ended = self._muters.silences, self._release_ended
+        silences = self._muters.silences
+        release_ended = None if self._context is None else self._context.release_ended
         acknowledged_by, ends_ns = await silences.acknowledged(alerts, flush.now_ns)
         # The first flush of a new incident may come before the periodic check has released its alert.
         if release_ended is not None and await release_ended(
@@ -127,6 +135,18 @@ class Silence(Stage):
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         return await self._muters.silences.next_change_ns(alerts, flush.now_ns)
+
+
+async def _with_muted_after_end(muter: Muter, flush: Flush, alerts: Alerts) -> Flush:
+    ended = only(alerts, frozenset(alerts.resolved))
+    if not (spans := await muter.muted_spans(ended, 0, flush.now_ns)):
+        return flush
+    hashes = (
+        ended.hashes[position]
+        for position, alert in enumerate(ended)
+        if position in spans and _begins_between(spans[position], alert.ends_at_ns, flush.now_ns)
+    )
+    return flush._replace(muted_after_end=flush.muted_after_end.union(hashes))
 
 
 def _begins_between(mutes: Sequence[Span], ended_ns: int, now_ns: int) -> bool:

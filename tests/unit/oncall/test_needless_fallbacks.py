@@ -52,12 +52,13 @@ def test_the_release_of_an_acknowledgement_does_not_send_a_resolution_that_the_p
 
 
 @pytest.mark.parametrize("count", [1, 3])
-def test_the_fallback_gets_no_all_clear_while_a_new_alert_of_the_group_hangs_at_the_pager(count):
+@pytest.mark.parametrize("steady", [[], [{**A, "host": "c"}]], ids=["alone", "beside a steady alert"])
+def test_a_resolution_and_a_new_alert_that_hangs_at_the_pager_reach_the_fallback_together(steady, count):
     with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "hangs"
-        nodes.post(A)
+        nodes.post(A, *steady)
         nodes.pass_s(200)
         nodes.post(B)
         nodes.post(A, ends_in_s=0)
         nodes.pass_s(300)
-        assert counts(nodes, "sms") == [(1, 0), (1, 1)]
+        assert counts(nodes, "sms") == [(1 + len(steady), 0), (1 + len(steady), 1)]

@@ -420,3 +420,27 @@ def test_an_alert_that_ends_between_two_timeouts_reaches_the_fallback_on_time(co
         nodes.post(A, ends_in_s=100)
         nodes.pass_s(900)
         assert got(nodes, "sms") == [(180, 0, 1)]
+
+
+@pytest.mark.parametrize("mode", ["fails", "hangs"])
+@pytest.mark.parametrize(("ends_first", "is_owed"), [(True, True), (False, False)])
+def test_an_inhibition_that_begins_after_the_end_only_puts_off_what_never_arrived(ends_first, is_owed, mode):
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = mode
+        nodes.post(A, ends_in_s=40 if ends_first else 200)
+        nodes.pass_s(110)
+        nodes.post({"alertname": "Outage"}, ends_in_s=600)
+        nodes.pass_s(1500)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(0, 1)] * is_owed
+
+
+def test_an_alert_in_step_reaches_the_fallback_of_a_refusing_pager_beside_an_acknowledged_one(monkeypatch):
+    monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 403)
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A)
+        nodes.until(200)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        nodes.until(400)
+        flap(nodes, B, 180, 300, 4)
+        assert 2 in [fires for _, fires, _ in got(nodes, "sms")]
