@@ -41,6 +41,7 @@ from amfast.mute.intervals import NamedIntervals
 from amfast.mute.silences import Silences
 from amfast.notify.attempts import Attempt
 from amfast.notify.delivery import Delivery
+from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.writer import Writer
@@ -308,7 +309,7 @@ class _Explainer:
             has_alert = dry_run.has(about.hash)
             is_restored = about.hash in dry_run.restored
             held_until_us = dry_run.held_until_us if about.hash in dry_run.maybe_inhibited else None
-        labels, last = route.group_labels(values), partial(self._last, about)
+        labels, last = route.group_labels(values), partial(self._last_of_fallback, about)
         regular_ns = self._wall_ns(group.timer.due_after(self._parts.clock.monotonic_us()) if group else None)
         return ex.Group(
             id=id_of((route.name, values)),
@@ -392,6 +393,17 @@ class _Explainer:
         if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
             return None  # A resolution is owed only because an attempt without an answer may have arrived.
         return last
+
+    def _last_of_fallback(
+        self, about: _About, key: LogKey, send_resolved: bool
+    ) -> ex.LastNotification | None:
+        """Without ``send_resolved``, only the history shows whether the end of an alert was sent or merely logged."""
+        last = self._last(about, key, send_resolved)
+        if last is not None or about.past is None or not about.is_over:
+            return last
+        return about.past.told_of_end.get(
+            (notified_and_owner(key.receiver)[0], f"{key.integration}[{key.idx}]")
+        )
 
     def _has_missed(
         self, about: _About, key: LogKey, last: ex.LastNotification | None, *, is_in_group: bool

@@ -196,6 +196,8 @@ class Past:
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
     ended_in_line: set[tuple[str, str]] = field(default_factory=set)
     """The integrations that got only its resolution, because it ended while the notification waited."""
+    told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
+    """The last notification of its resolution that each integration has got as a fallback."""
     mutes: list[str] = field(default_factory=list)
     """What has muted it, in words such as ``silenced by ada``."""
     was_muted_earlier: bool = False

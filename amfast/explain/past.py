@@ -14,7 +14,7 @@ from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.notify.missed import ENDED_IN_LINE, NEVER_ARRIVED
+from amfast.notify.missed import AS_FALLBACK, ENDED_IN_LINE, NEVER_ARRIVED
 
 AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
 
@@ -84,6 +84,10 @@ def _note(past: Past, entry: Any, alert: Any) -> None:  # noqa: ANN401 - JSON
     elif alert["state"] != "firing":
         if entry.get("reason", "").endswith(ENDED_IN_LINE):
             past.ended_in_line.add(_integration(entry))
+        elif kind == "notified" and AS_FALLBACK in entry.get("reason", ""):
+            past.told_of_end.setdefault(
+                _integration(entry), LastNotification(fires=False, at_ns=_ns(entry["at"]))
+            )
     elif kind == "failed":
         past.errors.setdefault(_integration(entry), entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
     else:

@@ -18,7 +18,15 @@ from amfast.notify.acknowledged import reminders, repeat_after_ns, with_acknowle
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.missed import ENDED_IN_LINE, MISSED_LABEL, Missed, refused_for_good, sort_out, still_owed
+from amfast.notify.missed import (
+    AS_FALLBACK,
+    ENDED_IN_LINE,
+    MISSED_LABEL,
+    Missed,
+    refused_for_good,
+    sort_out,
+    still_owed,
+)
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.partial import forget_partial
@@ -651,7 +659,7 @@ class Delivery:
         if recording.keep is not None:
             reason = due.reason
             if self.logged_as:
-                reason += f", as the fallback of {flush.fallback_for}"
+                reason += AS_FALLBACK + flush.fallback_for
             elif due.missed:
                 reason += ENDED_IN_LINE
             resolved = due.resolved if integration.send_resolved else tuple(sorted(due.missed))

@@ -32,6 +32,8 @@ from amfast.notify.receiver_data import with_texts
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"
 ENDED_IN_LINE: Final = ", with alerts that ended while it waited in line"
 """The history has this after the reason of a notification, and explain looks for it."""
+AS_FALLBACK: Final = ", as the fallback of "
+"""The same for a notification of a fallback. The name of the receiver that has failed follows."""
 MISSED_LABEL: Final = "amfast_ended_unnotified"
 """This route label counts the alerts of a message that have ended before the receiver was notified of them."""
 _NOTHING: Final[frozenset[int]] = frozenset()

@@ -7,7 +7,7 @@ from amfast.sim.contract.loop import START_NS
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import A, B, got
 from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
-from tests.unit.oncall.test_second_outages import FALLBACK
+from tests.unit.oncall.test_second_outages import FALLBACK, without_resolutions
 
 WITH_CHAT = ONLY_PAGER.replace('{url: "http://pager/"}', '{url: "http://pager/"}, {url: "http://lead/"}')
 
@@ -44,3 +44,14 @@ def test_a_fallback_that_has_got_a_message_is_expected_at_the_regular_flush(afte
         nodes.receivers["pager"].mode = "fails"
         fallback = explain_successor(nodes, after_s, ends_in_s)["fallback"]
         assert second_of(fallback["dueAt"]) == got(nodes, "sms")[1][0]
+
+
+@pytest.mark.parametrize("config", [ONLY_PAGER, without_resolutions("sms")], ids=["send_resolved", "without"])
+def test_the_message_that_told_a_fallback_of_an_alert_that_never_arrived_is_named(config, tmp_path):
+    with Nodes(config, 1, "pager lead sms", FALLBACK).with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, ends_in_s=60)
+        nodes.pass_s(400)
+        _, (explained,) = nodes.explain("host=a", step_s=0.01)
+        told = "The fallback sms/webhook[0] was notified at 2027-01-15T08:03:00Z of the resolution."
+        assert told in explained["sentences"]
