@@ -22,7 +22,7 @@ _KEPT_NS: Final = 2 * 3600 * NS
 """A blip is remembered this long beyond two intervals, so that those of an hourly job add up."""
 REMEMBERED: Final = 10_000
 """A group remembers this many blips, and a route this many ended groups. Short-lived alerts may come without end."""
-CATCHES_AT_ONCE: Final = 4
+CATCHES_IN_A_ROW: Final = 4
 """A group is flushed out of turn this often in a row for different alerts, and then once in each interval."""
 
 
@@ -82,7 +82,7 @@ class Blips(NamedTuple):
             return False
         booked_ns = self.booked_until_ns - now_ns
         if hashed not in self.caught:
-            return booked_ns <= (CATCHES_AT_ONCE - 1) * self.interval_ns
+            return booked_ns <= (CATCHES_IN_A_ROW - 1) * self.interval_ns
         return booked_ns < self.interval_ns and self.found_ns[hashed] > self.caught_ns + NS
 
 

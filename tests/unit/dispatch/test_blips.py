@@ -50,7 +50,7 @@ def test_many_alerts_that_flap_page_in_a_short_burst_and_then_once_more_in_each_
                 nodes.pass_s(45)
             nodes.pass_s(30)
         per_interval = Counter((second - 60) // 300 for second, _, _ in got(nodes, "pager"))
-        assert max(per_interval.values()) == blips.CATCHES_AT_ONCE
+        assert max(per_interval.values()) == blips.CATCHES_IN_A_ROW
         assert sorted(per_interval.values())[-2] == 2
         assert (
             len({alert for sent in nodes.notified if sent.receiver == "pager" for alert in sent.firing}) == 7
