@@ -37,11 +37,13 @@ def disk(number: int, summary: str) -> dict[str, Any]:
     }
 
 
-def follow(recipe: str, folder: Path, port: int, alerts: list[dict[str, Any]], *flags: str) -> None:
+def follow(
+    recipe: str, folder: Path, port: int, alerts: list[dict[str, Any]], *flags: str, labels: str = ""
+) -> None:
     """Set up what the page asks for, with the server on the loopback, and send the alerts."""
     server = f"http://127.0.0.1:{port}"
     text = re.sub(r"https://\w+\.example\.org", server, recipe)
-    (folder / "alertmanager.yml").write_text(f"route: {{receiver: team}}\n{text}")
+    (folder / "alertmanager.yml").write_text(f"route: {{receiver: team, labels: {{{labels}}}}}\n{text}")
     for name in ("ntfy-token", "gotify-token"):
         (folder / name).write_text(f"{TOKEN}\n")
     (folder / "google-chat-url").write_text(f"{server}/v1/spaces/S/messages?key=k&token={TOKEN}\n")
@@ -68,8 +70,8 @@ def real_ntfy(folder: Path) -> Iterator[Send]:
     }
     (folder / "server.yml").write_text(json.dumps(settings))
 
-    def send(alerts: list[dict[str, Any]], *flags: str) -> str:
-        follow(NTFY, folder, port, alerts, *flags)
+    def send(alerts: list[dict[str, Any]], *flags: str, labels: str = "") -> str:
+        follow(NTFY, folder, port, alerts, *flags, labels=labels)
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with opener.open(f"http://127.0.0.1:{port}/alerts/json?poll=1", timeout=PATIENCE_S) as answer:
             message = json.loads(answer.read().splitlines()[-1])
@@ -97,8 +99,8 @@ def mocked(recipe: str, service: Service, folder: Path) -> Iterator[Send]:
     server = ServiceServer(service=service)
     outside = Neighbourhood([server])
 
-    def send(alerts: list[dict[str, Any]], *flags: str) -> str:
-        follow(recipe, folder, server.port, alerts, *flags)
+    def send(alerts: list[dict[str, Any]], *flags: str, labels: str = "") -> str:
+        follow(recipe, folder, server.port, alerts, *flags, labels=labels)
         return service.arrived[-1].text
 
     try:
@@ -140,3 +142,9 @@ def test_an_outage_keeps_to_the_limits_and_counts_the_alerts_that_are_left_out(s
     lines = send(alerts).splitlines()
     assert "[FIRING:500]" in lines[0]
     assert lines[1:12] == [char * 100] * 10 + ["and 490 more"]
+
+
+def test_the_title_marks_a_fallback_an_escalation_and_what_never_arrived(send: Send) -> None:
+    labels = "amfast_fallback_for: pager, amfast_escalated_after: 15m, amfast_ended_unnotified: '1'"
+    title = send([disk(1, "full")], labels=labels).splitlines()[0]
+    assert "[FALLBACK] [ESCALATED] [NOT NOTIFIED IN TIME] [FIRING:1] DiskFull" in title
