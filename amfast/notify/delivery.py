@@ -584,6 +584,7 @@ class Delivery:
             known_resolved,
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,
+            bool(due.reminders),
         )
 
     def _key_suffix_of(self, due: Due) -> str:

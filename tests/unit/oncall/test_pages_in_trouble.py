@@ -9,6 +9,7 @@ import pytest
 from amfast.client.errors import HttpError
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.mute.stored_silences import record_of
+from amfast.receivers.webhook import Webhook
 from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
@@ -444,3 +445,19 @@ def test_an_alert_in_step_reaches_the_fallback_of_a_refusing_pager_beside_an_ack
         nodes.until(400)
         flap(nodes, B, 180, 300, 4)
         assert 2 in [fires for _, fires, _ in got(nodes, "sms")]
+
+
+def test_an_integration_is_told_which_message_is_the_page_at_a_deadline(monkeypatch):
+    notify, reminders = Webhook.notify, []
+
+    def note(webhook, notification):
+        reminders.append(notification.is_reminder)
+        return notify(webhook, notification)
+
+    monkeypatch.setattr(Webhook, "notify", note)
+    with Nodes(ONLY_PAGER.replace("4h", "20m"), 1, "pager lead sms", "") as nodes:
+        nodes.post(A)
+        nodes.pass_s(60)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada", "atMost": "2m"})
+        nodes.pass_s(2000)
+        assert reminders == [False, True, False]
