@@ -98,7 +98,7 @@ class Delivery:
 
     @property
     def _has_fallback(self) -> bool:
-        """Whether the route's receiver has a fallback. This integration may be one of either."""
+        """Whether this integration has a fallback, or belongs to one."""
         return self.on_lost is not None or bool(self.logged_as)
 
     async def deliver(

@@ -70,10 +70,9 @@ def _is_settled(destination: Destination, alert: Alert, message: Request) -> boo
     last_word = destination.last_word(alert, at_s)
     if last_word is None or last_word.at_s < around(incidents.possible, at_s).begin_s:
         return destination.receiver.min_age_s > 0
+    # One relapse follows the fallback's resolution, and ``heard`` demands it.
     if any(span.end_s == at_s for span in destination.outdated_by_spare(alert)):
-        return (
-            False  # This is the one relapse that follows the fallback's resolution, which ``heard`` demands.
-        )
+        return False
     # A node that has not heard of the last message sends a copy of it.
     return alert in last_word.firing and not touches(
         destination.facts.unsteady, last_word.at_s, last_word.ended_s + NEWS_S
