@@ -169,7 +169,7 @@ class Flush(NamedTuple):
     muted_resolved: tuple[int, ...] = ()
     """The hashes of the dropped alerts that are resolved."""
     muted_after_end: frozenset[int] = frozenset()
-    """The resolved alerts whose silence or inhibition began after their end, if any alert is unannounced."""
+    """The resolved alerts whose silence or inhibition began after their end, if any may be unannounced."""
     is_quiet_time: bool = False
     """Whether a time interval has dropped the muted alerts."""
     lingering: frozenset[int] = frozenset()

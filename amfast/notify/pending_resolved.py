@@ -22,11 +22,12 @@ Key: TypeAlias = tuple[bytes, str, str, int]
 def to_be_reminded_of(flush: Flush, unmuted: Alerts, entry: EntryFields | None) -> Collection[int]:
     """The alerts that a new group has to be told are unannounced, if they are. ``entry`` is its last notification.
 
-    One that is muted is owed to nobody, unless a quiet time only puts it off.
+    One that is muted is owed to nobody, unless the mute only puts it off (``missed.still_owed``).
     """
     if flush.is_quiet_time:
         return flush.muted
-    return frozenset(unmuted.firing).difference(() if entry is None else entry.firing).union(unmuted.resolved)
+    unheard = frozenset(unmuted.firing).difference(() if entry is None else entry.firing)
+    return unheard.union(unmuted.resolved, flush.muted_after_end)
 
 
 class PendingResolved(dict[Key, frozenset[int]]):

@@ -32,9 +32,14 @@ class _MuteStage(Stage):
     def in_pipeline(self, context: DeliveryContext, _min_age_ns: int) -> Stage:
         return type(self)(self._muters, context)
 
-    def _may_put_off(self, alerts: Alerts) -> bool:
-        """Whether one of the alerts may have ended before it arrived (``missed.py``)."""
-        return self._context is not None and bool(self._context.nflog.unannounced and alerts.resolved)
+    def _may_put_off(self, flush: Flush, alerts: Alerts) -> bool:
+        """Whether one of the alerts may have ended before it arrived (``missed.py``).
+
+        A new group learns that only after the stages of its first flush, from another node or from its predecessor.
+        """
+        if self._context is None or not (self._context.nflog.unannounced or flush.number == 1):
+            return False
+        return bool(alerts.resolved)
 
 
 class Inhibit(_MuteStage):
@@ -43,7 +48,7 @@ class Inhibit(_MuteStage):
     reason = "inhibition"
 
     def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
-        if not self._may_put_off(alerts):
+        if not self._may_put_off(flush, alerts):
             return None
         return _with_muted_after_end(self._muters.inhibitions, flush, alerts)
 
@@ -107,13 +112,13 @@ class Silence(_MuteStage):
         )
 
     def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
-        if self._muters.silences.has_acknowledgements or self._may_put_off(alerts):
+        if self._muters.silences.has_acknowledgements or self._may_put_off(flush, alerts):
             return self._annotated(flush, alerts)
         return None
 
     async def _annotated(self, flush: Flush, alerts: Alerts) -> Flush:
         silences = self._muters.silences
-        if self._may_put_off(alerts):
+        if self._may_put_off(flush, alerts):
             flush = await _with_muted_after_end(silences, flush, alerts)
         return await self._with_acknowledged(flush, alerts) if silences.has_acknowledgements else flush
 

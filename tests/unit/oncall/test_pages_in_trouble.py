@@ -435,6 +435,31 @@ def test_an_inhibition_that_begins_after_the_end_only_puts_off_what_never_arrive
         assert [counts[1:] for counts in got(nodes, "sms")] == [(0, 1)] * is_owed
 
 
+@pytest.mark.parametrize("mute", ["silence", "inhibition"])
+@pytest.mark.parametrize("change_s", [300, 1200])
+@pytest.mark.parametrize("change", ["replace", "regroup"])
+def test_what_a_mute_has_put_off_reaches_the_fallback_after_a_rollout_or_a_reload(change, change_s, mute):
+    with Nodes(ONLY_PAGER, 3, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A, ends_in_s=75)
+        nodes.pass_s(90)
+        if mute == "silence":
+            nodes.silence("host=a", for_s=1600)
+        else:
+            nodes.post({"alertname": "Outage"}, ends_in_s=1600)
+        nodes.until(change_s)
+        if change == "regroup":
+            nodes.config = ONLY_PAGER.replace("group_by: [alertname]", "group_by: [alertname, host]")
+            nodes.reload()
+        for index in range(3) if change == "replace" else ():
+            nodes.replace(index)
+            nodes.pass_s(60)
+        nodes.until(1600)
+        assert got(nodes, "sms") == []
+        nodes.until(2500)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(0, 1)]
+
+
 def test_an_alert_in_step_reaches_the_fallback_of_a_refusing_pager_beside_an_acknowledged_one(monkeypatch):
     monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 403)
     with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
