@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Final, NamedTuple
+
+UNKNOWN_STOP_NS: Final = 1
+"""A downtime begins at this time if the node does not know when its last process ended."""
 
 
 class Span(NamedTuple):

@@ -17,7 +17,7 @@ from contextlib import suppress
 from typing import Final, NamedTuple
 
 from amfast.model.incident import QUIET_S
-from amfast.model.span import Span
+from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
@@ -45,7 +45,7 @@ class Reading(NamedTuple):
             max(min(ended_ns, now_ns) - max(began_ns, self.at_ns), 0)
             for began_ns, ended_ns in downtimes
             # A node that has lost the time of its crash was still up when it had the alert.
-            if ended_ns - max(began_ns, self.at_ns) > QUIET_S * NS
+            if ended_ns - (self.at_ns if began_ns == UNKNOWN_STOP_NS else began_ns) > QUIET_S * NS
         )
         return self.age_ns + max(now_ns - self.at_ns, 0) - down_ns
 

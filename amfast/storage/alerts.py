@@ -21,6 +21,7 @@ from typing import BinaryIO, Final, TypeAlias
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Kind, Summary, Value, single
+from amfast.model.span import UNKNOWN_STOP_NS
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread, portions
 from amfast.storage.atomic_files import NewFile, open_if_there, remove_leftovers, set_aside
@@ -154,7 +155,7 @@ class AlertsFile:
         if restored.saved_at_ns or restored.alerts:
             now_ns = self._clock.now_ns()
             # The clock may have been ahead when the file was written. With only recent alerts, all the past counts.
-            restored.pauses.append((min(restored.saved_at_ns or 1, now_ns), now_ns))
+            restored.pauses.append((min(restored.saved_at_ns or UNKNOWN_STOP_NS, now_ns), now_ns))
             self._pauses = restored.pauses[-PAUSES_MAX:]
         if damage and is_ours:
             self._report_damage(restored, damage)

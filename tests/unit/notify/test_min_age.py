@@ -181,6 +181,20 @@ def test_a_long_stop_does_not_wake_the_lead_with_the_pager():
         assert got(nodes)[0][0] == pytest.approx(2900, abs=2)
 
 
+@pytest.mark.parametrize("before_start_s", [60, 240, 360])
+def test_no_part_of_a_long_stop_counts_after_a_mute_that_has_ended_in_it(before_start_s):
+    with firing() as nodes:
+        nodes.until(900)
+        nodes.silence("host=a", for_s=1600 - before_start_s)
+        nodes.until(1200)
+        nodes.crash(0)
+        nodes.until(2500)
+        nodes.start(0)
+        nodes.post(A, began_s=2300)
+        nodes.until(4000)
+        assert got(nodes)[0][0] == pytest.approx(2700, abs=2)
+
+
 @pytest.mark.parametrize("count", [1, 3])
 def test_the_time_before_and_after_a_silence_adds_up_also_over_restarts(count):
     with firing(count=count) as nodes:
