@@ -187,6 +187,7 @@ class InhibitionMuted:
     labels: Labels
     fingerprint: int
     source: int
+    source_began_ns: int = 0
 
 
 Event = (

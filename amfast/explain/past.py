@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
@@ -53,6 +54,8 @@ def _last_firings(entries: Sequence[Any]) -> dict[str, tuple[Labels, Past]]:
     found: dict[str, tuple[Labels, Past]] = {}
     began_ns: dict[str, int] = {}
     """How far back the last incident of each alert is known to reach. It is dropped at a gap that ends one."""
+    mutes: dict[str, list[Any]] = defaultdict(list)
+    """The entries of the mutes of each alert's last firing."""
     is_whole = True
     for entry in entries:
         kind = entry["event"]
@@ -69,9 +72,25 @@ def _last_firings(entries: Sequence[Any]) -> dict[str, tuple[Labels, Past]]:
             elif kind == "fired":
                 past.starts_at_ns = began_ns[fingerprint] = min(_ns(alert["startsAt"]), _ns(entry["at"]))
                 past.is_complete = is_whole
+            elif kind in ("silenced", "inhibited"):
+                mutes[fingerprint].append(entry)
             else:
                 _note(past, entry, alert)
+    for fingerprint, its_mutes in mutes.items():
+        past = found[fingerprint][1]
+        past.mutes = _mutes_before(past.ends_at_ns, its_mutes)
     return found
+
+
+def _mutes_before(ends_at_ns: int | None, entries: Sequence[Any]) -> list[str]:
+    """The mutes that began before an alert's end, the earliest first. A flush also records those of its resolution."""
+    words = (
+        _mute(entry["event"], entry["by"])
+        for entry in reversed(entries)
+        # Earlier versions have not recorded when a mute began.
+        if ends_at_ns is None or "startsAt" not in entry["by"] or _ns(entry["by"]["startsAt"]) < ends_at_ns
+    )
+    return list(dict.fromkeys(words))
 
 
 def _note(past: Past, entry: Any, alert: Any) -> None:  # noqa: ANN401 - JSON
@@ -79,8 +98,6 @@ def _note(past: Past, entry: Any, alert: Any) -> None:  # noqa: ANN401 - JSON
     kind = entry["event"]
     if kind == "ended":
         past.ends_at_ns = past.ends_at_ns or _ns(alert["endsAt"])
-    elif kind in ("silenced", "inhibited"):
-        past.mutes = list(dict.fromkeys([*_mute(kind, entry["by"]), *past.mutes]))
     elif alert["state"] != "firing":
         if entry.get("reason", "").endswith(ENDED_IN_LINE):
             past.ended_in_line.add(_integration(entry))
@@ -102,7 +119,7 @@ def _note_earlier(past: Past, entry: Any, alert: Any, began_ns: dict[str, int]) 
     elif kind == "ended" and began_ns[fingerprint] - _ns(alert["endsAt"]) >= QUIET_S * NS:
         del began_ns[fingerprint]
     elif kind == "silenced" and "acknowledgedAt" in entry["by"]:
-        past.acknowledged_earlier = past.acknowledged_earlier or list(_mute(kind, entry["by"]))
+        past.acknowledged_earlier = past.acknowledged_earlier or [_mute(kind, entry["by"])]
     elif kind == "notified" and alert["state"] == "firing":
         past.notified_earlier[_integration(entry)] = LastNotification(fires=True, at_ns=_ns(entry["at"]))
 
@@ -112,13 +129,12 @@ def _integration(entry: Any) -> tuple[str, str]:  # noqa: ANN401 - JSON
     return entry["group"]["receiver"]["name"], f"{integration['name']}[{integration['index']}]"
 
 
-def _mute(kind: str, by: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
+def _mute(kind: str, by: Any) -> str:  # noqa: ANN401 - JSON
     if kind == "inhibited":
-        yield f"inhibited by {by['labels'].get('alertname') or 'the alert ' + by['fingerprint']}"
-    else:
-        who = f" by {by['createdBy']}" if by["createdBy"] else ""
-        why = f" ({by['comment']})" if by["comment"] else ""
-        yield f"{'acknowledged' if 'acknowledgedAt' in by else 'silenced'}{who}{why}"
+        return f"inhibited by {by['labels'].get('alertname') or 'the alert ' + by['fingerprint']}"
+    who = f" by {by['createdBy']}" if by["createdBy"] else ""
+    why = f" ({by['comment']})" if by["comment"] else ""
+    return f"{'acknowledged' if 'acknowledgedAt' in by else 'silenced'}{who}{why}"
 
 
 def _ns(text: str) -> int:

@@ -107,7 +107,11 @@ class EventFormatter:
     def _add_inhibited(self, at_ns: int, event: InhibitionMuted) -> None:
         cause = "inhibited", (event.rule, event.source)
         if cause not in self._muted:
-            members = {"rule": event.rule, "fingerprint": f"{event.source:016x}"}
+            members = {
+                "rule": event.rule,
+                "fingerprint": f"{event.source:016x}",
+                "startsAt": format_ms(Time(event.source_began_ns)),
+            }
             self._muted[cause] = at_ns, f',"by":{encode(members)}', array("Q")
         self._muted[cause][2].append(alert_hash(event.labels))
 
@@ -117,6 +121,7 @@ def _silenced_by(silence: Silence) -> dict[str, object]:
         "silence": silence.id,
         "createdBy": silence.created_by,
         "comment": silence.comment,
+        "startsAt": format_ms(Time(silence.starts_at_ns)),
         "endsAt": format_ms(Time(silence.ends_at_ns)),
     } | _acknowledged(silence)
 

@@ -52,6 +52,11 @@ class SourceAlert(Protocol):
     def ends_at_ns(self) -> int: ...
 
 
+def began_ns(alert: SourceAlert) -> int:
+    """Since when an alert inhibits. The sender's start counts only within the incident, as it may be much older."""
+    return max(alert.starts_at_ns, alert.incident_began_ns)
+
+
 class Source:
     """An alert that may inhibit, and where it is filed."""
 
@@ -96,8 +101,7 @@ class Sources(OrderedDict[int, Source]):
         """Add a source, and return whether it is the latest."""
         self[source.key] = source
         source.places.append(self)
-        # The sender's start is believed only within the incident, as it may be much older.
-        self.since_ns = min(self.since_ns, max(source.alert.starts_at_ns, source.alert.incident_began_ns))
+        self.since_ns = min(self.since_ns, began_ns(source.alert))
         if source.is_after(self.latest):
             self.latest = source
         return self.latest is source

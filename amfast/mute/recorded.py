@@ -16,6 +16,7 @@ from amfast.model.labels import Labels
 from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.mute.inhibition import Inhibitor, Verdict
+from amfast.mute.inhibition_buckets import began_ns
 from amfast.mute.silences import Silences
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, batches
@@ -168,6 +169,7 @@ class RecordingInhibitor:
             labels,
             label_fingerprint(labels),
             source.fingerprint,
+            began_ns(source),
         )
         if record is not None:
             record(event)

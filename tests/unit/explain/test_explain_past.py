@@ -68,6 +68,25 @@ def fire(nodes: Nodes, labels: dict[str, str], for_s: float) -> None:
     nodes.post(labels, ends_in_s=0)
 
 
+# Mutes around the end
+
+
+@pytest.mark.parametrize("mute", ["silenced by", "inhibited by"])
+@pytest.mark.parametrize(("mute_s", "is_blamed"), [(5, True), (15, False)])
+def test_a_mute_is_blamed_only_if_it_began_before_the_end(
+    nodes: Nodes, mute: str, mute_s: int, is_blamed: bool
+) -> None:
+    nodes.post(PAGE, ends_in_s=10)
+    nodes.pass_s(mute_s)
+    if mute == "silenced by":
+        nodes.silence("alertname=HostDown", for_s=100)
+    else:
+        nodes.post({"alertname": "RackDown"}, ends_in_s=100)
+    nodes.pass_s(200)
+    (reason,) = [sentence for sentence in said(nodes) if sentence.startswith("Nobody was notified")]
+    assert (mute in reason, WAIT in reason) == (is_blamed, not is_blamed)
+
+
 # Alerts that the node does not have
 
 
