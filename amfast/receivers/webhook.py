@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, Final
 
 from amfast.client.answers import Answer
@@ -14,6 +15,7 @@ from amfast.config.http import HttpConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
+from amfast.model.news import Listing
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.fallback_texts import SUBJECT, FallbackTexts
 from amfast.receivers.listing import listing_of
@@ -21,7 +23,7 @@ from amfast.receivers.message import message
 from amfast.receivers.notifier import hidden, secrets_of, text_in_file, with_parts
 from amfast.receivers.payload import JSON_HEADERS, Pause, body_text, check_status, members, shown
 from amfast.receivers.rendered import render_deeply
-from amfast.receivers.texts import Texts
+from amfast.receivers.texts import Texts, firing_labels
 from amfast.runtime.slices import in_steps
 from amfast.template import data as seen
 from amfast.template import gojson, values
@@ -60,7 +62,9 @@ class Webhook:
         template = self._url_in_file() if self._url is None else self._url
         data: seen.Data | None = None  # Only templates need this, and it is costly to build.
         if config.payload is not None or TEMPLATE_MARK in template:
-            data = await in_steps(seen.data_in_steps(notification, listing=listing), self._pause)
+            data = await in_steps(
+                seen.data_in_steps(_counted(notification, listing), listing=listing), self._pause
+            )
         if config.payload is None or data is None:
             body = await message(notification, listing, _VERSION, self._pause)
         else:
@@ -129,6 +133,14 @@ class Webhook:
 
     def _url_in_file(self) -> str:
         return text_in_file(self._config.url_file, "url_file")
+
+
+def _counted(notification: Notification, listing: Listing) -> Notification:
+    """Add the route labels that count what ``max_alerts`` leaves out, which a template cannot see otherwise."""
+    if not (omitted := len(notification.alerts) - len(listing.alerts)):
+        return notification
+    counts = firing_labels(notification.group_alerts) | {"amfast_omitted": str(omitted)}
+    return replace(notification, route_labels=dict(sorted({**notification.route_labels, **counts}.items())))
 
 
 def _is_refusal(reply: Mapping[str, Any]) -> bool:

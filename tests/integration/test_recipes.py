@@ -122,7 +122,7 @@ def send(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 def test_alerts_and_their_resolution_arrive(send: Send) -> None:
     alerts = [disk(1, "3 MB left"), disk(2, "7 MB left")]
-    for flags, title in (((), "[FIRING:2] DiskFull"), (("--resolved",), "[RESOLVED:2] DiskFull")):
+    for flags, title in (((), "[FIRING:2] DiskFull"), (("--resolved",), "[RESOLVED] DiskFull")):
         lines = send(alerts, *flags).splitlines()
         assert [lines[0].strip("*"), *lines[1:3]] == [title, "db0001 3 MB left", "db0002 7 MB left"]
 
@@ -142,6 +142,12 @@ def test_an_outage_keeps_to_the_limits_and_counts_the_alerts_that_are_left_out(s
     lines = send(alerts).splitlines()
     assert "[FIRING:500]" in lines[0]
     assert lines[1:12] == [char * 100] * 10 + ["and 490 more"]
+
+
+def test_an_alert_that_has_ended_is_named_beside_those_that_fire(send: Send) -> None:
+    ended = disk(2, "full") | {"startsAt": "2020-01-01T00:00:00Z", "endsAt": "2020-01-01T01:00:00Z"}
+    title, *lines = send([disk(1, "full"), ended]).splitlines()[:3]
+    assert ("[FIRING:1]" in title, lines) == (True, ["db0001 full", "resolved: db0002 full"])
 
 
 def test_the_title_marks_a_fallback_an_escalation_and_what_never_arrived(send: Send) -> None:

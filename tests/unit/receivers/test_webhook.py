@@ -276,6 +276,14 @@ def test_a_payload_sees_only_the_alerts_within_max_alerts() -> None:
     assert http.posts[0]["body"] == b"2\n"
 
 
+@pytest.mark.parametrize(("count", "body"), [(2, b'" of "\n'), (5, b'"3 of 5"\n')])
+def test_a_payload_can_count_the_alerts_that_max_alerts_leaves_out(count: int, body: bytes) -> None:
+    http, payload = FakeHttp(), "{{ .RouteLabels.amfast_omitted }} of {{ .RouteLabels.amfast_firing }}"
+    config = WebhookConfig(url=Secret("http://h/"), max_alerts=2, payload=payload)
+    send(http, config, *(alert(a=str(n)) for n in range(count)))
+    assert http.posts[0]["body"] == body
+
+
 @pytest.mark.parametrize(
     ("payload", "shown"),
     [
