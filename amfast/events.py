@@ -187,7 +187,8 @@ class InhibitionMuted:
     labels: Labels
     fingerprint: int
     source: int
-    source_began_ns: int = 0
+    since_ns: int = 0
+    """When the inhibition began, which may be before the flush."""
 
 
 Event = (

@@ -110,7 +110,7 @@ class EventFormatter:
             members = {
                 "rule": event.rule,
                 "fingerprint": f"{event.source:016x}",
-                "startsAt": format_ms(Time(event.source_began_ns)),
+                "startsAt": format_ms(Time(event.since_ns)),
             }
             self._muted[cause] = at_ns, f',"by":{encode(members)}', array("Q")
         self._muted[cause][2].append(alert_hash(event.labels))

@@ -167,7 +167,7 @@ class Inhibitor:
     def _add_source(self, alert: SourceAlert, labels: Labels, sides: Sides) -> None:
         if not sides.as_source:
             return
-        if alert.ends_at_ns <= self._clock.now_ns():
+        if alert.ends_at_ns <= (now_ns := self._clock.now_ns()):
             self._on_forgotten(alert)
             return
         self._arrivals += 1
@@ -175,7 +175,7 @@ class Inhibitor:
         self._ends.add(source)
         for number, side in sides.as_source:
             sources = self._equals[number].sources_like(labels, side)
-            if sources.add(source):
+            if sources.add(source, now_ns):
                 self._changed(sources)
 
     def _forget(self, key: int) -> None:

@@ -52,11 +52,6 @@ class SourceAlert(Protocol):
     def ends_at_ns(self) -> int: ...
 
 
-def began_ns(alert: SourceAlert) -> int:
-    """Since when an alert inhibits. The sender's start counts only within the incident, as it may be much older."""
-    return max(alert.starts_at_ns, alert.incident_began_ns)
-
-
 class Source:
     """An alert that may inhibit, and where it is filed."""
 
@@ -97,11 +92,14 @@ class Sources(OrderedDict[int, Source]):
         self.until_ns = 0
         """The latest end among the sources that have gone."""
 
-    def add(self, source: Source) -> bool:
+    def add(self, source: Source, now_ns: int) -> bool:
         """Add a source, and return whether it is the latest."""
         self[source.key] = source
         source.places.append(self)
-        self.since_ns = min(self.since_ns, began_ns(source.alert))
+        # The sender's start is believed only within the incident, as it may be much older. An alert that is posted
+        # with nothing but an end has that as its start, and inhibits at once all the same.
+        began_ns = max(source.alert.starts_at_ns, source.alert.incident_began_ns)
+        self.since_ns = min(self.since_ns, began_ns, now_ns)
         if source.is_after(self.latest):
             self.latest = source
         return self.latest is source

@@ -16,7 +16,6 @@ from amfast.model.labels import Labels
 from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.mute.inhibition import Inhibitor, Verdict
-from amfast.mute.inhibition_buckets import began_ns
 from amfast.mute.silences import Silences
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, batches
@@ -169,12 +168,16 @@ class RecordingInhibitor:
             labels,
             label_fingerprint(labels),
             source.fingerprint,
-            began_ns(source),
+            self._inhibited_since_ns(key, alerts.now_ns),
         )
         if record is not None:
             record(event)
         if keep is not None:
             keep(event)
+
+    def _inhibited_since_ns(self, key: int, now_ns: int) -> int:
+        spans = self._inhibitor.spans(key, now_ns)
+        return min((span.since_ns for span in spans if span.until_ns > now_ns), default=now_ns)
 
 
 class RecordingSilences:

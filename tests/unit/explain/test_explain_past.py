@@ -87,6 +87,13 @@ def test_a_mute_is_blamed_only_if_it_began_before_the_end(
     assert (mute in reason, WAIT in reason) == (is_blamed, not is_blamed)
 
 
+def test_an_inhibitor_that_was_posted_with_only_an_end_is_blamed_from_its_arrival(nodes: Nodes) -> None:
+    nodes.post({"alertname": "RackDown"}, ends_in_s=300, began_s=-300)
+    nodes.post(PAGE, ends_in_s=100)
+    nodes.pass_s(200)
+    assert "Nobody was notified that it fired: it was inhibited by RackDown." in said(nodes)
+
+
 # Alerts that the node does not have
 
 
