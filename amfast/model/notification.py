@@ -57,8 +57,8 @@ class Notification:
     """Whether the last message that listed all alerts is older than the repeat interval."""
     has_unasked_resolutions: bool = False
     """Whether it has resolved alerts although the integration is set to get none, as they ended while it waited."""
-    is_reminder: bool = False
-    """Whether an acknowledgement of one of its alerts has ended, so that people have to notice it."""
+    must_be_noticed: bool = False
+    """Whether it pages somebody on call, so that it must not be the silent edit of an earlier message."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)

@@ -584,7 +584,7 @@ class Delivery:
             known_resolved,
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,
-            bool(due.reminders),
+            _must_be_noticed(flush, due),
         )
 
     def _key_suffix_of(self, due: Due) -> str:
@@ -667,6 +667,16 @@ class Delivery:
             attempt = self.attempts.of(flush.group_key)
             whom, attempts = (integration.kind, integration.index), 1 if attempt is None else attempt.number
             recording.keep(Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns))
+
+
+def _must_be_noticed(flush: Flush, due: Due) -> bool:
+    """Whether an acknowledgement has ended, or a new alert escalates, falls back or joins acknowledged ones."""
+    if due.reminders:
+        return True
+    has_acknowledged = flush.acknowledged is not None and flush.acknowledged.hashes
+    return bool(
+        (flush.is_escalation or flush.fallback_for or has_acknowledged) and (due.newly_firing() or due.missed)
+    )
 
 
 def _without_new(alerts: Alerts, hashes: frozenset[int], entry: EntryFields | None) -> Alerts:

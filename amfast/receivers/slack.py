@@ -78,7 +78,7 @@ class Slack(Sender[SlackConfig]):
         for error in fallback.errors:
             self._warn(notification, "A template failed, the rest of the message is sent", error)
         # An edit notifies nobody, and a reply only those who follow the thread.
-        if not notification.is_reminder and await self._follow_up(notification, url, body):
+        if not notification.must_be_noticed and await self._follow_up(notification, url, body):
             return
         answer = await self._insist(notification, url, body)
         if config.update_message or config.post_updates_to_thread:

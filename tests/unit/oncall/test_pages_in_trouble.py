@@ -1,5 +1,6 @@
 """What on-call features owe is sent also while a service fails or others wait for it, and nothing else is."""
 
+from collections import defaultdict
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
@@ -472,17 +473,44 @@ def test_an_alert_in_step_reaches_the_fallback_of_a_refusing_pager_beside_an_ack
         assert 2 in [fires for _, fires, _ in got(nodes, "sms")]
 
 
-def test_an_integration_is_told_which_message_is_the_page_at_a_deadline(monkeypatch):
-    notify, reminders = Webhook.notify, []
+@pytest.fixture
+def noticed(monkeypatch):
+    """By receiver, whether each message that arrives is one that must be noticed."""
+    notify, by_receiver = Webhook.notify, defaultdict(list)
 
-    def note(webhook, notification):
-        reminders.append(notification.is_reminder)
-        return notify(webhook, notification)
+    async def note(webhook, notification):
+        await notify(webhook, notification)
+        by_receiver[notification.receiver].append(notification.must_be_noticed)
 
     monkeypatch.setattr(Webhook, "notify", note)
+    return by_receiver
+
+
+def test_the_page_at_a_deadline_must_be_noticed_and_its_repeat_need_not(noticed):
     with Nodes(ONLY_PAGER.replace("4h", "20m"), 1, "pager lead sms", "") as nodes:
         nodes.post(A)
         nodes.pass_s(60)
         nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada", "atMost": "2m"})
         nodes.pass_s(2000)
-        assert reminders == [False, True, False]
+        assert noticed == {"pager": [False, True, False]}
+
+
+@pytest.mark.parametrize("is_acknowledged", [False, True])
+def test_a_new_alert_must_be_noticed_if_it_escalates_or_joins_an_acknowledged_one(is_acknowledged, noticed):
+    with firing() as nodes:
+        nodes.until(1200)
+        if is_acknowledged:
+            nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        nodes.post(B, ends_in_s=1800)
+        nodes.until(3600)
+        assert noticed == {"pager": [False, is_acknowledged, False], "lead": [True, True, False]}
+
+
+def test_each_new_alert_must_be_noticed_at_a_fallback(noticed):
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(A)
+        nodes.pass_s(400)
+        nodes.post(B, ends_in_s=600)
+        nodes.pass_s(1200)
+        assert noticed == {"sms": [True, True, False]}

@@ -192,10 +192,10 @@ def test_a_message_that_cannot_be_changed_is_not_asked_for_again() -> None:
 
 
 @pytest.mark.parametrize("key", ["update_message", "post_updates_to_thread"])
-def test_the_page_at_the_end_of_an_acknowledgement_is_a_new_message(key: str) -> None:
+def test_a_page_that_must_be_noticed_is_a_new_message(key: str) -> None:
     http = GivenHttp([api(ok=True, channel="C1", ts="2.5")])
     sender = slack(http, api_url=API, channel="#ops", **{key: True})
-    made = notify(sender, alert(alertname="X"), kept=dict(KEPT), is_reminder=True)
+    made = notify(sender, alert(alertname="X"), kept=dict(KEPT), must_be_noticed=True)
     ((url, body),) = posted(http)
     assert (url, "thread_ts" in body) == ("https://slack.com/api/chat.postMessage", False)
     assert made.kept == {"threadTs": "2.5", "channelId": "C1"}
