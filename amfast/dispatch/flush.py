@@ -190,6 +190,8 @@ class Flush(NamedTuple):
     acknowledged: Acknowledged | None = None
     background: Background | None = None
     """This is set only for a stage that needs it."""
+    first_now_ns: int = 0
+    """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
 
     @property
     def is_escalation(self) -> bool:

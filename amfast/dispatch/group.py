@@ -608,7 +608,8 @@ class Group:
         if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Alertmanager would have sent it as firing. What fires next must not wait for a whole interval.
             self._await(_Awaited.RELAPSE if alerts.firing else _Awaited.SUCCESSOR)
-        return renewed._replace(lingering=flush.lingering), alerts
+        first_now_ns = flush.first_now_ns or flush.now_ns
+        return renewed._replace(lingering=flush.lingering, first_now_ns=first_now_ns), alerts
 
     def mark_muted(self, intervals: tuple[str, ...]) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""

@@ -5,6 +5,7 @@ The daemon, explain, replay and the simulator all run :data:`STAGES`. A new stag
 
 from __future__ import annotations
 
+from abc import abstractmethod
 from collections.abc import Awaitable, Sequence
 from typing import Final
 
@@ -64,9 +65,24 @@ class Inhibit(_MuteStage):
 
 
 class _IntervalStage(Stage):
-    """Drops all alerts or none, by the time intervals of the route."""
+    """Drops all alerts or none, by the time intervals of the route.
+
+    A quiet time does not stop a flush that began before it. A page that is due at 17:59:50 is still retried at
+    18:00:10, as with Alertmanager, and does not wait for the morning.
+    """
 
     is_by_time = True
+
+    @abstractmethod
+    def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
+        """The intervals that mute the route at a time."""
+
+    async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
+        muting = self._muting(flush, flush.now_ns)
+        if muting and flush.first_now_ns and not self._muting(flush, flush.first_now_ns):
+            muting = ()
+        flush.group.mark_muted(muting)
+        return alerts.first(0) if muting else alerts
 
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:
         names = flush.active_time_intervals + flush.mute_time_intervals
@@ -79,12 +95,9 @@ class ActiveIntervals(_IntervalStage):
     span_name = "notify.TimeActiveStage.Exec"
     reason = "active_time_interval"
 
-    async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
+    def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
         names = flush.active_time_intervals
-        if not names or self._muters.intervals.holding(names, flush.now_ns):
-            return alerts
-        flush.group.mark_muted(names)
-        return alerts.first(0)
+        return names if names and not self._muters.intervals.holding(names, at_ns) else ()
 
 
 class MuteIntervals(_IntervalStage):
@@ -93,11 +106,9 @@ class MuteIntervals(_IntervalStage):
     span_name = "notify.TimeMuteStage.Exec"
     reason = "mute_time_interval"
 
-    async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
+    def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
         names = flush.mute_time_intervals
-        muting = self._muters.intervals.holding(names, flush.now_ns) if names else ()
-        flush.group.mark_muted(muting)
-        return alerts.first(0) if muting else alerts
+        return self._muters.intervals.holding(names, at_ns) if names else ()
 
 
 class Silence(_MuteStage):

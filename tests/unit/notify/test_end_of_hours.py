@@ -1,0 +1,69 @@
+"""A page that is due just before a route's quiet time is still sent, as with Alertmanager."""
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.notify.test_min_age import A, got
+
+CONFIG = """
+route:
+  receiver: sms
+  group_by: [alertname]
+  routes: [{receiver: pager, INTERVALS}]
+receivers:
+- {name: pager, webhook_configs: [{url: "http://pager/"}]}
+- {name: sms, webhook_configs: [{url: "http://sms/"}]}
+time_intervals:
+- {name: day, time_intervals: [{times: [{start_time: "00:00", end_time: "08:30"}]}]}
+- {name: night, time_intervals: [{times: [{start_time: "08:30", end_time: "24:00"}]}]}
+"""
+QUIET_S = 1800
+"""The nodes begin at 08:00."""
+GROUP_WAIT_S = 30
+
+
+@pytest.fixture(params=["active_time_intervals: [day]", "mute_time_intervals: [night]"])
+def config(request):
+    return CONFIG.replace("INTERVALS", request.param)
+
+
+def post_to_be_due(nodes, due_s):
+    nodes.until(due_s - GROUP_WAIT_S)
+    nodes.post(A)
+
+
+def test_a_retry_goes_on_when_the_quiet_time_begins(config):
+    with Nodes(config, 1, "pager sms", "") as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 15)
+        nodes.until(QUIET_S + 10)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(QUIET_S + 100)
+        assert [counts[1:] for counts in got(nodes, "pager")] == [(1, 0)]
+
+
+def test_the_fallback_gets_it_in_the_quiet_time(config):
+    with Nodes(config, 1, "pager sms", "receivers: {pager: {fallback: sms, fallback_after: 2m}}") as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 15)
+        nodes.until(QUIET_S + 900)
+        assert got(nodes, "sms") == [(QUIET_S - 15 + 120, 1, 0)]
+
+
+def test_a_node_whose_peer_wait_reaches_into_the_quiet_time_stands_in_for_a_dead_one(config):
+    with Nodes(config, 2, "pager sms", "") as nodes:
+        post_to_be_due(nodes, QUIET_S - 5)
+        nodes.until(QUIET_S - 6)
+        nodes.crash(0)
+        nodes.until(QUIET_S + 100)
+        assert [counts[1:] for counts in got(nodes, "pager")] == [(1, 0)]
+
+
+def test_the_retries_end_with_the_first_flush_of_the_quiet_time(config):
+    with Nodes(config, 1, "pager sms", "") as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 15)
+        nodes.until(QUIET_S + 300)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(QUIET_S + 1800)
+        assert got(nodes, "pager") == []
