@@ -163,7 +163,7 @@ class SafetyNets:
             if lead not in self._leads or _has_quiet_times(path[-1]):
                 continue
             pagers = self._pagers_beside(path)
-            if pagers and all(map(_has_quiet_times, pagers)):
+            if pagers and _are_quiet_together(pagers):
                 yield (
                     f"{lead!r} is notified while a time interval mutes {pagers[0].options.receiver!r}, of alerts that "
                     f"nobody else has got: give the route {path[-1].name} time intervals too"
@@ -219,6 +219,13 @@ def _beside(path: Sequence[Route]) -> Iterator[Route]:
 
 def _has_quiet_times(route: Route) -> bool:
     return bool(route.mute_time_intervals or route.active_time_intervals)
+
+
+def _are_quiet_together(routes: Sequence[Route]) -> bool:
+    """Whether the same intervals mute all routes. Different ones may be shifts that leave no gap."""
+    active = {frozenset(route.active_time_intervals) for route in routes}
+    muting_all = frozenset.intersection(*[frozenset(route.mute_time_intervals) for route in routes])
+    return bool(muting_all) or (len(active) == 1 and all(active))
 
 
 def _takes_all(earlier: Route, later: Route) -> bool:
