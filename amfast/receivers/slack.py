@@ -64,6 +64,8 @@ _MEANINGS: Final = {
 }
 """These explanations are added to Slack's error codes, so that an operator knows what to do."""
 
+_CONTINUED: Final = "These alerts continue in a later message."
+
 _log = logging.getLogger("amfast.dispatcher")
 
 
@@ -81,9 +83,23 @@ class Slack(Sender[SlackConfig]):
         if not notification.must_be_noticed and await self._follow_up(notification, url, body):
             return
         answer = await self._insist(notification, url, body)
+        if config.update_message:
+            await self._close_earlier(notification)
         if config.update_message or config.post_updates_to_thread:
             ids = {"threadTs": answer.get("ts"), "channelId": answer.get("channel")}
             notification.kept |= {name: one for name, one in ids.items() if isinstance(one, str)}
+
+    async def _close_earlier(self, notification: Notification) -> None:
+        """Have the message that was changed so far point to the new one, or it would say "firing" for ever."""
+        channel, earlier = notification.kept.get("channelId"), notification.kept.get("threadTs")
+        if not (channel and earlier):
+            return
+        body = {"channel": channel, "ts": earlier, "text": _CONTINUED, "attachments": []}
+        try:
+            self._reply(await self.ask(Request(_UPDATE_URL, json_body(body))), body)
+        except NotifyError as error:
+            # The page has arrived, and a retry would post it again.
+            self._warn(notification, "The earlier message cannot be changed", str(error))
 
     async def _follow_up(self, notification: Notification, url: str, body: dict[str, Any]) -> bool:
         """Update the group's first message, reply to it, or both. Return False if a new message has to be posted.

@@ -191,11 +191,20 @@ def test_a_message_that_cannot_be_changed_is_not_asked_for_again() -> None:
     ]
 
 
-@pytest.mark.parametrize("key", ["update_message", "post_updates_to_thread"])
-def test_a_page_that_must_be_noticed_is_a_new_message(key: str) -> None:
+def test_a_page_that_must_be_noticed_is_no_reply_in_the_thread() -> None:
     http = GivenHttp([api(ok=True, channel="C1", ts="2.5")])
-    sender = slack(http, api_url=API, channel="#ops", **{key: True})
+    sender = slack(http, api_url=API, channel="#ops", post_updates_to_thread=True)
     made = notify(sender, alert(alertname="X"), kept=dict(KEPT), must_be_noticed=True)
     ((url, body),) = posted(http)
     assert (url, "thread_ts" in body) == ("https://slack.com/api/chat.postMessage", False)
+    assert made.kept == {"threadTs": "2.5", "channelId": "C1"}
+
+
+@pytest.mark.parametrize("closing", [{"ok": True}, {"ok": False, "error": "internal_error"}])
+def test_a_page_that_must_be_noticed_is_a_new_message_to_which_the_earlier_one_points(closing: dict) -> None:
+    http = GivenHttp([api(ok=True, channel="C1", ts="2.5"), api(**closing)])
+    made = notify(updating(http), alert(alertname="X"), kept=dict(KEPT), must_be_noticed=True)
+    (post_url, _), (update_url, update) = posted(http)
+    assert [url.rpartition("/")[2] for url in (post_url, update_url)] == ["chat.postMessage", "chat.update"]
+    assert (update["ts"], update["attachments"]) == (KEPT["threadTs"], [])
     assert made.kept == {"threadTs": "2.5", "channelId": "C1"}
