@@ -68,7 +68,7 @@ class _IntervalStage(Stage):
     """Drops all alerts or none, by the time intervals of the route.
 
     A quiet time does not stop a flush that began before it. A page that is due at 17:59:50 is still retried at
-    18:00:10, as with Alertmanager, and does not wait for the morning.
+    18:00:10, as with Alertmanager, and does not wait for the morning. Alerts that have come since do wait.
     """
 
     is_by_time = True
@@ -80,13 +80,18 @@ class _IntervalStage(Stage):
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         muting = self._muting(flush, flush.now_ns)
         if muting and flush.first_now_ns and not self._muting(flush, flush.first_now_ns):
-            muting = ()
+            return alerts.without(_begun_after(alerts, flush.first_now_ns))
         flush.group.mark_muted(muting)
         return alerts.first(0) if muting else alerts
 
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:
         names = flush.active_time_intervals + flush.mute_time_intervals
         return self._muters.intervals.next_change_ns(names, flush.now_ns) if names else None
+
+
+def _begun_after(alerts: Alerts, at_ns: int) -> list[int]:
+    incidents_ns = alerts.incidents_ns(0, len(alerts))
+    return [position for position, began_ns in enumerate(incidents_ns) if began_ns > at_ns]
 
 
 class ActiveIntervals(_IntervalStage):

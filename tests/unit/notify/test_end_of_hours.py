@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import A, got
+from tests.unit.notify.test_min_age import A, B, got
 
 CONFIG = """
 route:
@@ -40,6 +40,20 @@ def test_a_retry_goes_on_when_the_quiet_time_begins(config):
         nodes.receivers["pager"].mode = "well"
         nodes.until(QUIET_S + 100)
         assert [counts[1:] for counts in got(nodes, "pager")] == [(1, 0)]
+
+
+@pytest.mark.parametrize(("ends_s", "messages"), [(3600, [(1, 0)]), (60, [])])
+def test_the_retry_leaves_out_an_alert_that_has_begun_in_the_quiet_time(ends_s, messages, config):
+    with Nodes(config, 1, "pager sms", "") as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.until(QUIET_S - 15 - GROUP_WAIT_S)
+        nodes.post(A, ends_in_s=ends_s)
+        nodes.until(QUIET_S + 20)
+        nodes.post(B)
+        nodes.until(QUIET_S + 40)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(QUIET_S + 900)
+        assert [counts[1:] for counts in got(nodes, "pager")] == messages
 
 
 def test_the_fallback_gets_it_in_the_quiet_time(config):
