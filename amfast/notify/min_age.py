@@ -112,7 +112,7 @@ class MinAge(Stage):
         What has escalated is left out, or the receiver could be notified that the whole group is resolved.
         """
         nflog, downtimes, now_ns = self._context.nflog, self._context.restored.downtimes, flush.now_ns
-        key = ages.key_of_readings(flush.group_key, flush.receiver)
+        key = ages.key_of_readings(flush.group_key, flush.receiver, flush)
         saved, alerts = ages.read_readings(nflog, key), background.alerts
         earlier = await self._earlier_readings(flush, background, saved)
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
