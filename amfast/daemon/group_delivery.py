@@ -80,7 +80,7 @@ class GroupDeliveries:
             inhibitor=mutes.inhibitor,
             inhibition_marks=mutes.inhibition_marks(mutes.inhibitor),
             min_age_ns=pipeline.min_age_ns,
-            readings_key=key_of_readings(group.key, group.members.receiver, group.route),
+            readings_key=key_of_readings(group.key, group.members.receiver),
             clock=self._clock,
         )
 

@@ -10,6 +10,7 @@ from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.notification import ESCALATION_LABEL
+from amfast.model.shift import Shift
 
 STAGGER: Final = 0.1
 """The part of its peer wait by which a node waits longer when a notification is due.
@@ -190,6 +191,8 @@ class Flush(NamedTuple):
     acknowledged: Acknowledged | None = None
     background: Background | None = None
     """This is set only for a stage that needs it."""
+    shifts: tuple[Shift, ...] = ()
+    """See :attr:`amfast.dispatch.route.Route.shifts`."""
     first_now_ns: int = 0
     """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
 

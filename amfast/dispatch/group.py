@@ -644,6 +644,7 @@ class Group:
             number,
             info,
             interval_us=self._shared.interval_us,
+            shifts=route.shifts,
         )
 
     async def _prepare(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -13,6 +13,7 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
+from amfast.model.shift import Shift
 from amfast.model.timestamp import NS
 
 FLUSH_TIME_MIN_S = 10.0
@@ -63,6 +64,8 @@ class Route:
     mute_time_intervals: tuple[str, ...] = ()
     active_time_intervals: tuple[str, ...] = ()
     name: str = ""
+    shifts: tuple[Shift, ...] = ()
+    """The hours of this route and of its twins, which have the same key and receiver and so share log entries."""
     _index: MatcherIndex[int] | None = field(init=False, repr=False, default=None)
     """The places of the children, by what they need to match; None without children."""
 
@@ -134,7 +137,13 @@ def build_routes(config: RouteConfig) -> Route:
     matchers = format_matchers(config.matchers)
     root = _build(config, _ROOT_DEFAULTS, matchers, matchers)
     seen: Counter[str] = Counter()
+    shifts: dict[tuple[str, str], dict[Shift, None]] = defaultdict(dict)
     for route in root.walk():
+        shifts[route.key, route.options.receiver][
+            Shift(route.active_time_intervals, route.mute_time_intervals)
+        ] = None
+    for route in root.walk():
+        object.__setattr__(route, "shifts", tuple(shifts[route.key, route.options.receiver]))
         seen[route.key] += 1
         name = route.key if seen[route.key] == 1 else f"{route.key}#{seen[route.key]}"
         object.__setattr__(route, "name", name)

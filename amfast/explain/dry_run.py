@@ -161,7 +161,7 @@ class DryRun:
             clock=self._clock,
             log=NO_LOG,
             nflog=context.nflog.part(
-                [*keys, key_of_readings(group.key, group.members.receiver, group.route)], self._clock
+                [*keys, key_of_readings(group.key, group.members.receiver)], self._clock
             ),
             counts=Counts(),
             cluster_wait_s=lambda: 0.0,

@@ -9,6 +9,7 @@ from typing import Final
 from amfast.config.types import Intervals
 from amfast.model.alert import NEVER_NS
 from amfast.model.interval import UTC, TimeInterval
+from amfast.model.shift import Shift
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 
@@ -34,14 +35,12 @@ class NamedIntervals:
         """The intervals that mute a route at a moment: all active ones if none holds, else the mute ones that do."""
         return active if active and not self.holding(active, now_ns) else self.holding(mute, now_ns)
 
-    def muted_spans(
-        self, active: tuple[str, ...], mute: tuple[str, ...], since_ns: int, now_ns: int
-    ) -> list[Span]:
-        """When intervals have muted a route between two times."""
-        spans = []
-        while (active or mute) and since_ns <= now_ns:
-            until_ns = self.next_change_ns(active + mute, since_ns) or NEVER_NS
-            if self.muting(active, mute, since_ns):
+    def muted_spans(self, shifts: Sequence[Shift], since_ns: int, now_ns: int) -> list[Span]:
+        """When intervals have muted all of some routes between two times."""
+        spans, names = [], tuple(name for active, mute in shifts for name in active + mute)
+        while names and since_ns <= now_ns:
+            until_ns = self.next_change_ns(names, since_ns) or NEVER_NS
+            if all(self.muting(active, mute, since_ns) for active, mute in shifts):
                 spans.append(Span(since_ns, until_ns))
             since_ns = until_ns
         return spans

@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
-from typing import Final, NamedTuple, Protocol
+from typing import Final, NamedTuple
 
 from amfast.model.incident import QUIET_S
 from amfast.model.span import UNKNOWN_STOP_NS, Span
@@ -73,24 +73,9 @@ class Reading(NamedTuple):
         return self if still_holds else Reading(now_ns, age_ns, is_muted)
 
 
-class TimedRoute(Protocol):
-    """A route, or a flush of one of its groups."""
-
-    @property
-    def active_time_intervals(self) -> Sequence[str]: ...
-
-    @property
-    def mute_time_intervals(self) -> Sequence[str]: ...
-
-
-def key_of_readings(group_key: str, receiver: str, route: TimedRoute) -> Key:
-    """The key of a group's readings in the notification log.
-
-    A route for the day and one for the night may have the same group keys and receiver. Each counts its own muted time.
-    """
-    active, mute = route.active_time_intervals, route.mute_time_intervals
-    intervals = f" in {','.join(active)} except {','.join(mute)}" if active or mute else ""
-    return group_key.encode(), f"{receiver} (ages)", f"min_age{intervals}", 0
+def key_of_readings(group_key: str, receiver: str) -> Key:
+    """The key of a group's readings in the notification log."""
+    return group_key.encode(), f"{receiver} (ages)", "min_age", 0
 
 
 def read_readings(nflog: NotificationLog, key: Key) -> dict[int, Reading]:

@@ -45,6 +45,9 @@ class MinAge(Stage):
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.background) is None:  # The receiver has no integrations.
             return alerts
+        if not alerts and self._is_twin_on_duty(flush):
+            self._await_own_shift(flush)
+            return alerts
         readings = await self._readings(flush, background, alerts)
         now_ns, downtimes = flush.now_ns, self._context.restored.downtimes
         due_ns = {
@@ -80,6 +83,21 @@ class MinAge(Stage):
         """A regular flush takes the alerts that have become old enough."""
         return flush.now_ns if flush.group.escalation.has_young else None
 
+    def _is_twin_on_duty(self, flush: Flush) -> bool:
+        """Whether the route is quiet and a twin is not, as with one route for the day and one for the night.
+
+        The alerts then age in the twin's group, which keeps the readings for both.
+        """
+        now_ns = flush.now_ns
+        return flush.is_quiet_time and not self._muters.intervals.muted_spans(flush.shifts, now_ns, now_ns)
+
+    def _await_own_shift(self, flush: Flush) -> None:
+        """Have the group take over at the change of shifts, as an alert may be nearly old enough by then."""
+        flush.group.escalation = NO_ESCALATION
+        names = flush.active_time_intervals + flush.mute_time_intervals
+        if (change_ns := self._muters.intervals.next_change_ns(names, flush.now_ns)) is not None:
+            self._flush_at(flush, change_ns)
+
     def _in_gap(self, flush: Flush, alerts: Alerts, readings: Mapping[int, Reading]) -> Mapping[int, int]:
         """See :attr:`amfast.dispatch.flush.Escalation.in_gap`. The group forgets such an alert before its gap ends."""
         now_ns, downtimes = flush.now_ns, self._context.restored.downtimes
@@ -112,12 +130,12 @@ class MinAge(Stage):
         What has escalated is left out, or the receiver could be notified that the whole group is resolved.
         """
         nflog, downtimes, now_ns = self._context.nflog, self._context.restored.downtimes, flush.now_ns
-        key = ages.key_of_readings(flush.group_key, flush.receiver, flush)
+        key = ages.key_of_readings(flush.group_key, flush.receiver)
         saved, alerts = ages.read_readings(nflog, key), background.alerts
         earlier = await self._earlier_readings(flush, background, saved)
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
-        muters, active, mute = self._muters, flush.active_time_intervals, flush.mute_time_intervals
-        of_route = muters.intervals.muted_spans(active, mute, since_ns, now_ns)
+        muters = self._muters
+        of_route = muters.intervals.muted_spans(flush.shifts, since_ns, now_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         audible, room = frozenset(unmuted.hashes), ages.READINGS_MAX - len(saved)

@@ -8,6 +8,7 @@ from typing import ClassVar, NamedTuple, Protocol
 
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.model.shift import Shift
 from amfast.model.span import Span
 from amfast.notify.delivery_context import DeliveryContext
 
@@ -52,10 +53,8 @@ class TimeIntervals(Protocol):
         """The names of those intervals that contain a time."""
         ...
 
-    def muted_spans(
-        self, active: tuple[str, ...], mute: tuple[str, ...], since_ns: int, now_ns: int, /
-    ) -> Sequence[Span]:
-        """When the active and the mute intervals of a route have muted it between two times."""
+    def muted_spans(self, shifts: Sequence[Shift], since_ns: int, now_ns: int, /) -> Sequence[Span]:
+        """When time intervals have muted all of some routes between two times."""
         ...
 
     def next_change_ns(self, names: tuple[str, ...], since_ns: int, /) -> int | None:

@@ -24,7 +24,7 @@ NIGHT_S = 3600
 
 @pytest.mark.parametrize("count", [1, 2])
 @pytest.mark.parametrize("first", ["active_time_intervals: [day]", "repeat_interval: 1h"])
-@pytest.mark.parametrize("begin_s", [100, NIGHT_S + 100])
+@pytest.mark.parametrize("begin_s", [100, NIGHT_S - 890, NIGHT_S - 400, NIGHT_S + 100])
 def test_the_route_that_is_quiet_does_not_stop_the_escalation_of_the_other(begin_s, first, count):
     with Nodes(CONFIG.replace("FIRST", first), count, "pager lead", EXTRA) as nodes:
         nodes.until(begin_s)

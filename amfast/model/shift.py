@@ -1,0 +1,12 @@
+"""The hours in which a route notifies."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+class Shift(NamedTuple):
+    """The names of a route's time intervals. Without any it notifies at all times."""
+
+    active: tuple[str, ...] = ()
+    mute: tuple[str, ...] = ()
