@@ -47,13 +47,16 @@ class GroupDeliveries:
     ) -> Generator[object, None, dict[str, object]]:
         """Find the members in steps. A step that is a function has to be called and awaited."""
         pipeline = dispatcher and dispatcher.pipeline_of(group.route)
-        if not isinstance(pipeline, Pipeline):
+        if dispatcher is None or not isinstance(pipeline, Pipeline):
             return {}
         members: dict[str, object] = {}
         if undelivered := list(_undelivered(pipeline, group)):
             members["undelivered"] = undelivered
         if _has_yet_to_escalate(pipeline, group):
-            at_ns = (yield from self._escalation_ns(pipeline, group, active)) if active.number else None
+            times_ns = []
+            for twin in _with_twins(dispatcher, group) if active.number else ():
+                times_ns.append((yield from self._escalation_ns(pipeline, twin, active)))  # noqa: PERF401 - it yields
+            at_ns = min(filter(None, times_ns), default=None)
             at = None if at_ns is None else format_ms(Time(at_ns))
             members["escalation"] = {"minAge": format_duration(pipeline.min_age_ns), "at": at}
         return members
@@ -83,6 +86,16 @@ class GroupDeliveries:
             readings_key=key_of_readings(group.key, group.members.receiver),
             clock=self._clock,
         )
+
+
+def _with_twins(dispatcher: Dispatcher, group: Group) -> list[Group]:
+    """The group and those of its twin routes, one of which escalates if the shift changes first."""
+    if len(group.route.shifts) == 1:
+        return [group]
+    name = group.route.key, group.members.receiver
+    routes = [route for route in dispatcher.root.walk() if (route.key, route.options.receiver) == name]
+    groups = (dispatcher.group_of(route, group.labels) for route in routes)
+    return [twin for twin in groups if twin is not None]
 
 
 def _has_yet_to_escalate(pipeline: Pipeline, group: Group) -> bool:

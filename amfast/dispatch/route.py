@@ -65,7 +65,7 @@ class Route:
     active_time_intervals: tuple[str, ...] = ()
     name: str = ""
     shifts: tuple[Shift, ...] = ()
-    """The hours of this route and of its twins, which have the same key and receiver and so share log entries."""
+    """The hours of this route, and then those of its twins, which have the same key and receiver."""
     _index: MatcherIndex[int] | None = field(init=False, repr=False, default=None)
     """The places of the children, by what they need to match; None without children."""
 
@@ -75,6 +75,11 @@ class Route:
             for place, child in enumerate(self.children):
                 index.add(place, child.matchers)
             object.__setattr__(self, "_index", index)
+
+    @property
+    def shift(self) -> Shift:
+        group_by = ("...",) if self.options.group_by_all else self.options.group_by
+        return Shift(self.active_time_intervals, self.mute_time_intervals, group_by)
 
     def match(self, labels: Labels, budget: Budget | None = None) -> list[Route]:
         """The routes that take an alert with these labels: depth first, left to right."""
@@ -137,13 +142,12 @@ def build_routes(config: RouteConfig) -> Route:
     matchers = format_matchers(config.matchers)
     root = _build(config, _ROOT_DEFAULTS, matchers, matchers)
     seen: Counter[str] = Counter()
-    shifts: dict[tuple[str, str], dict[Shift, None]] = defaultdict(dict)
+    shifts: dict[tuple[str, str], set[Shift]] = defaultdict(set)
     for route in root.walk():
-        shifts[route.key, route.options.receiver][
-            Shift(route.active_time_intervals, route.mute_time_intervals)
-        ] = None
+        shifts[route.key, route.options.receiver].add(route.shift)
     for route in root.walk():
-        object.__setattr__(route, "shifts", tuple(shifts[route.key, route.options.receiver]))
+        twins = shifts[route.key, route.options.receiver] - {route.shift}
+        object.__setattr__(route, "shifts", (route.shift, *sorted(twins)))
         seen[route.key] += 1
         name = route.key if seen[route.key] == 1 else f"{route.key}#{seen[route.key]}"
         object.__setattr__(route, "name", name)

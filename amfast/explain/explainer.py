@@ -313,6 +313,7 @@ class _Explainer:
         regular_ns = self._wall_ns(group.timer.due_after(self._parts.clock.monotonic_us()) if group else None)
         return ex.Group(
             id=id_of((route.name, values)),
+            key=route.group_key(labels),
             labels=labels,
             receiver=options.receiver,
             matchers=route.matchers,

@@ -181,6 +181,8 @@ class Group:
     """The time intervals that muted the route at both the start and the end of an alert that is over."""
     would_notify_ns: int | None = None
     """The first notification of an alert that begins at another time; None if none was found."""
+    key: str = ""
+    """Its key in the notification log, which the groups of twin routes share."""
 
 
 @dataclass(slots=True)

@@ -23,6 +23,7 @@ from amfast.explain.explanation import (
     Past,
     Turn,
 )
+from amfast.explain.twins import with_twins_joined
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.goquote import quote
@@ -39,7 +40,7 @@ _LABELS_SHOWN: Final = 5
 
 def sentences(about: Explanation) -> list[str]:
     """All sentences, the most important first."""
-    return list(dict.fromkeys(_all(about)))
+    return list(dict.fromkeys(_all(replace(about, groups=with_twins_joined(about.groups)))))
 
 
 def _all(about: Explanation) -> Iterator[str]:

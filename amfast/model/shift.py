@@ -10,3 +10,5 @@ class Shift(NamedTuple):
 
     active: tuple[str, ...] = ()
     mute: tuple[str, ...] = ()
+    group_by: tuple[str, ...] = ()
+    """Routes that agree in this have the same groups."""

@@ -37,10 +37,10 @@ class NamedIntervals:
 
     def muted_spans(self, shifts: Sequence[Shift], since_ns: int, now_ns: int) -> list[Span]:
         """When intervals have muted all of some routes between two times."""
-        spans, names = [], tuple(name for active, mute in shifts for name in active + mute)
+        spans, names = [], tuple(name for shift in shifts for name in shift.active + shift.mute)
         while names and since_ns <= now_ns:
             until_ns = self.next_change_ns(names, since_ns) or NEVER_NS
-            if all(self.muting(active, mute, since_ns) for active, mute in shifts):
+            if all(self.muting(shift.active, shift.mute, since_ns) for shift in shifts):
                 spans.append(Span(since_ns, until_ns))
             since_ns = until_ns
         return spans

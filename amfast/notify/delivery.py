@@ -286,7 +286,7 @@ class Delivery:
 
         Without ``send_resolved`` the group forgets a resolved alert even if it is muted. If the log kept it as firing,
         nobody would be notified when it fires again. In a quiet time the entry stays while another of its alerts fires,
-        as it does outside one. A twin route for the other hours would else notify that alert again.
+        as it does outside one, or that alert would be notified again.
         """
         if self.integration.send_resolved or not flush.muted_resolved:
             return False

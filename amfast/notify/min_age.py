@@ -45,7 +45,7 @@ class MinAge(Stage):
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.background) is None:  # The receiver has no integrations.
             return alerts
-        if not alerts and self._is_twin_on_duty(flush):
+        if not alerts and flush.is_quiet_time and flush.twins_on_duty:
             self._await_own_shift(flush)
             return alerts
         readings = await self._readings(flush, background, alerts)
@@ -83,16 +83,8 @@ class MinAge(Stage):
         """A regular flush takes the alerts that have become old enough."""
         return flush.now_ns if flush.group.escalation.has_young else None
 
-    def _is_twin_on_duty(self, flush: Flush) -> bool:
-        """Whether the route is quiet and a twin is not, as with one route for the day and one for the night.
-
-        The alerts then age in the twin's group, which keeps the readings for both.
-        """
-        now_ns = flush.now_ns
-        return flush.is_quiet_time and not self._muters.intervals.muted_spans(flush.shifts, now_ns, now_ns)
-
     def _await_own_shift(self, flush: Flush) -> None:
-        """Have the group take over at the change of shifts, as an alert may be nearly old enough by then."""
+        """Leave the readings to the twin on duty, and flush at the change of shifts. An alert may be due soon after."""
         flush.group.escalation = NO_ESCALATION
         names = flush.active_time_intervals + flush.mute_time_intervals
         if (change_ns := self._muters.intervals.next_change_ns(names, flush.now_ns)) is not None:

@@ -56,16 +56,12 @@ class Pipeline:
             flush, alerts = await flush.group.renew(flush, alerts)
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
         deliveries = self.deliveries
-        for delivery in self._all if flush.number == 1 else ():
-            take_handed_over(context.nflog, delivery.key(flush), flush, alerts)
-            context.outbox.renamed_groups.inherit_missed(delivery.key(flush), flush, alerts)
+        if flush.number == 1:
+            self._inherit(flush, alerts)
+        if not alerts and flush.is_off_duty:
+            return await self._stand_by(flush)
         if not deliveries or not (alerts or any(one.has_muted_news(flush) for one in self._all)):
-            for delivery in self._all:
-                await delivery.take_over(flush)
-            if self.fallback is not None:
-                for delivery in deliveries:
-                    self.fallback.forget(delivery, flush, alerts)
-            return frozenset[int]().union(*[delivery.keep_pending(flush, alerts) for delivery in self._all])
+            return await self._send_nothing(flush, alerts)
         # The peers that come before this node get their time to notify.
         if wait_s := context.cluster_wait_s():
             waited_s = (context.clock.monotonic_us() - flush.began_us) / 1e6 if flush.began_us else 0.0
@@ -77,6 +73,30 @@ class Pipeline:
         # No integration waits for another, and a failure is raised only when all have ended.
         delivering = [self._deliver_in_task(one, flush, alerts, wait_s * STAGGER) for one in deliveries]
         return _combined(await asyncio.gather(*delivering, return_exceptions=True))
+
+    def _inherit(self, flush: Flush, alerts: Alerts) -> None:
+        """Have a new group owe what a stopped node, or a group from before a reload, has owed for its alerts."""
+        for delivery in self._all:
+            take_handed_over(self.context.nflog, delivery.key(flush), flush, alerts)
+            self.context.outbox.renamed_groups.inherit_missed(delivery.key(flush), flush, alerts)
+
+    async def _send_nothing(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        """End what earlier flushes still try to deliver, and give the alerts whose resolution is pending."""
+        for delivery in self._all:
+            await delivery.take_over(flush)
+        if self.fallback is not None:
+            for delivery in self.deliveries:
+                self.fallback.forget(delivery, flush, alerts)
+        return frozenset[int]().union(*[delivery.keep_pending(flush, alerts) for delivery in self._all])
+
+    async def _stand_by(self, flush: Flush) -> frozenset[int]:
+        """Leave the log and all that is owed to the twin on duty, and keep the alerts whose end it has yet to notify.
+
+        With one route for the day and one for the night, the night's group would else take the day's alerts for muted.
+        """
+        for delivery in self._all:
+            await delivery.take_over(flush)
+        return frozenset[int]().union(*[delivery.notified(flush) for delivery in self._all])
 
     def destinations(self, receiver: str) -> Iterator[tuple[IntegrationKey, tuple[Destination, bool]]]:
         """See :meth:`amfast.notify.outbox.Outbox.on_reload`."""

@@ -100,6 +100,14 @@ class ActiveIntervals(_IntervalStage):
     span_name = "notify.TimeActiveStage.Exec"
     reason = "active_time_interval"
 
+    def annotate(self, flush: Flush, _alerts: Alerts) -> Awaitable[Flush] | None:
+        return self._with_twins_on_duty(flush) if len(flush.shifts) > 1 else None
+
+    async def _with_twins_on_duty(self, flush: Flush) -> Flush:
+        intervals, now_ns = self._muters.intervals, flush.now_ns
+        on_duty = (twin for twin in flush.shifts[1:] if not intervals.muted_spans([twin], now_ns, now_ns))
+        return flush._replace(twins_on_duty=tuple(on_duty))
+
     def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
         names = flush.active_time_intervals
         return names if names and not self._muters.intervals.holding(names, at_ns) else ()

@@ -18,6 +18,7 @@ receivers:
 - {name: lead, webhook_configs: [{url: "http://lead/"}]}
 time_intervals: [{name: day, time_intervals: [{times: [{start_time: "07:00", end_time: "09:00"}]}]}]
 """
+SHIFTS = CONFIG.replace("FIRST", "active_time_intervals: [day]")
 NIGHT_S = 3600
 """The nodes begin at 08:00."""
 
@@ -35,11 +36,64 @@ def test_the_route_that_is_quiet_does_not_stop_the_escalation_of_the_other(begin
 
 @pytest.mark.parametrize("count", [1, 2])
 def test_without_send_resolved_the_end_of_one_alert_repeats_no_other(count):
-    config = CONFIG.replace("FIRST", "active_time_intervals: [day]")
-    with Nodes(config.replace('lead/"', 'lead/", send_resolved: false'), count, "pager lead", "") as nodes:
+    with Nodes(SHIFTS.replace('lead/"', 'lead/", send_resolved: false'), count, "pager lead", "") as nodes:
         nodes.post(A, ends_in_s=1500)
         nodes.post(B, ends_in_s=400)
         nodes.pass_s(2400)
         nodes.post(B)
         nodes.pass_s(100)
         assert [counts[1:] for counts in got(nodes)] == [(2, 0), (1, 0)]
+
+
+def acknowledge(nodes):
+    status, (made,) = nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+    assert status == 200
+    return made["alerts"]
+
+
+def test_an_acknowledgement_takes_an_alert_in_a_gap_that_the_route_on_duty_has_notified():
+    with Nodes(SHIFTS.replace("  - {receiver: pager, continue: true}\n", ""), 1, "pager lead", "") as nodes:
+        nodes.post(A)
+        nodes.post(B, ends_in_s=400)
+        nodes.pass_s(420)
+        assert acknowledge(nodes) == 2
+
+
+def test_the_quiet_route_does_not_take_a_lost_alert_for_one_that_waits_in_line(monkeypatch):
+    monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 403)
+    config = SHIFTS.replace("mute_time_intervals: [day]", "mute_time_intervals: [day], group_interval: 45s")
+    with Nodes(config.replace('lead/"', 'lead/", send_resolved: false'), 1, "pager lead", "") as nodes:
+        nodes.receivers["lead"].mode = "fails"
+        nodes.post(A, ends_in_s=200)
+        nodes.pass_s(1000)
+        nodes.receivers["lead"].mode = "well"
+        nodes.pass_s(1000)
+        assert got(nodes) == []
+
+
+@pytest.mark.parametrize("ends_s", [NIGHT_S - 200, NIGHT_S - 100, NIGHT_S - 10])
+@pytest.mark.parametrize("night_wait", ["10s", "4m"])
+def test_an_end_just_before_the_change_of_shifts_is_notified_once_and_soon(night_wait, ends_s):
+    config = SHIFTS.replace(
+        "mute_time_intervals: [day]", f"mute_time_intervals: [day], group_wait: {night_wait}"
+    )
+    with Nodes(config, 1, "pager lead", "") as nodes:
+        nodes.post(A, ends_in_s=ends_s)
+        nodes.until(NIGHT_S + 300)
+        assert [counts[1:] for counts in got(nodes)] == [(1, 0), (0, 1)]
+        nodes.pass_s(600)
+        assert not list(nodes.nodes[0].app.timers())
+
+
+def test_explain_and_the_summary_name_the_escalation_of_whichever_route_makes_it():
+    with Nodes(SHIFTS, 1, "pager lead", EXTRA) as nodes:
+        nodes.until(NIGHT_S - 600)
+        nodes.post(A)
+        nodes.pass_s(100)
+        (explained,) = nodes.get("explain?filter=alertname=Down")["alerts"]
+        assert explained["sentences"][1:] == [
+            "lead is notified at 2027-01-15T09:05:00Z unless somebody acknowledges."
+        ]
+        groups = nodes.get("alerts/groups/summary")["groups"]
+        times = [group["escalation"]["at"] for group in groups if "escalation" in group]
+        assert [time[:19] for time in times if time] == ["2027-01-15T09:05:00"]

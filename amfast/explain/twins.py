@@ -1,0 +1,33 @@
+"""Shows the groups of twin routes as one, such as those of a route for the day and one for the night."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import replace
+
+from amfast.explain.explanation import Group, Integration
+from amfast.model.alert import NEVER_NS
+
+
+def with_twins_joined(groups: Sequence[Group]) -> tuple[Group, ...]:
+    """Of each set of twins keep the one on duty, with the first coming notification of any."""
+    by_key: dict[tuple[str, str], list[Group]] = defaultdict(list)
+    for group in groups:
+        by_key[group.key or group.id, group.receiver].append(group)
+    return tuple(twins[0] if len(twins) == 1 else _joined(twins) for twins in by_key.values())
+
+
+def _joined(twins: Sequence[Group]) -> Group:
+    on_duty, *others = sorted(twins, key=lambda group: bool(group.intervals))
+    integrations = zip(on_duty.integrations, *[group.integrations for group in others], strict=True)
+    return replace(
+        on_duty,
+        integrations=tuple(min(alike, key=_next_ns) for alike in integrations),
+        muted_then=on_duty.muted_then if all(group.muted_then for group in twins) else (),
+        would_notify_ns=min(filter(None, (group.would_notify_ns for group in twins)), default=None),
+    )
+
+
+def _next_ns(integration: Integration) -> int:
+    return NEVER_NS if integration.next is None else integration.next.at_ns
