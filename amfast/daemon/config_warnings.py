@@ -140,12 +140,8 @@ class SafetyNets:
             lead = path[-1].options.receiver
             if lead not in self._leads:
                 continue
-            pagers = [route.options for route in self._pagers_beside(path)]
-            shortest_waits_ns = {
-                "group_interval": min((pager.group_interval_ns for pager in pagers), default=0),
-                "group_wait": min((pager.group_wait_ns for pager in pagers), default=0),
-            }
-            setting, wait_ns = max(shortest_waits_ns.items(), key=itemgetter(1))
+            waits_ns = _shortest_waits_ns(self._pagers_beside(path), path[-1])
+            setting, wait_ns = max(waits_ns, key=itemgetter(1), default=("", 0))
             if min_ages_ns[lead] <= wait_ns:
                 yield (
                     f"{lead!r} may be notified before anybody can acknowledge, as its min_age is no longer than the "
@@ -219,6 +215,17 @@ def _beside(path: Sequence[Route]) -> Iterator[Route]:
 
 def _has_quiet_times(route: Route) -> bool:
     return bool(route.mute_time_intervals or route.active_time_intervals)
+
+
+def _shortest_waits_ns(pagers: Sequence[Route], lead: Route) -> Iterator[tuple[str, int]]:
+    """For each shift of the pagers, the shortest ``group_interval`` and ``group_wait`` of those that notify in it."""
+    hours = {pager: (pager.active_time_intervals, pager.mute_time_intervals) for pager in pagers}
+    of_lead = lead.active_time_intervals, lead.mute_time_intervals
+    shifts = [of_lead] if any(of_lead) and of_lead in hours.values() else dict.fromkeys(hours.values())
+    for shift in shifts:
+        on_duty = [pager.options for pager in pagers if hours[pager] in (shift, ((), ()))]
+        yield "group_interval", min(options.group_interval_ns for options in on_duty)
+        yield "group_wait", min(options.group_wait_ns for options in on_duty)
 
 
 def _are_quiet_together(routes: Sequence[Route]) -> bool:

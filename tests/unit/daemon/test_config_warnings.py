@@ -15,6 +15,7 @@ RECEIVERS = """receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 
 time_intervals: [{name: night, time_intervals: [{times: [{start_time: '00:00', end_time: '07:00'}]}]}]"""
 AT_NIGHT = "mute_time_intervals: [night]"
 BY_DAY = "active_time_intervals: [night]"
+SHIFTS = f"{{continue: true, {AT_NIGHT}}}, {{continue: true, {BY_DAY}, group_interval: 30m}}"
 LEAD = "receivers: {lead: {min_age: 15m}}"
 EXPECT = "expect: [{name: prod, matchers: [job=pulse], within: 5m, labels: {severity: page}}]"
 EQUAL = "group_interval: 1m, repeat_interval: 1m"
@@ -78,6 +79,12 @@ FAULTY = [
         "time intervals too",
         False,
     ),
+    (
+        f"{TO_PAGE}, routes: [{SHIFTS}, {{receiver: lead}}]",
+        LEAD,
+        "the pager's group_interval of 30m",
+        False,
+    ),
     (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [severity=none], {EQUAL}}}]", EXPECT, "only every 2m", False),
     (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
@@ -98,6 +105,7 @@ SOUND = [
             f"{{continue: true, {AT_NIGHT}}}, {{receiver: lead, {AT_NIGHT}}}",
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true}}, {{receiver: lead}}",
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true, {BY_DAY}}}, {{receiver: lead}}",
+            f"{SHIFTS}, {{receiver: lead, {AT_NIGHT}}}",
         )
     ],
     ("receiver: nobody, routes: [{matchers: [severity=page], receiver: page}]", EXPECT),
