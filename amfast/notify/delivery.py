@@ -285,16 +285,12 @@ class Delivery:
         """Whether a muted alert is resolved that the log has as firing, and the log must forget it.
 
         Without ``send_resolved`` the group forgets a resolved alert even if it is muted. If the log kept it as firing,
-        nobody would be notified when it fires again. In a quiet time the entry stays while another of its alerts fires,
-        as it does outside one, or that alert would be notified again.
+        nobody would be notified when it fires again.
         """
         if self.integration.send_resolved or not flush.muted_resolved:
             return False
         entry = self._context.nflog.peek(self.key(flush))
-        logged = frozenset(() if entry is None else entry.firing)
-        if flush.is_quiet_time and logged.intersection(flush.muted).difference(flush.muted_resolved):
-            return False
-        return not logged.isdisjoint(flush.muted_resolved)
+        return entry is not None and not frozenset(entry.firing).isdisjoint(flush.muted_resolved)
 
     def next_repeat_ns(self, flush: Flush) -> int | None:
         """The time after a flush at which the repeat interval of the last notification is over; None if it is."""
