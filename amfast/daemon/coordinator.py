@@ -263,7 +263,7 @@ class Coordinator:
 
     async def _put_in_force(self, new: Prepared, timers: Mapping[GroupName, int] | None = None) -> None:
         """Give posted alerts to the new groups at once, and then, in slices, the stored ones."""
-        parts = self._parts
+        parts, intervals = self._parts, NamedIntervals(new.config.intervals)
         dispatcher = Dispatcher(
             new.root,
             new.pipelines,
@@ -280,6 +280,7 @@ class Coordinator:
             destinations=new.destinations,
             arrivals=parts.store.arrivals,
             on_flushed=parts.on_flushed,
+            muting=intervals.muting,
         )
         await parts.record(new.config.event_recorder)
         await self._observe_all(new.inhibitor)
@@ -287,7 +288,7 @@ class Coordinator:
             await parts.queries.dispatcher.halt(is_reload=True, end_waits=parts.context.outbox.end_waits)
             self._leaving.append(parts.queries.dispatcher)
         parts.queries.dispatcher = dispatcher
-        parts.queries.intervals = NamedIntervals(new.config.intervals)
+        parts.queries.intervals = intervals
         parts.store.place = dispatcher.place
         parts.store.record(None if parts.context.recording.record is None else dispatcher.record)
         dispatcher.begin()

@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import logging
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
 from functools import partial
 from itertools import islice
 
@@ -20,7 +19,8 @@ from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.group_timer import Timing
-from amfast.dispatch.route import Route, RouteOptions
+from amfast.dispatch.pagers import Muting, Pagers, PagerTimers
+from amfast.dispatch.route import Route
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.search_thread import SearchThread
@@ -67,7 +67,9 @@ class Dispatcher:
         spacing_us: int = SPACING_US,
         destinations: Destinations | None = None,
         arrivals: Arrivals | None = None,
+        muting: Muting = lambda _active, _mute, _at_ns: (),
     ) -> None:
+        self._muting = muting
         self._root = root
         self._destinations = destinations or Destinations(root)
         self._pipelines = pipelines
@@ -165,24 +167,17 @@ class Dispatcher:
             groups.append(group.members)
         self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
 
-    def pager_of(self, route: Route, routes: Sequence[Route]) -> RouteOptions:
-        """See :attr:`Group.pager`. ``routes`` are all that take an alert."""
+    def pager_of(self, route: Route, routes: Sequence[Route], at_ns: int | None = None) -> PagerTimers:
+        """See :attr:`Group.pager`. ``routes`` are all that take an alert. With ``at_ns`` it is for that time."""
         if len(routes) == 1 or not self.pipeline_of(route).min_age_ns:
             return route.options
         paging = [
-            other.options
+            other
             for other in routes
             if (pipeline := self.pipeline_of(other)).has_receivers and not pipeline.min_age_ns
         ]
-        if not paging:
-            return route.options
-        # Nothing says which of several routes is the pager and which a chat, except the route's own group_wait.
-        waits_ns = [options.group_wait_ns for options in paging]
-        return replace(
-            route.options,
-            group_wait_ns=min(max(route.options.group_wait_ns, min(waits_ns)), max(waits_ns)),
-            group_interval_ns=min(options.group_interval_ns for options in paging),
-        )
+        now_ns = self._clock.now_ns if at_ns is None else lambda: at_ns
+        return Pagers(route, paging, self._muting, now_ns) if paging else route.options
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""

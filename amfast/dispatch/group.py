@@ -36,7 +36,8 @@ from amfast.dispatch.flush import (
 from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import GroupTimer, Timing
-from amfast.dispatch.route import Route, RouteOptions
+from amfast.dispatch.pagers import PagerTimers
+from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.model.flush_alerts import Alerts
@@ -192,7 +193,7 @@ class Group:
     )
 
     def __init__(
-        self, shared: GroupRoute, values: tuple[str, ...], first_starts_ns: int, pager: RouteOptions
+        self, shared: GroupRoute, values: tuple[str, ...], first_starts_ns: int, pager: PagerTimers
     ) -> None:
         options = shared.route.options
         self._shared = shared

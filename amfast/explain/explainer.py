@@ -17,7 +17,8 @@ from amfast.config.types import Intervals
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import STAGGER, FlushPipeline
 from amfast.dispatch.group import Group
-from amfast.dispatch.route import Route, RouteOptions
+from amfast.dispatch.pagers import PagerTimers
+from amfast.dispatch.route import Route
 from amfast.explain import explanation as ex
 from amfast.explain.dry_run import key_of
 from amfast.explain.explanation_json import as_json
@@ -266,7 +267,7 @@ class _Explainer:
         return tuple(name for name in last if name in first)
 
     async def _would_notify_ns(
-        self, about: _About, route: Route, pager: RouteOptions, pipeline: FlushPipeline
+        self, about: _About, route: Route, pager: PagerTimers, pipeline: FlushPipeline
     ) -> int | None:
         if self._at_ns is None or not isinstance(pipeline, Pipeline) or not pipeline.deliveries:
             return None
@@ -332,7 +333,7 @@ class _Explainer:
             intervals=tuple(muting_intervals(route, self._intervals, self._at_ns or about.now_ns)),
             muted_then=self._muted_then(route, about.firing_ns),
             would_notify_ns=await self._would_notify_ns(
-                about, route, dispatcher.pager_of(route, routes), pipeline
+                about, route, dispatcher.pager_of(route, routes, self._at_ns), pipeline
             ),
             integrations=tuple(
                 self._integration(

@@ -12,7 +12,8 @@ from dataclasses import replace
 from itertools import islice
 from typing import Final
 
-from amfast.dispatch.route import Route, RouteOptions
+from amfast.dispatch.pagers import PagerTimers
+from amfast.dispatch.route import Route
 from amfast.explain.dry_run import stop_watching_peers
 from amfast.explain.forecast import Forecast
 from amfast.explain.supposed_group import StandingClock, supposed_group
@@ -99,7 +100,7 @@ async def first_notification_ns(
     pipeline: Pipeline,
     clock: Clock,
     *,
-    pager: RouteOptions,
+    pager: PagerTimers,
     silences: Sequence[Silence],
     intervals: NamedIntervals,
     at_ns: int,

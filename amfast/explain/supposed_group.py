@@ -12,7 +12,8 @@ from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import Timing
-from amfast.dispatch.route import Route, RouteOptions
+from amfast.dispatch.pagers import PagerTimers
+from amfast.dispatch.route import Route
 from amfast.events import Recording
 from amfast.explain.dry_run import NO_LOG, ShiftedClock
 from amfast.model.flush_alerts import Alerts
@@ -33,7 +34,7 @@ class StandingClock(ShiftedClock):
 
 @contextmanager
 def supposed_group(
-    labels: Labels, route: Route, pager: RouteOptions, pipeline: Pipeline, clock: StandingClock
+    labels: Labels, route: Route, pager: PagerTimers, pipeline: Pipeline, clock: StandingClock
 ) -> Iterator[Group]:
     """A group that has just got its first alert, and has set the time of its first flush. It never flushes."""
     store = AlertStore(

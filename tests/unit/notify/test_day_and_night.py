@@ -1,9 +1,11 @@
 """Two routes with the same matchers and receiver share their entries in the log. One may be in its quiet time."""
 
+import re
+
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import EXTRA, A, B, got
+from tests.unit.notify.test_min_age import EXTRA, A, B, flap, got
 
 CONFIG = """
 route:
@@ -97,3 +99,31 @@ def test_explain_and_the_summary_name_the_escalation_of_whichever_route_makes_it
         groups = nodes.get("alerts/groups/summary")["groups"]
         times = [group["escalation"]["at"] for group in groups if "escalation" in group]
         assert [time[:19] for time in times if time] == ["2027-01-15T09:05:00"]
+
+
+@pytest.mark.parametrize("lead_wait", ["30s", "5m"])
+@pytest.mark.parametrize(("begin_s", "is_paged"), [(60, True), (NIGHT_S + 60, False)], ids=["day", "night"])
+def test_the_lead_is_spared_the_same_blips_as_the_pager_on_duty(begin_s, is_paged, lead_wait):
+    routes = f"""\
+  - {{receiver: pager, continue: true, active_time_intervals: [day]}}
+  - {{receiver: pager, continue: true, mute_time_intervals: [day], group_wait: 5m}}
+  - {{receiver: lead, group_wait: {lead_wait}}}
+"""
+    with Nodes(re.sub(r"(  - .*\n)+", routes, CONFIG), 1, "pager lead", EXTRA) as nodes:
+        nodes.until(begin_s)
+        flap(nodes, A, 120, 360, 8)
+        assert [bool(got(nodes, receiver)) for receiver in ("pager", "lead")] == [is_paged, is_paged]
+
+
+def test_without_send_resolved_an_alert_that_ends_in_a_quiet_time_beside_an_acknowledged_one_pages_again():
+    config = re.sub(r"(  - .*\n)+", "  - {receiver: lead, mute_time_intervals: [day]}\n", CONFIG)
+    config = config.replace("07:00", "08:20").replace('lead/"', 'lead/", send_resolved: false')
+    with Nodes(config, 1, "pager lead", "") as nodes:
+        nodes.post(A, ends_in_s=1500)
+        nodes.post(B)
+        nodes.until(200)
+        nodes.request("POST", "/acknowledgements?filter=host%3Db", {"createdBy": "ada"})
+        nodes.until(NIGHT_S + 1000)
+        nodes.post(A)
+        nodes.pass_s(300)
+        assert [fires for _, fires, _ in got(nodes)] == [2, 2]
