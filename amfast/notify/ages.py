@@ -27,6 +27,8 @@ READINGS_MAX: Final = 20_000
 """The entry has to stay small enough for gossip. Further alerts of a group count their muted time too."""
 KEPT_NS: Final = 86_400 * NS
 """A reading is dropped when its alert has left the group, and it is this old."""
+_SKEW_NS: Final = 5 * NS
+"""Nodes may see a mute begin or end this far apart."""
 _MS: Final = 1_000_000
 
 
@@ -48,6 +50,15 @@ class Reading(NamedTuple):
             if ended_ns - (self.at_ns if began_ns == UNKNOWN_STOP_NS else began_ns) > QUIET_S * NS
         )
         return self.age_ns + max(now_ns - self.at_ns, 0) - down_ns
+
+    def is_contradicted(self, mutes: Iterable[Span], known_ns: int) -> bool:
+        """Whether none of the mutes, which are all since ``known_ns``, bears out this reading of a mute.
+
+        A node that was cut off has then gone by a silence that somebody had ended on the other side.
+        """
+        return self.at_ns > known_ns and not any(
+            mute.since_ns - _SKEW_NS <= self.at_ns < mute.until_ns + _SKEW_NS for mute in mutes
+        )
 
     def after_mutes(
         self, mutes: Iterable[Span], now_ns: int, downtimes: Sequence[tuple[int, int]], *, is_muted: bool

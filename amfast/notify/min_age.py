@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Final
 
 from amfast.dispatch.flush import MARGIN_US, NO_ESCALATION, Background, Escalation, Flush, spacing_ns
 from amfast.model.duration import format_duration
@@ -17,6 +18,9 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.stage import Stage
 from amfast.runtime.slices import STEP_ITEMS, batches
 
+_CONTRADICTED_NS: Final = 1800 * NS
+"""A node surely remembers the silences of this time, so it can tell that a reading of a mute is wrong."""
+
 
 class MinAge(Stage):
     """Drops the alerts that are too young, and the resolutions of those that were never notified.
@@ -30,12 +34,14 @@ class MinAge(Stage):
     needs_background = True
     _context: DeliveryContext
     _min_age_ns: int
+    _built_ns: int
+    """The start or the last reload. The node has forgotten the inhibitions that ended before it."""
 
     def in_pipeline(self, context: DeliveryContext, min_age_ns: int) -> Stage | None:
         if not min_age_ns:
             return None
         stage = MinAge(self._muters)
-        stage._context, stage._min_age_ns = context, min_age_ns
+        stage._context, stage._min_age_ns, stage._built_ns = context, min_age_ns, context.clock.now_ns()
         return stage
 
     async def annotate(self, flush: Flush, _alerts: Alerts) -> Flush:
@@ -125,7 +131,9 @@ class MinAge(Stage):
         key = ages.key_of_readings(flush.group_key, flush.receiver)
         saved, alerts = ages.read_readings(nflog, key), background.alerts
         earlier = await self._earlier_readings(flush, background, saved)
+        known_ns = max(self._built_ns, now_ns - _CONTRADICTED_NS)
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
+        since_ns = min(since_ns, known_ns) if saved else since_ns
         muters = self._muters
         of_route = muters.intervals.muted_spans(flush.shifts, since_ns, now_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
@@ -139,12 +147,14 @@ class MinAge(Stage):
                 alert_hash, before = alerts.hashes[position], earlier[position]
                 is_muted = alert_hash not in audible
                 mutes = [*of_route, *inhibited.get(position, ()), *silenced.get(position, ())]
+                if before.is_muted and saved[alert_hash].is_contradicted(mutes, known_ns):
+                    before = saved[alert_hash]._replace(is_muted=False)
                 # The peers take over a stopped age, and for them the time has counted in which this node was down.
                 not_counted = () if has_peers and is_muted and not before.is_muted else downtimes
                 reading = readings[alert_hash] = before.after_mutes(
                     mutes, now_ns, not_counted, is_muted=is_muted
                 )
-                if reading is not before and (alert_hash in saved or room > 0):
+                if reading is not earlier[position] and (alert_hash in saved or room > 0):
                     changed[alert_hash] = reading
                     room -= alert_hash not in saved
             await self._context.clock.pause()
