@@ -221,8 +221,9 @@ def _shortest_waits_ns(pagers: Sequence[Route], lead: Route) -> Iterator[tuple[s
     """For each shift of the pagers, the shortest ``group_interval`` and ``group_wait`` of those that notify in it."""
     hours = {pager: (pager.active_time_intervals, pager.mute_time_intervals) for pager in pagers}
     of_lead = lead.active_time_intervals, lead.mute_time_intervals
-    shifts = [of_lead] if any(of_lead) and of_lead in hours.values() else dict.fromkeys(hours.values())
-    for shift in shifts:
+    # A route without intervals belongs to every shift, and makes one of its own only if there is no other.
+    shifts = dict.fromkeys(filter(any, hours.values())) or dict.fromkeys(hours.values())
+    for shift in [of_lead] if of_lead in shifts else shifts:
         on_duty = [pager.options for pager in pagers if hours[pager] in (shift, ((), ()))]
         yield "group_interval", min(options.group_interval_ns for options in on_duty)
         yield "group_wait", min(options.group_wait_ns for options in on_duty)

@@ -106,6 +106,7 @@ SOUND = [
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true}}, {{receiver: lead}}",
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true, {BY_DAY}}}, {{receiver: lead}}",
             f"{SHIFTS}, {{receiver: lead, {AT_NIGHT}}}",
+            f"{SHIFTS.replace('30m', '5m')}, {{continue: true, group_interval: 1h}}, {{receiver: lead}}",
         )
     ],
     ("receiver: nobody, routes: [{matchers: [severity=page], receiver: page}]", EXPECT),
