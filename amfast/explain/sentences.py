@@ -232,8 +232,11 @@ def _mutes(about: Explanation) -> Iterator[str]:
             yield f"Acknowledged{by} since {since}{why}, until {_time(silence.ends_at_ns)} at most."
     if about.inhibited is not None:
         yield f"Inhibited as long as {_alert(about.inhibited.labels)} fires, {_rule(about.inhibited)}."
+    is_heard = any(group.integrations and not group.intervals for group in about.groups)
     for group in about.groups:
-        yield from _intervals(group.intervals)
+        yield from _intervals(
+            group.intervals, f"The route to {group.receiver} is muted" if is_heard else "Muted"
+        )
 
 
 def _rule(inhibited: Inhibited) -> str:
@@ -242,13 +245,13 @@ def _rule(inhibited: Inhibited) -> str:
     return f"as {format_matchers(inhibited.source)} inhibits {format_matchers(inhibited.target)}"
 
 
-def _intervals(intervals: Sequence[Interval]) -> Iterator[str]:
+def _intervals(intervals: Sequence[Interval], muted: str) -> Iterator[str]:
     for one in intervals:
         if not one.is_active:
-            yield f"Muted{_until(one)} by the time interval {one.name}."
+            yield f"{muted}{_until(one)} by the time interval {one.name}."
     if active := [one for one in intervals if one.is_active]:
         names = ", ".join(one.name for one in active)
-        yield f"Muted{_until(active[0])}, outside {names}."
+        yield f"{muted}{_until(active[0])}, outside {names}."
 
 
 def _until(interval: Interval) -> str:

@@ -127,3 +127,13 @@ def test_without_send_resolved_an_alert_that_ends_in_a_quiet_time_beside_an_ackn
         nodes.post(A)
         nodes.pass_s(300)
         assert [fires for _, fires, _ in got(nodes)] == [2, 2]
+
+
+def test_explain_names_the_receiver_that_is_muted_beside_one_that_is_not():
+    with Nodes(
+        CONFIG.replace("  - {receiver: lead, continue: true, FIRST}\n", ""), 1, "pager lead", ""
+    ) as nodes:
+        nodes.post(A)
+        nodes.pass_s(100)
+        (explained,) = nodes.get("explain?filter=alertname=Down")["alerts"]
+        assert explained["sentences"][0].startswith("The route to lead is muted until 2027-01-15T09:00:00Z")
