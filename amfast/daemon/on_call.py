@@ -250,31 +250,35 @@ class OnCall:
         be notified: at all, or to a receiver that it has escalated to. Otherwise people take it for recovered, and its
         next failure has to page.
         """
-        silences, paged, unmuted = self._queries.mutes.silences, [], {}
+        silences, paged, unmuted, began_ns = self._queries.mutes.silences, [], {}, {}
         for alert in await self._incidents.in_gaps():
             if self._is_wanted(labels := alert.labels, wanted):
                 muting = silences.active((await silences.search(labels, label_key(labels)))[0])
                 if not muting:
-                    unmuted[alert_hash(labels)] = labels
+                    hashed = alert_hash(labels)
+                    unmuted[hashed], began_ns[hashed] = labels, alert.incident_began_ns
                 elif with_acknowledged and all(map(silences.kinds.acknowledgements.__contains__, muting)):
                     paged.append(labels)
             await self._clock.pause()
-        last_words, escalated = await self._last_words(unmuted)
+        last_words, escalated = await self._last_words(unmuted, began_ns)
         for hashed, words in last_words.items():
             seems_firing = hashed in escalated or words - {"fired", "muted"} == {"firing"}
             if seems_firing or (is_alone and words != {"muted"}):
                 paged.append(unmuted[hashed])
         return paged[:ALERTS_MAX]
 
-    async def _last_words(self, alerts: Mapping[int, Labels]) -> tuple[Mapping[int, set[LastWord]], set[int]]:
-        """By the hash of each alert that was notified, what its receivers have last got.
+    async def _last_words(
+        self, alerts: Mapping[int, Labels], began_ns: Mapping[int, int]
+    ) -> tuple[Mapping[int, set[LastWord]], set[int]]:
+        """By the hash of each alert that was notified, what its receivers have last got of its present incident.
 
         Also gives the hashes of those that a receiver with a ``min_age`` has last got as firing.
         """
         last_words: dict[int, set[LastWord]] = defaultdict(set)
         escalated = set()
         async for group_key, receiver, pipeline, hashes in self._by_group(alerts):
-            for hashed, word in pipeline.last_words(group_key, receiver, frozenset(hashes)):
+            incidents_ns = {hashed: began_ns[hashed] for hashed in hashes}
+            for hashed, word in pipeline.last_words(group_key, receiver, incidents_ns):
                 last_words[hashed].add(word)
                 if word == "firing" and pipeline.min_age_ns:
                     escalated.add(hashed)

@@ -312,16 +312,17 @@ class Delivery:
         entry = nflog.peek(key)
         return nflog.omitted(key).union(() if entry is None else entry.firing, nflog.unannounced.of(key))
 
-    def last_words(self, group_key: str, receiver: str, hashes: frozenset[int]) -> dict[int, LastWord]:
-        """What the integration has last got of some alerts."""
-        nflog, integration = self._context.nflog, self.integration
+    def last_words(self, group_key: str, receiver: str, since_ns: Mapping[int, int]) -> dict[int, LastWord]:
+        """What the integration has last got of some alerts. For each, a resolution before a time does not count."""
+        nflog, integration, hashes = self._context.nflog, self.integration, frozenset(since_ns)
         key = self.key_of(group_key, receiver)
         muted = hashes & nflog.pending_resolved.of(key)
         words: dict[int, LastWord] = dict.fromkeys(muted, "muted")
         if (entry := nflog.peek(key)) is None:
             return words
         hashes -= muted
-        firing, resolved = hashes.intersection(entry.firing), recovered_ns(nflog, key, hashes)
+        firing, sent_ns = hashes.intersection(entry.firing), recovered_ns(nflog, key, hashes)
+        resolved = [alert_hash for alert_hash, at_ns in sent_ns.items() if at_ns >= since_ns[alert_hash]]
         if not integration.send_resolved:
             words.update(dict.fromkeys((*firing, *resolved), "fired"))
             return words

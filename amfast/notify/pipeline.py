@@ -109,16 +109,16 @@ class Pipeline:
                 )
 
     def last_words(
-        self, group_key: str, receiver: str, hashes: frozenset[int]
+        self, group_key: str, receiver: str, began_ns: Mapping[int, int]
     ) -> Iterator[tuple[int, LastWord]]:
-        """What the integrations and the fallback have last got of some alerts, each with the alert's hash."""
+        """What the integrations and the fallback have last got of some incidents, each with the alert's hash."""
         for delivery in self._all:
-            yield from delivery.last_words(group_key, receiver, hashes).items()
+            yield from delivery.last_words(group_key, receiver, began_ns).items()
 
     def told_of(self, group_key: str, receiver: str, starts: Mapping[int, tuple[int, int]]) -> Iterator[int]:
         """The alerts with a last word that is not outdated. See :meth:`Delivery.outdated`."""
         for delivery in self._all:
-            words = delivery.last_words(group_key, receiver, frozenset(starts))
+            words = delivery.last_words(group_key, receiver, dict.fromkeys(starts, 0))
             is_first = not (self.min_age_ns or delivery.logged_as)
             yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
 

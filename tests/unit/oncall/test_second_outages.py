@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import A, B, flap, got
+from tests.unit.notify.test_min_age import CONFIG, A, B, flap, got
 from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
 
 FALLBACK = "receivers: {pager: {fallback: sms, fallback_after: 2m}}"
@@ -179,3 +179,18 @@ def test_a_crash_keeps_it_for_the_fallback_although_the_pager_has_got_the_end_of
         nodes.start(0)
         nodes.pass_s(600)
         assert counts(nodes, "sms") == [(0, 1)]
+
+
+def test_an_acknowledgement_takes_a_paged_alert_in_a_gap_although_the_lead_has_its_earlier_resolution():
+    with Nodes(CONFIG, 1, "pager lead sms", "receivers: {lead: {min_age: 15m}}") as nodes:
+        nodes.post(A, ends_in_s=1200)
+        nodes.until(3000)
+        assert counts(nodes, "lead") == [(1, 0), (0, 1)]
+        nodes.post(A, ends_in_s=100)
+        nodes.post(B)
+        nodes.pass_s(120)
+        _, (made,) = nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.pass_s(60)
+        nodes.post(A)
+        nodes.pass_s(1800)
+        assert (made["alerts"], counts(nodes, "lead")) == (2, [(1, 0), (0, 1)])
