@@ -188,7 +188,7 @@ class InhibitionMuted:
     fingerprint: int
     source: int
     since_ns: int = 0
-    """When the inhibition began, which may be before the flush."""
+    """When the inhibition began, which may be before the flush. Only the history gets this."""
 
 
 Event = (

@@ -143,7 +143,7 @@ def build_routes(config: RouteConfig) -> Route:
     root = _build(config, _ROOT_DEFAULTS, matchers, matchers)
     seen: Counter[str] = Counter()
     shifts: dict[tuple[str, str], set[Shift]] = defaultdict(set)
-    for route in root.walk():
+    for route in _reachable(root):
         shifts[route.key, route.options.receiver].add(route.shift)
     for route in root.walk():
         twins = shifts[route.key, route.options.receiver] - {route.shift}
@@ -152,6 +152,17 @@ def build_routes(config: RouteConfig) -> Route:
         name = route.key if seen[route.key] == 1 else f"{route.key}#{seen[route.key]}"
         object.__setattr__(route, "name", name)
     return root
+
+
+def _reachable(route: Route) -> Iterator[Route]:
+    """A route and those below it, except where an earlier one has the same matchers and takes all their alerts."""
+    yield route
+    taken: set[str] = set()
+    for child in route.children:
+        if child.key not in taken:
+            yield from _reachable(child)
+        if not child.goes_on:
+            taken.add(child.key)
 
 
 def _build(config: RouteConfig, inherited: RouteOptions, key: str, route_id: str) -> Route:

@@ -168,7 +168,7 @@ class RecordingInhibitor:
             labels,
             label_fingerprint(labels),
             source.fingerprint,
-            self._inhibited_since_ns(key, alerts.now_ns),
+            0 if keep is None else self._inhibited_since_ns(key, alerts.now_ns),
         )
         if record is not None:
             record(event)

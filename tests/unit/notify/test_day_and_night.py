@@ -137,3 +137,14 @@ def test_explain_names_the_receiver_that_is_muted_beside_one_that_is_not():
         nodes.pass_s(100)
         (explained,) = nodes.get("explain?filter=alertname=Down")["alerts"]
         assert explained["sentences"][0].startswith("The route to lead is muted until 2027-01-15T09:00:00Z")
+
+
+def test_a_twin_that_no_alert_reaches_for_lack_of_continue_is_not_on_duty():
+    config = CONFIG.replace("continue: true, FIRST", "mute_time_intervals: [day]")
+    config = config.replace(
+        "mute_time_intervals: [day]}\nreceivers", "active_time_intervals: [day]}\nreceivers"
+    )
+    with Nodes(config, 1, "pager lead", EXTRA) as nodes:
+        nodes.post(A)
+        nodes.until(NIGHT_S + 1500)
+        assert got(nodes) == [(NIGHT_S + 900, 1, 0)]
