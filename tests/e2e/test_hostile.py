@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
 _PACKETS_PER_NODE = 650
 _STREAMS_PER_NODE = 60
+_EXPANDING_S = 10
 _PAUSE_S = 0.002  # leaves the nodes' socket buffers room for their own packets
 
 
@@ -59,7 +60,14 @@ def test_rubbish_at_the_gossip_ports_neither_stops_nor_swells_nor_splits_a_clust
         assert node.program.is_running, f"{node.name} ended"
         assert node.api.members() == members, f"{node.name} sees other members"
     _silence_spreads(cluster, "after")
-    growth_kib = [node.resident_kib() - old for node, old in zip(cluster, before_kib, strict=True)]
+    # The last node may still be expanding compressed streams, one at a time. That memory must come back.
+    until_s = time.monotonic() + _EXPANDING_S
+    while True:
+        growth_kib = [node.resident_kib() - old for node, old in zip(cluster, before_kib, strict=True)]
+        if max(growth_kib) < RSS_GROWTH_MAX_KIB or time.monotonic() > until_s:
+            break
+        logging.getLogger(__name__).warning("resident memory has grown by %s KiB so far", growth_kib)
+        time.sleep(0.2)
     assert max(growth_kib) < RSS_GROWTH_MAX_KIB, f"resident memory grew by {growth_kib} KiB"
     cluster.post_alert(alert("still awake"))
     sink.wait_for("still awake")
