@@ -201,10 +201,10 @@ class Group:
             shared.places, options.receiver, shared.details, values, not options.labels_are_templates
         )
         self.pager = pager
-        """The options of the group's own route, unless its receiver has a ``min_age``.
+        """The timers of the group's own route, unless its receiver has a ``min_age``.
 
-        Then they have the timers of the routes that notify its first alert without one. The group takes this
-        ``group_wait``, and this ``group_interval`` until it escalates, so that it sees the same blips and mutes.
+        Then they are those of the routes that notify its first alert without one. The group takes this
+        ``group_wait``, and this ``group_interval`` until it escalates, so that it looks at its alerts as often.
         """
         self.state = GroupState.NEW
         self.timer = GroupTimer(shared.context.timing, shared.interval_us)

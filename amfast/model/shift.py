@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 
 class Shift(NamedTuple):
-    """The names of a route's time intervals. Without any it notifies at all times."""
+    """The names of a route's time intervals, and how it groups. Without intervals it notifies at all times."""
 
     active: tuple[str, ...] = ()
     mute: tuple[str, ...] = ()

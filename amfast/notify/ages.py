@@ -51,12 +51,13 @@ class Reading(NamedTuple):
         )
         return self.age_ns + max(now_ns - self.at_ns, 0) - down_ns
 
-    def is_contradicted(self, mutes: Iterable[Span], known_ns: int) -> bool:
-        """Whether none of the mutes, which are all since ``known_ns``, bears out this reading of a mute.
+    def is_contradicted(self, mutes: Iterable[Span], known_since_ns: int) -> bool:
+        """Whether this reading says "muted" of a time at which nothing muted the alert.
 
-        A node that was cut off has then gone by a silence that somebody had ended on the other side.
+        That happens when a node is cut off, and somebody ends the silence on the other side. ``mutes`` are complete
+        only from ``known_since_ns`` on, so an older reading is believed.
         """
-        return self.at_ns > known_ns and not any(
+        return self.at_ns > known_since_ns and not any(
             mute.since_ns - _SKEW_NS <= self.at_ns < mute.until_ns + _SKEW_NS for mute in mutes
         )
 

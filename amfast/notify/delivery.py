@@ -313,7 +313,7 @@ class Delivery:
         return nflog.omitted(key).union(() if entry is None else entry.firing, nflog.unannounced.of(key))
 
     def last_words(self, group_key: str, receiver: str, since_ns: Mapping[int, int]) -> dict[int, LastWord]:
-        """What the integration has last got of some alerts. For each, a resolution before a time does not count."""
+        """What the integration has last got of some alerts. By hash, ``since_ns`` rules out older resolutions."""
         nflog, integration, hashes = self._context.nflog, self.integration, frozenset(since_ns)
         key = self.key_of(group_key, receiver)
         muted = hashes & nflog.pending_resolved.of(key)

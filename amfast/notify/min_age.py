@@ -18,7 +18,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.stage import Stage
 from amfast.runtime.slices import STEP_ITEMS, batches
 
-_CONTRADICTED_NS: Final = 1800 * NS
+_SILENCES_KNOWN_NS: Final = 1800 * NS
 """A node surely remembers the silences of this time, so it can tell that a reading of a mute is wrong."""
 
 
@@ -131,9 +131,9 @@ class MinAge(Stage):
         key = ages.key_of_readings(flush.group_key, flush.receiver)
         saved, alerts = ages.read_readings(nflog, key), background.alerts
         earlier = await self._earlier_readings(flush, background, saved)
-        known_ns = max(self._built_ns, now_ns - _CONTRADICTED_NS)
+        known_since_ns = max(self._built_ns, now_ns - _SILENCES_KNOWN_NS)
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
-        since_ns = min(since_ns, known_ns) if saved else since_ns
+        since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
         of_route = muters.intervals.muted_spans(flush.shifts, since_ns, now_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
@@ -147,7 +147,7 @@ class MinAge(Stage):
                 alert_hash, before = alerts.hashes[position], earlier[position]
                 is_muted = alert_hash not in audible
                 mutes = [*of_route, *inhibited.get(position, ()), *silenced.get(position, ())]
-                if before.is_muted and saved[alert_hash].is_contradicted(mutes, known_ns):
+                if before.is_muted and saved[alert_hash].is_contradicted(mutes, known_since_ns):
                     before = saved[alert_hash]._replace(is_muted=False)
                 # The peers take over a stopped age, and for them the time has counted in which this node was down.
                 not_counted = () if has_peers and is_muted and not before.is_muted else downtimes

@@ -65,7 +65,7 @@ class Inhibit(_MuteStage):
 
 
 class _IntervalStage(Stage):
-    """Drops all alerts or none, by the time intervals of the route.
+    """Drops the alerts of a flush in a quiet time of its route.
 
     A quiet time does not stop a flush that began before it. A page that is due at 17:59:50 is still retried at
     18:00:10, as with Alertmanager, and does not wait for the morning. Alerts that have come since do wait.

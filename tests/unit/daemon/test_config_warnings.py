@@ -14,8 +14,8 @@ RECEIVERS = """receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 
   {name: lead, webhook_configs: [{url: 'http://page/lead'}]}]
 time_intervals: [{name: night, time_intervals: [{times: [{start_time: '00:00', end_time: '07:00'}]}]}]"""
 AT_NIGHT = "mute_time_intervals: [night]"
-BY_DAY = "active_time_intervals: [night]"
-SHIFTS = f"{{continue: true, {AT_NIGHT}}}, {{continue: true, {BY_DAY}, group_interval: 30m}}"
+ONLY_AT_NIGHT = "active_time_intervals: [night]"
+SHIFTS = f"{{continue: true, {AT_NIGHT}}}, {{continue: true, {ONLY_AT_NIGHT}, group_interval: 30m}}"
 LEAD = "receivers: {lead: {min_age: 15m}}"
 EXPECT = "expect: [{name: prod, matchers: [job=pulse], within: 5m, labels: {severity: page}}]"
 EQUAL = "group_interval: 1m, repeat_interval: 1m"
@@ -104,7 +104,7 @@ SOUND = [
             "{matchers: [a=b], routes: [{continue: true}, {receiver: lead}]}",
             f"{{continue: true, {AT_NIGHT}}}, {{receiver: lead, {AT_NIGHT}}}",
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true}}, {{receiver: lead}}",
-            f"{{continue: true, {AT_NIGHT}}}, {{continue: true, {BY_DAY}}}, {{receiver: lead}}",
+            f"{{continue: true, {AT_NIGHT}}}, {{continue: true, {ONLY_AT_NIGHT}}}, {{receiver: lead}}",
             f"{SHIFTS}, {{receiver: lead, {AT_NIGHT}}}",
             f"{SHIFTS.replace('30m', '5m')}, {{continue: true, group_interval: 1h}}, {{receiver: lead}}",
         )
