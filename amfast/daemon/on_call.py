@@ -2,27 +2,25 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
-from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
 from amfast.config.extra import Extra
 from amfast.daemon.alert_queries import AlertQueries
+from amfast.daemon.heard_alerts import HeardAlerts
 from amfast.daemon.parts import logger
 from amfast.daemon.peer_incidents import PeerIncidents
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
-from amfast.dispatch.route import Route
 from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, label_key
 from amfast.model.own_alerts import HEARTBEAT_MISSING
 from amfast.model.silence import SilenceRefused
-from amfast.notify.delivery import LastWord
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
@@ -30,7 +28,6 @@ from amfast.oncall.acknowledgements import (
     Acknowledgements,
     Made,
     NotConfirmed,
-    NotNotified,
     OnlyMuted,
     TakenBack,
 )
@@ -46,15 +43,6 @@ CHECK_INTERVAL_S: Final = 15.0
 _CHECK_SPACING_S: Final = 1.0
 _HEARTBEAT_NAMES: Final = ("Watchdog", "DeadMansSwitch")
 """The usual rule sets give their heartbeat one of these names."""
-
-
-class _Routed(NamedTuple):
-    """One group with some of its alerts, which are given by their hashes."""
-
-    group_key: str
-    receiver: str
-    pipeline: Pipeline
-    hashes: set[int]
 
 
 class OnCall:
@@ -78,6 +66,7 @@ class OnCall:
         self._acknowledgements = Acknowledgements(silences, self._matching, clock)
         self._incident_ends = IncidentEnds(silences, incidents, self._matching, ask_peers, clock)
         self.release_ended = self._incident_ends.check_alerts
+        self.heard = HeardAlerts(queries, incidents, clock)
         self._series = Series(silences, clock, logger("silences"))
         self.series_edits = SeriesEdits(silences, self._series, clock)
 
@@ -125,35 +114,13 @@ class OnCall:
             raise OnlyMuted(f"no such alert is active ({counts}), so there is nothing to acknowledge")
         if not is_confirmed:
             await self._refuse_heartbeats(alerts)
-        not_notified = await self._not_notified(alerts)
+        not_notified = await self.heard.not_notified(alerts)
         made, earlier = await self._acknowledgements.make(
             alerts, author, comment, self._allowed_ns(at_most_ns), user
         )
         await self._incident_ends.look()
         others = sorted({silence.created_by for silence in earlier} - {author})
         return [Made(silence, left_out, not_notified, others) for silence in made]
-
-    async def _not_notified(self, alerts: Sequence[Labels]) -> NotNotified:
-        """Find the first notifications that an acknowledgement would cancel, also those of a next outage."""
-        by_hash = {alert_hash(labels): labels for labels in alerts}
-        heard: dict[str, set[int]] = defaultdict(set)
-        owed: dict[str, set[int]] = defaultdict(set)
-        starts = {}
-        for hashed, labels in by_hash.items():
-            alert = self._incidents.alert(label_fingerprint(labels))
-            starts[hashed] = (0, 0) if alert is None else (alert.incident_began_ns, alert.starts_at_ns)
-            await self._clock.pause()
-        async for group_key, receiver, pipeline, hashes in self._by_group(by_hash):
-            heard[receiver].update(
-                pipeline.told_of(group_key, receiver, {one: starts[one] for one in hashes})
-            )
-            if pipeline.deliveries and not pipeline.min_age_ns:
-                owed[receiver].update(hashes)
-        notified = set[int]().union(*heard.values())
-        return NotNotified(
-            [labels for hashed, labels in by_hash.items() if hashed not in notified],
-            sorted(receiver for receiver, hashes in owed.items() if (hashes & notified) - heard[receiver]),
-        )
 
     def is_acknowledgement(self, silence_id: str) -> bool:
         silences = self._queries.mutes.silences
@@ -260,45 +227,12 @@ class OnCall:
                 elif with_acknowledged and all(map(silences.kinds.acknowledgements.__contains__, muting)):
                     paged.append(labels)
             await self._clock.pause()
-        last_words, escalated = await self._last_words(unmuted, began_ns)
+        last_words, escalated = await self.heard.last_words(unmuted, began_ns)
         for hashed, words in last_words.items():
             seems_firing = hashed in escalated or words - {"fired", "muted"} == {"firing"}
             if seems_firing or (is_alone and words != {"muted"}):
                 paged.append(unmuted[hashed])
         return paged[:ALERTS_MAX]
-
-    async def _last_words(
-        self, alerts: Mapping[int, Labels], began_ns: Mapping[int, int]
-    ) -> tuple[Mapping[int, set[LastWord]], set[int]]:
-        """By the hash of each alert that was notified, what its receivers have last got of its present incident.
-
-        Also gives the hashes of those that a receiver with a ``min_age`` has last got as firing.
-        """
-        last_words: dict[int, set[LastWord]] = defaultdict(set)
-        escalated = set()
-        async for group_key, receiver, pipeline, hashes in self._by_group(alerts):
-            incidents_ns = {hashed: began_ns[hashed] for hashed in hashes}
-            for hashed, word in pipeline.last_words(group_key, receiver, incidents_ns):
-                last_words[hashed].add(word)
-                if word == "firing" and pipeline.min_age_ns:
-                    escalated.add(hashed)
-        return last_words, escalated
-
-    async def _by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_Routed]:
-        """Route alerts that are given by their hashes, so that each entry of the log is read once."""
-        dispatcher = self._queries.dispatcher
-        if dispatcher is None:
-            return
-        by_group: dict[tuple[Route, tuple[str, ...]], set[int]] = defaultdict(set)
-        for hashed, labels in alerts.items():
-            for route in dispatcher.root.match(labels):
-                by_group[route, route.group_values(labels)].add(hashed)
-            await self._clock.pause()
-        for (route, values), hashes in by_group.items():
-            if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline):
-                group_key, receiver = route.group_key(route.group_labels(values)), route.options.receiver
-                yield _Routed(group_key, receiver, pipeline, hashes)
-            await self._clock.pause()
 
     async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:
         """The alerts of which time intervals do not mute every wanted route that notifies somebody."""

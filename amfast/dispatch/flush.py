@@ -193,17 +193,21 @@ class Flush(NamedTuple):
     """This is set only for a stage that needs it."""
     shifts: tuple[Shift, ...] = ()
     """See :attr:`amfast.dispatch.route.Route.shifts`."""
-    twins_on_duty: tuple[Shift, ...] = ()
-    """The shifts of the twins that no time interval mutes now."""
+    reliefs: tuple[Shift, ...] = ()
+    """See :attr:`amfast.dispatch.route.Route.reliefs`."""
+    has_twin_on_duty: bool = False
+    """Whether a twin that no time interval mutes has a group with the same key."""
     first_now_ns: int = 0
     """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
+    failing_ns: int = 0
+    """If the route has time intervals and its fallback is about to be due, when the failure began; otherwise 0."""
+    group_wait_ns: int = 0
+    """That of :attr:`amfast.dispatch.group.Group.pager`."""
 
     @property
     def is_off_duty(self) -> bool:
         """Whether the route is quiet while a twin notifies the same group, under the same keys of the log."""
-        return self.is_quiet_time and any(
-            twin.group_by == self.shifts[0].group_by for twin in self.twins_on_duty
-        )
+        return self.is_quiet_time and self.has_twin_on_duty
 
     @property
     def is_escalation(self) -> bool:

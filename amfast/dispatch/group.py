@@ -646,6 +646,8 @@ class Group:
             info,
             interval_us=self._shared.interval_us,
             shifts=route.shifts,
+            reliefs=route.reliefs,
+            group_wait_ns=self.pager.group_wait_ns,
         )
 
     async def _prepare(

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Final, NamedTuple
+
+from amfast.model.labels import Labels
+
+ALL_LABELS: Final = ("...",)
 
 
 class Shift(NamedTuple):
@@ -11,4 +15,14 @@ class Shift(NamedTuple):
     active: tuple[str, ...] = ()
     mute: tuple[str, ...] = ()
     group_by: tuple[str, ...] = ()
-    """Routes that agree in this have the same groups."""
+    """The labels by which it groups, or :data:`ALL_LABELS`."""
+
+    @property
+    def hours(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
+        return self.active, self.mute
+
+    def group_labels(self, labels: Labels) -> Labels:
+        """The labels of the group into which the route puts an alert."""
+        if self.group_by == ALL_LABELS:
+            return labels
+        return {name: labels[name] for name in self.group_by if labels.get(name)}

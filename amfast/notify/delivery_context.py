@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import random
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
@@ -21,6 +21,8 @@ from amfast.runtime.tracing import Tracing
 
 ReleaseEnded = Callable[[Iterable[tuple[Labels, Sequence[str]]]], Awaitable[bool]]
 """See :meth:`amfast.oncall.incident_ends.IncidentEnds.check_alerts`."""
+Unpaged = Callable[[Mapping[int, tuple[Labels, int]]], Awaitable[set[int]]]
+"""See :meth:`amfast.daemon.heard_alerts.HeardAlerts.unpaged`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +45,7 @@ class DeliveryContext:
     """Whether a route takes an alert to a receiver with a ``min_age``."""
     is_on_call: Callable[[Labels], bool] = lambda _labels: False
     """Whether an alert can escalate, or somebody has acknowledged it in an earlier incident."""
+    unpaged: Unpaged | None = None
     release_ended: ReleaseEnded | None = None
     """This is None in a dry run, which must change no acknowledgement."""
     tracing: Tracing = field(default_factory=Tracing)

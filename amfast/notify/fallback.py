@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import receiver_seen
+from amfast.model.timestamp import NS
 from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, Renew, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failure_log import (
@@ -30,6 +31,8 @@ from amfast.notify.relapses import ends_among_sent, recovered_ns
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""
 REASON_LABEL: Final = "amfast_fallback_reason"
+_OVERDUE_NS: Final = 300 * NS
+"""In a quiet time a fallback is tried for this long after it was due, which outlasts a restart."""
 _OF: Final = " (fallback of "
 _NOTES: Final = ") (never arrived)", ") (recovered)", ") (owed)", ") (some recipients)"
 
@@ -106,6 +109,21 @@ class Fallback:
         return self._is_failing(group_key) or any(
             entry.firing and entry.timestamp_ns > taken_ns for entry in told
         )
+
+    def annotate(self, flush: Flush) -> Flush:
+        """Set :attr:`amfast.dispatch.flush.Flush.failing_ns`, which matters only beside time intervals."""
+        has_hours = flush.active_time_intervals or flush.mute_time_intervals
+        return flush._replace(failing_ns=self._awaited_since_ns(flush)) if has_hours else flush
+
+    def _awaited_since_ns(self, flush: Flush) -> int:
+        """When a group began to fail that the fallback has yet to get; 0 if none does, or its time is long past."""
+        nflog = self._context.nflog
+        failures_ns = (failing_since_ns(nflog, first.key(flush)) for first in self._first_deliveries)
+        since_ns = max(filter(None, failures_ns), default=0)
+        if not since_ns or flush.now_ns > self.clock.due_ns(since_ns, since_ns) + _OVERDUE_NS:
+            return 0
+        entries = (nflog.peek(delivery.key(flush)) for delivery in self.deliveries)
+        return since_ns if any(entry is None or entry.timestamp_ns < since_ns for entry in entries) else 0
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from amfast.dispatch.flush import MARGIN_US, NO_ESCALATION, Background, Escalation, Flush, spacing_ns
@@ -11,6 +11,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.incident import QUIET_S
 from amfast.model.news import only
 from amfast.model.notification import ESCALATION_LABEL
+from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.notify import ages
 from amfast.notify.ages import Reading
@@ -51,7 +52,7 @@ class MinAge(Stage):
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.background) is None:  # The receiver has no integrations.
             return alerts
-        if not alerts and flush.is_quiet_time and flush.twins_on_duty:
+        if not alerts and flush.is_quiet_time and not self._quiet_spans(flush, flush.now_ns):
             self._await_own_shift(flush)
             return alerts
         readings = await self._readings(flush, background, alerts)
@@ -61,6 +62,8 @@ class MinAge(Stage):
             for alert_hash in alerts.firing
             if alert_hash in readings
         }
+        if old := {alert_hash for alert_hash, at_ns in due_ns.items() if at_ns <= now_ns}:
+            due_ns |= await self._spared_until_ns(flush, alerts, old - background.notified)
         is_escalated = not background.notified.isdisjoint(alerts.firing)
         if due_ns and not is_escalated:
             due_ns = _with_followers(due_ns, spacing_ns(self._min_age_ns))
@@ -89,8 +92,26 @@ class MinAge(Stage):
         """A regular flush takes the alerts that have become old enough."""
         return flush.now_ns if flush.group.escalation.has_young else None
 
+    def _quiet_spans(self, flush: Flush, since_ns: int) -> Sequence[Span]:
+        """When time intervals have stopped the ages. They go on while a twin or a relief is on duty."""
+        return self._muters.intervals.muted_spans(flush.shifts + flush.reliefs, since_ns, flush.now_ns)
+
+    async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
+        """When those ``old`` alerts have fired again for ``group_wait`` of which no pager has heard.
+
+        They flap in blips that the pagers are spared, so nobody could have acknowledged them.
+        """
+        aged, blips, ends_ns = only(alerts, frozenset(old)), {}, {}
+        times_ns = zip(aged.incidents_ns(0, len(aged)), aged.starts_ns(0, len(aged)), strict=True)
+        for position, (began_ns, starts_ns) in enumerate(times_ns):
+            if began_ns < starts_ns <= flush.now_ns < starts_ns + flush.group_wait_ns:
+                blips[aged.hashes[position]] = aged.labels_at(position), began_ns
+                ends_ns[aged.hashes[position]] = starts_ns + flush.group_wait_ns
+        unpaged = self._context.unpaged
+        return {hashed: ends_ns[hashed] for hashed in await unpaged(blips)} if blips and unpaged else {}
+
     def _await_own_shift(self, flush: Flush) -> None:
-        """Leave the readings to the twin on duty, and flush at the change of shifts. An alert may be due soon after."""
+        """Leave the readings to the route on duty. Flush at the change of shifts, as an alert may be due by then."""
         flush.group.escalation = NO_ESCALATION
         names = flush.active_time_intervals + flush.mute_time_intervals
         if (change_ns := self._muters.intervals.next_change_ns(names, flush.now_ns)) is not None:
@@ -135,7 +156,7 @@ class MinAge(Stage):
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
         since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
-        of_route = muters.intervals.muted_spans(flush.shifts, since_ns, now_ns)
+        of_route = self._quiet_spans(flush, since_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         audible, room = frozenset(unmuted.hashes), ages.READINGS_MAX - len(saved)

@@ -122,6 +122,11 @@ class Pipeline:
             is_first = not (self.min_age_ns or delivery.logged_as)
             yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
 
+    def is_failing(self) -> bool:
+        """Whether this node's last attempts for some integration have failed."""
+        now_us = self.context.clock.monotonic_us()
+        return any(delivery.attempts.failing(now_us) is not None for delivery in self.deliveries)
+
     def wants_blip(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:
         if self.context.can_escalate(labels) or (self.fallback and self.fallback.stands_in(group_key)):
             return True
@@ -144,6 +149,7 @@ class Pipeline:
     async def _run_stages(self, flush: Flush, alerts: Alerts, *, is_counted: bool) -> tuple[Flush, Alerts]:
         """Give the alerts that pass all stages, and the flush with the hashes of the others."""
         context, passed, count = self.context, alerts, len(alerts)
+        flush = flush if self.fallback is None else self.fallback.annotate(flush)
         for stage, step in self._steps:
             if stage.needs_background and self.deliveries:
                 flush = flush._replace(background=self._background(flush, alerts))

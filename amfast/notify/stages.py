@@ -12,6 +12,7 @@ from typing import Final
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
+from amfast.model.shift import Shift
 from amfast.model.span import Span
 from amfast.notify.cold_start import ColdStart
 from amfast.notify.delivery_context import DeliveryContext
@@ -68,7 +69,8 @@ class _IntervalStage(Stage):
     """Drops the alerts of a flush in a quiet time of its route.
 
     A quiet time does not stop a flush that began before it. A page that is due at 17:59:50 is still retried at
-    18:00:10, as with Alertmanager, and does not wait for the morning. Alerts that have come since do wait.
+    18:00:10, as with Alertmanager, and does not wait for the morning. Alerts that have come since do wait. If the page
+    keeps failing, later flushes carry it on until the fallback has got it.
     """
 
     is_by_time = True
@@ -81,6 +83,9 @@ class _IntervalStage(Stage):
         muting = self._muting(flush, flush.now_ns)
         if muting and flush.first_now_ns and not self._muting(flush, flush.first_now_ns):
             return alerts.without(_begun_after(alerts, flush.first_now_ns))
+        if muting and flush.failing_ns and not flush.has_twin_on_duty:
+            quiet = self._muters.intervals.muted_spans(flush.shifts[:1], flush.failing_ns, flush.now_ns)
+            return alerts.without(_begun_after(alerts, quiet[0].since_ns if quiet else flush.now_ns))
         flush.group.mark_muted(muting)
         return alerts.first(0) if muting else alerts
 
@@ -94,19 +99,28 @@ def _begun_after(alerts: Alerts, at_ns: int) -> list[int]:
     return [position for position, began_ns in enumerate(incidents_ns) if began_ns > at_ns]
 
 
+def _has_group(twin: Shift, flush: Flush, alerts: Alerts) -> bool:
+    """Whether a twin has a group with the same labels. It may also group by some that the alerts lack."""
+    if twin.group_by == flush.shifts[0].group_by:
+        return True
+    return twin.group_labels(flush.group_labels) == flush.group_labels and any(
+        twin.group_labels(alerts.labels_at(position)) == flush.group_labels for position in range(len(alerts))
+    )
+
+
 class ActiveIntervals(_IntervalStage):
     """Drops all alerts outside the route's active time intervals, if it has any."""
 
     span_name = "notify.TimeActiveStage.Exec"
     reason = "active_time_interval"
 
-    def annotate(self, flush: Flush, _alerts: Alerts) -> Awaitable[Flush] | None:
-        return self._with_twins_on_duty(flush) if len(flush.shifts) > 1 else None
+    def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
+        return self._with_twin_on_duty(flush, alerts) if len(flush.shifts) > 1 else None
 
-    async def _with_twins_on_duty(self, flush: Flush) -> Flush:
+    async def _with_twin_on_duty(self, flush: Flush, alerts: Alerts) -> Flush:
         intervals, now_ns = self._muters.intervals, flush.now_ns
         on_duty = (twin for twin in flush.shifts[1:] if not intervals.muted_spans([twin], now_ns, now_ns))
-        return flush._replace(twins_on_duty=tuple(on_duty))
+        return flush._replace(has_twin_on_duty=any(_has_group(twin, flush, alerts) for twin in on_duty))
 
     def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
         names = flush.active_time_intervals

@@ -148,3 +148,62 @@ def test_a_twin_that_no_alert_reaches_for_lack_of_continue_is_not_on_duty():
         nodes.post(A)
         nodes.until(NIGHT_S + 1500)
         assert got(nodes) == [(NIGHT_S + 900, 1, 0)]
+
+
+TWO_LEADS = SHIFTS.replace("{receiver: lead, mute", "{receiver: night, mute").replace(
+    "receivers:\n", 'receivers:\n- {name: night, webhook_configs: [{url: "http://night/"}]}\n'
+)
+TWO_AGES = "receivers: {lead: {min_age: 15m}, night: {min_age: 20m}}"
+
+
+@pytest.mark.parametrize("count", [1, 2])
+@pytest.mark.parametrize(("begin_s", "called_s"), [(NIGHT_S - 600, NIGHT_S + 600), (100, NIGHT_S)])
+def test_an_alert_keeps_its_age_when_the_lead_of_the_night_takes_over(begin_s, called_s, count):
+    with Nodes(TWO_LEADS, count, "pager lead night", TWO_AGES) as nodes:
+        nodes.until(begin_s)
+        nodes.post(A, ends_in_s=9000)
+        nodes.until(NIGHT_S + 1500)
+        assert got(nodes, "night") == [(called_s, 1, 0)]
+
+
+def test_the_lead_of_the_night_does_not_count_an_acknowledgement_of_the_day():
+    with Nodes(TWO_LEADS, 1, "pager lead night", TWO_AGES) as nodes:
+        nodes.until(600)
+        nodes.post(A, ends_in_s=9000)
+        nodes.until(900)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada", "atMost": "40m"})
+        nodes.until(NIGHT_S + 1500)
+        assert (got(nodes), got(nodes, "night")) == ([], [(900 + 2400 + 900, 1, 0)])
+
+
+def test_a_lead_who_comes_on_duty_with_a_pager_of_their_own_leaves_it_the_time_to_answer():
+    pagers = """\
+  - {receiver: pager, continue: true, active_time_intervals: [day]}
+  - {receiver: abroad, continue: true, mute_time_intervals: [day]}
+"""
+    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers).replace(
+        "receivers:\n", 'receivers:\n- {name: abroad, webhook_configs: [{url: "http://abroad/"}]}\n'
+    )
+    with Nodes(config, 1, "pager abroad lead night", TWO_AGES) as nodes:
+        nodes.post(A, ends_in_s=9000)
+        nodes.until(NIGHT_S + 1500)
+        assert got(nodes, "night") == [(NIGHT_S + 1200, 1, 0)]
+
+
+def test_a_lead_who_is_always_on_duty_is_no_shift_before_that_of_the_next_step():
+    config = TWO_LEADS.replace(", active_time_intervals: [day]", "")
+    with Nodes(config, 1, "pager lead night", TWO_AGES) as nodes:
+        nodes.post(A, ends_in_s=9000)
+        nodes.until(NIGHT_S + 1500)
+        assert got(nodes, "night") == [(NIGHT_S + 1200, 1, 0)]
+
+
+@pytest.mark.parametrize("finer", ["active_time_intervals: [day]", "mute_time_intervals: [day]"])
+def test_twins_whose_groups_differ_only_by_a_label_that_the_alerts_lack_repeat_no_page(finer):
+    config = SHIFTS.replace(finer, f"{finer}, group_by: [alertname, cluster]")
+    config = config.replace("mute_time", "group_wait: 40s, mute_time")
+    with Nodes(config.replace('lead/"', 'lead/", send_resolved: false'), 1, "pager lead", "") as nodes:
+        nodes.post(A)
+        nodes.post(B, ends_in_s=400)
+        nodes.pass_s(1500)
+        assert [counts[1:] for counts in got(nodes)] == [(2, 0)]

@@ -81,3 +81,43 @@ def test_the_retries_end_with_the_first_flush_of_the_quiet_time(config):
         nodes.receivers["pager"].mode = "well"
         nodes.until(QUIET_S + 1800)
         assert got(nodes, "pager") == []
+
+
+FALLBACK = "receivers: {pager: {fallback: sms, fallback_after: 2m}}"
+
+
+@pytest.mark.parametrize("mode", ["fails", "hangs"])
+@pytest.mark.parametrize("interval", ["20s", "1m"])
+def test_the_fallback_gets_it_although_flushes_begin_in_the_quiet_time(interval, mode, config):
+    config = config.replace("  group_by:", f"  group_interval: {interval}\n  group_by:")
+    with Nodes(config, 1, "pager sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = mode
+        post_to_be_due(nodes, QUIET_S - 15)
+        nodes.until(QUIET_S + 20)
+        nodes.post(B)
+        nodes.until(QUIET_S + 400)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(QUIET_S + 900)
+        ((second, firing, _),) = got(nodes, "sms")
+        assert (second // 10, firing, got(nodes, "pager")) == ((QUIET_S - 15 + 120) // 10, 1, [])
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_a_restart_in_the_quiet_time_does_not_put_the_fallback_off(count, config):
+    with Nodes(config, count, "pager sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 15)
+        nodes.until(QUIET_S + 20)
+        nodes.restart(0)
+        nodes.until(QUIET_S + 200)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(1, 0)]
+
+
+def test_a_fallback_that_fails_too_does_not_keep_the_quiet_time_away(config):
+    with Nodes(config, 1, "pager sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = nodes.receivers["sms"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 15)
+        nodes.until(QUIET_S + 900)
+        nodes.receivers["pager"].mode = nodes.receivers["sms"].mode = "well"
+        nodes.until(QUIET_S + 1800)
+        assert nodes.notified == []

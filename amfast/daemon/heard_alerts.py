@@ -1,0 +1,111 @@
+"""Asks the notification log what the receivers of some alerts have got of them, across all their routes."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import AsyncIterator, Mapping, Sequence
+from typing import NamedTuple
+
+from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
+from amfast.alerts.incidents import Incidents
+from amfast.daemon.alert_queries import AlertQueries
+from amfast.dispatch.route import Route
+from amfast.model.labels import Labels
+from amfast.notify.delivery import LastWord
+from amfast.notify.pipeline import Pipeline
+from amfast.oncall.acknowledgements import NotNotified
+from amfast.runtime.clock import Clock
+
+
+class _Routed(NamedTuple):
+    """One group with some of its alerts, which are given by their hashes."""
+
+    route: Route
+    group_key: str
+    receiver: str
+    pipeline: Pipeline
+    hashes: set[int]
+
+
+class HeardAlerts:
+    """Acknowledgements and escalations both depend on who has heard of an alert."""
+
+    def __init__(self, queries: AlertQueries, incidents: Incidents, clock: Clock) -> None:
+        self._queries = queries
+        self._incidents = incidents
+        self._clock = clock
+
+    async def not_notified(self, alerts: Sequence[Labels]) -> NotNotified:
+        """Find the first notifications that an acknowledgement would cancel, also those of a next outage."""
+        by_hash = {alert_hash(labels): labels for labels in alerts}
+        heard: dict[str, set[int]] = defaultdict(set)
+        owed: dict[str, set[int]] = defaultdict(set)
+        starts = {}
+        for hashed, labels in by_hash.items():
+            alert = self._incidents.alert(label_fingerprint(labels))
+            starts[hashed] = (0, 0) if alert is None else (alert.incident_began_ns, alert.starts_at_ns)
+            await self._clock.pause()
+        async for _, group_key, receiver, pipeline, hashes in self._by_group(by_hash):
+            heard[receiver].update(
+                pipeline.told_of(group_key, receiver, {one: starts[one] for one in hashes})
+            )
+            if pipeline.deliveries and not pipeline.min_age_ns:
+                owed[receiver].update(hashes)
+        notified = set[int]().union(*heard.values())
+        return NotNotified(
+            [labels for hashed, labels in by_hash.items() if hashed not in notified],
+            sorted(receiver for receiver, hashes in owed.items() if (hashes & notified) - heard[receiver]),
+        )
+
+    async def last_words(
+        self, alerts: Mapping[int, Labels], began_ns: Mapping[int, int]
+    ) -> tuple[Mapping[int, set[LastWord]], set[int]]:
+        """By the hash of each alert that was notified, what its receivers have last got of its present incident.
+
+        Also gives the hashes of those that a receiver with a ``min_age`` has last got as firing.
+        """
+        last_words: dict[int, set[LastWord]] = defaultdict(set)
+        escalated = set()
+        async for _, group_key, receiver, pipeline, hashes in self._by_group(alerts):
+            incidents_ns = {hashed: began_ns[hashed] for hashed in hashes}
+            for hashed, word in pipeline.last_words(group_key, receiver, incidents_ns):
+                last_words[hashed].add(word)
+                if word == "firing" and pipeline.min_age_ns:
+                    escalated.add(hashed)
+        return last_words, escalated
+
+    async def unpaged(self, alerts: Mapping[int, tuple[Labels, int]]) -> set[int]:
+        """The alerts that a pager on duty would have got, but of whose incidents none has heard.
+
+        Each is given by its hash, with the begin of its incident. A pager that fails may have been sent anything.
+        """
+        intervals, now_ns = self._queries.intervals, self._clock.now_ns()
+        watched: set[int] = set()
+        paged: set[int] = set()
+        labels_by_hash = {hashed: labels for hashed, (labels, _) in alerts.items()}
+        async for route, group_key, receiver, pipeline, hashes in self._by_group(labels_by_hash):
+            if pipeline.min_age_ns or not pipeline.deliveries:
+                continue
+            if not intervals.muting(route.active_time_intervals, route.mute_time_intervals, now_ns):
+                watched |= hashes
+            if pipeline.is_failing():
+                paged |= hashes
+            began_ns = {hashed: alerts[hashed][1] for hashed in hashes}
+            paged.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
+        return watched - paged
+
+    async def _by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_Routed]:
+        """Route alerts that are given by their hashes, so that each entry of the log is read once."""
+        dispatcher = self._queries.dispatcher
+        if dispatcher is None:
+            return
+        by_group: dict[tuple[Route, tuple[str, ...]], set[int]] = defaultdict(set)
+        for hashed, labels in alerts.items():
+            for route in dispatcher.root.match(labels):
+                by_group[route, route.group_values(labels)].add(hashed)
+            await self._clock.pause()
+        for (route, values), hashes in by_group.items():
+            if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline):
+                group_key, receiver = route.group_key(route.group_labels(values)), route.options.receiver
+                yield _Routed(route, group_key, receiver, pipeline, hashes)
+            await self._clock.pause()
