@@ -9,7 +9,7 @@ from typing import Final
 
 from tests.blackbox.plan import Alert, Silence
 from tests.blackbox.record import Post, Record
-from tests.blackbox.spans import Span, around, crowded, joined, without
+from tests.blackbox.spans import Span, around, crowded, joined, touches, without
 
 NEWS_S: Final = 1.0
 """What was posted to one node is known to all within this time."""
@@ -20,6 +20,8 @@ HEALED_S: Final = 75.0
 """After a partition, nodes have dialled each other and exchanged all that they know within this time."""
 REPOSTED_S: Final = 120.0
 """Prometheus posts an alert again within this time."""
+_OVERDUE_S: Final = 300.0
+"""The manual says that in a quiet time a fallback is tried for this long after it was due."""
 ALWAYS: Final = (Span(0.0),)
 
 
@@ -39,10 +41,14 @@ class Facts:
         self.firing = {alert: _firing(posts) for alert, posts in posts_by_alert.items()}
         self.doubtful = {alert: list(self._forgotten(posts)) for alert, posts in posts_by_alert.items()}
         """In these times no node need know the state of the alert."""
-        self.silenced = {
+        self.chosen = {
             alert: joined(silence.span for silence in record.silences if silence.matches(alert))
             for alert in posts_by_alert
         }
+        """In these times a person has silenced the alert."""
+        self.quiet_times = [] if setup.quiet_time is None else [setup.quiet_time]
+        self.silenced = {alert: joined([*spans, *self.quiet_times]) for alert, spans in self.chosen.items()}
+        """In these times a silence or a time interval mutes the alert."""
         self.members: dict[str, list[Alert]] = defaultdict(list)
         self.changes_s: dict[str, list[float]] = defaultdict(list)
         """At these times something has changed for an alert of the group."""
@@ -70,10 +76,28 @@ class Facts:
         self.unconfirmed = {alert: list(self._unconfirmed(posts)) for alert, posts in posts_by_alert.items()}
         """In these times the alert may have ended unseen, so that no true message can call it firing."""
         self.surely_silenced = {
-            alert: joined(self._known_part(silence) for silence in record.silences if silence.matches(alert))
+            alert: joined(
+                [
+                    *(self._known_part(one) for one in record.silences if one.matches(alert)),
+                    *self._surely_quiet(alert),
+                ]
+            )
             for alert in posts_by_alert
         }
-        """In these times every node knows of a silence."""
+        """In these times every node knows of a silence, or a quiet time has taken hold."""
+
+    def _surely_quiet(self, alert: Alert) -> Iterator[Span]:
+        """Yield the quiet times without their first part, in which a flush from before them may go on."""
+        setup = self.setup
+        flush_s = setup.group_interval_s + setup.turn_s + NEWS_S
+        waits_s = [one.fallback_after_s for one in setup.routed if one.fallback and one.team == alert.team]
+        for begin_s, end_s in self.quiet_times:
+            is_failing = any(
+                touches([one.span], begin_s - flush_s, begin_s + flush_s) for one in self.record.outages
+            )
+            fallback_s = max(waits_s) + setup.turn_s + _OVERDUE_S if waits_s and is_failing else 0
+            has_begun = touches([*self.firing[alert], *self.doubtful[alert]], 0, begin_s + flush_s)
+            yield Span(begin_s + (flush_s + fallback_s if has_begun else 0), end_s)
 
     def known_s(self, done_s: float) -> float:
         """Return when all nodes know what a person has done at one of them."""

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Mapping
 from typing import Any, Final
 
 import yaml
 
+from amfast.sim.contract.loop import START_NS
 from tests.blackbox.plan import Outlet, Receiver, Setup
+from tests.blackbox.spans import Span
 from tests.support.every_kind import entry
 from tests.support.services import robots
 
@@ -32,8 +35,9 @@ _MORE_KEYS: Final[Mapping[str, Mapping[str, Any]]] = {
 def alertmanager_yml(setup: Setup, reloads: int = 0) -> str:
     """Return the main file. Each reload changes a route that no alert takes."""
     routes = [
-        {"receiver": receiver.name, "matchers": [f"team={receiver.team}"], "continue": True}
+        {"receiver": receiver.name, "matchers": [f"team={receiver.team}"], "continue": True, **hours}
         for receiver in setup.routed
+        for hours in _shifts(setup)
     ]
     route = {
         "receiver": "nobody",
@@ -46,7 +50,30 @@ def alertmanager_yml(setup: Setup, reloads: int = 0) -> str:
     receivers = [
         {"name": receiver.name, **_integrations(receiver, robots_only=False)} for receiver in setup.receivers
     ]
-    return json.dumps({"route": route, "receivers": [*receivers, {"name": "nobody"}]})
+    intervals = [
+        {"name": name, "time_intervals": [{"times": [_times(span)]}]}
+        for name, span in (("day", setup.day), ("quiet", setup.quiet_time))
+        if span is not None
+    ]
+    return json.dumps(
+        {"route": route, "receivers": [*receivers, {"name": "nobody"}], "time_intervals": intervals}
+    )
+
+
+def _shifts(setup: Setup) -> list[dict[str, list[str]]]:
+    """Return the time intervals of each route to a receiver."""
+    quiet = [] if setup.quiet_time is None else ["quiet"]
+    if setup.day is None:
+        return [{"mute_time_intervals": quiet}]
+    return [
+        {"active_time_intervals": ["day"], "mute_time_intervals": quiet},
+        {"mute_time_intervals": ["day", *quiet]},
+    ]
+
+
+def _times(span: Span) -> dict[str, str]:
+    start, end = (time.strftime("%H:%M", time.gmtime(START_NS // 10**9 + at_s)) for at_s in span)
+    return {"start_time": start, "end_time": end}
 
 
 def amfast_yml(setup: Setup) -> str:

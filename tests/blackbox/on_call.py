@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from math import inf
 from random import Random
 from typing import Final
@@ -58,6 +59,20 @@ def oncall(random: Random) -> Plan:
     _add_outages(plan, random)
     _add_node_faults(plan, random)
     return plan
+
+
+def hours(random: Random) -> Plan:
+    """As ``oncall``, with routes for day and night, or a quiet time, or both."""
+    plan = oncall(random)
+    day, quiet_time = (_minutes(random, plan, 12), _minutes(random, plan, 7))
+    day, quiet_time = random.choice(((day, None), (day, None), (None, quiet_time), (day, quiet_time)))
+    plan.setup = replace(plan.setup, day=day, quiet_time=quiet_time)
+    return plan
+
+
+def _minutes(random: Random, plan: Plan, most: int) -> Span:
+    begin_s = 60 * random.randint(1, int(plan.end_s / 100))
+    return Span(begin_s, begin_s + 60 * random.randint(1, most))
 
 
 def spreading(random: Random) -> Plan:
@@ -166,4 +181,4 @@ def _add_node_faults(plan: Plan, random: Random) -> None:
         at_s = span.end_s + 90
 
 
-ALL: Final = (oncall, spreading)
+ALL: Final = (oncall, hours, spreading)

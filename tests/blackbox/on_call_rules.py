@@ -117,7 +117,8 @@ def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
     disturbed = [
         *facts.unsteady,
         *destination.troubled,
-        *(Span(at_s, at_s) for at_s in facts.record.reloads_s),
+        # The route that comes on duty has a group of its own, with flushes at other times.
+        *(Span(at_s, at_s) for at_s in (*facts.record.reloads_s, *(facts.setup.day or ()))),
     ]
     interval_s = facts.setup.group_interval_s
     for messages in destination.by_group.values():
@@ -155,11 +156,14 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             over_s = max(failures[0].at_s + wait_s, failed_s + facts.setup.turn_s)
             due_s = _undisturbed_s([*facts.deserted, *facts.unconfirmed[alert]], over_s, _round_s(facts))
             mutes = [
-                *facts.silenced[alert],
+                *facts.chosen[alert],
                 *facts.doubtful[alert],
                 *destination.incidents[alert].maybe_acknowledged,
             ]
             if due_s >= min(outage.end_s, facts.record.end_s) or touches(mutes, failed_s, due_s):
+                continue
+            # Only an alert that still fires is worth a fallback in a quiet time.
+            if touches(facts.quiet_times, failed_s, due_s) and fires.end_s < due_s:
                 continue
             # A relapse between two flushes would not reach a working pager either, although a retry may carry it.
             is_brief = fires.end_s < facts.latest_flush_s(fires.begin_s)

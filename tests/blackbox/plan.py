@@ -70,6 +70,10 @@ class Setup:
     alerts_of_a_name_max: int = 0
     probe_interval_s: int = 1
     has_go_member: bool = False
+    day: Span | None = None
+    """Each receiver then has two routes: one for this span of whole minutes, and one for all other times."""
+    quiet_time: Span | None = None
+    """A time interval mutes all routes for these whole minutes."""
 
     @property
     def turn_s(self) -> float:
