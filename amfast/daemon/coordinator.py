@@ -243,7 +243,7 @@ class Coordinator:
 
         This runs in a thread, as there may be mebibytes of matchers.
         """
-        root = build_routes(config.route, {one.name for one in config.receivers if one.extra.min_age_ns})
+        root = build_routes(config.route)
         inhibitor = Inhibitor(
             config.inhibit_rules, self._parts.clock, StoredAlert.report_again, self._late.add
         )

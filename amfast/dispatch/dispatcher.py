@@ -176,8 +176,15 @@ class Dispatcher:
             for other in routes
             if (pipeline := self.pipeline_of(other)).has_receivers and not pipeline.min_age_ns
         ]
+        reliefs = [
+            other
+            for other in routes
+            if other is not route
+            and self.pipeline_of(other).min_age_ns
+            and (other.active_time_intervals or other.mute_time_intervals)
+        ]
         now_ns = self._clock.now_ns if at_ns is None else lambda: at_ns
-        return Pagers(route, paging, self._muting, now_ns) if paging else route.options
+        return Pagers(route, paging, reliefs, self._muting, now_ns) if paging or reliefs else route.options
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""

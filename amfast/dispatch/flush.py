@@ -10,7 +10,7 @@ from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.notification import ESCALATION_LABEL
-from amfast.model.shift import Shift
+from amfast.model.shift import NO_ROTA, Rota, Shift
 
 STAGGER: Final = 0.1
 """The part of its peer wait by which a node waits longer when a notification is due.
@@ -193,8 +193,7 @@ class Flush(NamedTuple):
     """This is set only for a stage that needs it."""
     shifts: tuple[Shift, ...] = ()
     """See :attr:`amfast.dispatch.route.Route.shifts`."""
-    reliefs: tuple[Shift, ...] = ()
-    """See :attr:`amfast.dispatch.route.Route.reliefs`."""
+    rota: Rota = NO_ROTA
     has_twin_on_duty: bool = False
     """Whether a twin that no time interval mutes has a group with the same key."""
     first_now_ns: int = 0

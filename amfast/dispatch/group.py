@@ -36,7 +36,7 @@ from amfast.dispatch.flush import (
 from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import GroupTimer, Timing
-from amfast.dispatch.pagers import PagerTimers
+from amfast.dispatch.pagers import PagerTimers, rota_of
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
@@ -646,7 +646,7 @@ class Group:
             info,
             interval_us=self._shared.interval_us,
             shifts=route.shifts,
-            reliefs=route.reliefs,
+            rota=rota_of(self.pager),
             group_wait_ns=self.pager.group_wait_ns,
         )
 

@@ -1,4 +1,4 @@
-"""The timers that a group with a ``min_age`` takes from the routes which notify its alerts at once."""
+"""What a group with a ``min_age`` takes from the other routes of its alerts: their timers and their hours."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from amfast.dispatch.route import Route
+from amfast.model.shift import NO_ROTA, Rota
 
 Muting = Callable[[tuple[str, ...], tuple[str, ...], int], tuple[str, ...]]
 """Gives those of a route's active and mute intervals that mute it at a time."""
@@ -24,10 +25,11 @@ class PagerTimers(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Pagers:
-    """The routes that are ``paging`` beside the route of a ``lead``."""
+    """The routes that are ``paging`` beside the route of a ``lead``, and the ``reliefs`` who take turns with it."""
 
     lead: Route
     paging: Sequence[Route]
+    reliefs: Sequence[Route]
     muting: Muting
     now_ns: Callable[[], int]
 
@@ -40,9 +42,16 @@ class Pagers:
             for route in self.paging
             if not self.muting(route.active_time_intervals, route.mute_time_intervals, now_ns)
         ]
-        waits_ns = [route.options.group_wait_ns for route in on_duty or self.paging]
+        waits_ns = [route.options.group_wait_ns for route in on_duty or self.paging or [self.lead]]
         return min(max(self.lead.options.group_wait_ns, min(waits_ns)), max(waits_ns))
 
     @property
     def group_interval_ns(self) -> int:
-        return min(route.options.group_interval_ns for route in self.paging)
+        return min(route.options.group_interval_ns for route in self.paging or [self.lead])
+
+
+def rota_of(pager: PagerTimers) -> Rota:
+    """The hours around a group. One that has only the timers of its own route has none."""
+    if not isinstance(pager, Pagers) or not pager.reliefs:
+        return NO_ROTA
+    return Rota(tuple(route.shifts for route in pager.paging), tuple(route.shift for route in pager.reliefs))

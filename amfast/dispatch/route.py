@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from amfast.config.template_marks import TEMPLATE_MARK
@@ -66,8 +66,6 @@ class Route:
     name: str = ""
     shifts: tuple[Shift, ...] = ()
     """The hours of this route, and then those of its twins, which have the same key and receiver."""
-    reliefs: tuple[Shift, ...] = ()
-    """If its receiver has a ``min_age``, the hours of the other such receivers with which it takes turns."""
     _index: MatcherIndex[int] | None = field(init=False, repr=False, default=None)
     """The places of the children, by what they need to match; None without children."""
 
@@ -139,42 +137,21 @@ class Route:
         return {name: value for name, value in zip(self.options.group_by, values, strict=True) if value}
 
 
-def build_routes(config: RouteConfig, leads: Container[str] = ()) -> Route:
-    """The tree of a configuration, starting at its root. ``leads`` are the receivers with a ``min_age``."""
+def build_routes(config: RouteConfig) -> Route:
+    """The tree of a configuration, starting at its root."""
     matchers = format_matchers(config.matchers)
     root = _build(config, _ROOT_DEFAULTS, matchers, matchers)
     seen: Counter[str] = Counter()
     shifts: dict[tuple[str, str], set[Shift]] = defaultdict(set)
-    part_time: dict[str, list[Route]] = defaultdict(list)
     for route in _reachable(root):
         shifts[route.key, route.options.receiver].add(route.shift)
-        if any(route.shift.hours):
-            part_time[route.key].append(route)
     for route in root.walk():
         twins = shifts[route.key, route.options.receiver] - {route.shift}
         object.__setattr__(route, "shifts", (route.shift, *sorted(twins)))
-        if route.options.receiver in leads:
-            object.__setattr__(route, "reliefs", _reliefs(route, part_time[route.key], leads))
         seen[route.key] += 1
         name = route.key if seen[route.key] == 1 else f"{route.key}#{seen[route.key]}"
         object.__setattr__(route, "name", name)
     return root
-
-
-def _reliefs(lead: Route, part_time: Sequence[Route], leads: Container[str]) -> tuple[Shift, ...]:
-    """See :attr:`Route.reliefs`. ``part_time`` are the routes with the same key that have time intervals.
-
-    A lead who comes on duty together with another pager has none, because that pager needs its time to answer.
-    """
-    shift_counts = Counter(route.options.receiver for route in part_time)
-    reliefs = set()
-    for route in part_time:
-        receiver = route.options.receiver
-        if receiver in leads:
-            reliefs.add(route.shift)
-        elif route.shift.hours == lead.shift.hours and shift_counts[receiver] == 1:
-            return ()
-    return tuple(sorted(reliefs.difference(lead.shifts)))
 
 
 def _reachable(route: Route) -> Iterator[Route]:

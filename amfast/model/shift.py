@@ -17,12 +17,20 @@ class Shift(NamedTuple):
     group_by: tuple[str, ...] = ()
     """The labels by which it groups, or :data:`ALL_LABELS`."""
 
-    @property
-    def hours(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
-        return self.active, self.mute
-
     def group_labels(self, labels: Labels) -> Labels:
         """The labels of the group into which the route puts an alert."""
         if self.group_by == ALL_LABELS:
             return labels
         return {name: labels[name] for name in self.group_by if labels.get(name)}
+
+
+class Rota(NamedTuple):
+    """The hours of the other routes that take the alerts of a lead, which is a receiver with a ``min_age``."""
+
+    pagers: tuple[tuple[Shift, ...], ...] = ()
+    """For each route to a receiver without a ``min_age``, its own hours and those of its twins."""
+    reliefs: tuple[Shift, ...] = ()
+    """The other routes to leads that have time intervals."""
+
+
+NO_ROTA: Final = Rota()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Final
 
 from amfast.dispatch.flush import MARGIN_US, NO_ESCALATION, Background, Escalation, Flush, spacing_ns
@@ -11,11 +11,11 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.incident import QUIET_S
 from amfast.model.news import only
 from amfast.model.notification import ESCALATION_LABEL
-from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.notify import ages
 from amfast.notify.ages import Reading
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.shifts import stopped_spans
 from amfast.notify.stage import Stage
 from amfast.runtime.slices import STEP_ITEMS, batches
 
@@ -52,8 +52,12 @@ class MinAge(Stage):
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.background) is None:  # The receiver has no integrations.
             return alerts
-        if not alerts and flush.is_quiet_time and not self._quiet_spans(flush, flush.now_ns):
-            self._await_own_shift(flush)
+        if (
+            not alerts
+            and flush.is_quiet_time
+            and not stopped_spans(self._muters.intervals, flush, flush.now_ns)
+        ):
+            await self._await_own_shift(flush, background)
             return alerts
         readings = await self._readings(flush, background, alerts)
         now_ns, downtimes = flush.now_ns, self._context.restored.downtimes
@@ -92,10 +96,6 @@ class MinAge(Stage):
         """A regular flush takes the alerts that have become old enough."""
         return flush.now_ns if flush.group.escalation.has_young else None
 
-    def _quiet_spans(self, flush: Flush, since_ns: int) -> Sequence[Span]:
-        """When time intervals have stopped the ages. They go on while a twin or a relief is on duty."""
-        return self._muters.intervals.muted_spans(flush.shifts + flush.reliefs, since_ns, flush.now_ns)
-
     async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
         """When those ``old`` alerts have fired again for ``group_wait`` of which no pager has heard.
 
@@ -110,9 +110,18 @@ class MinAge(Stage):
         unpaged = self._context.unpaged
         return {hashed: ends_ns[hashed] for hashed in await unpaged(blips)} if blips and unpaged else {}
 
-    def _await_own_shift(self, flush: Flush) -> None:
-        """Leave the readings to the route on duty. Flush at the change of shifts, as an alert may be due by then."""
-        flush.group.escalation = NO_ESCALATION
+    async def _await_own_shift(self, flush: Flush, background: Background) -> None:
+        """Follow the ages while another route is on duty, and flush at the change, as an alert may be due by then."""
+        if flush.has_twin_on_duty:
+            flush.group.escalation = NO_ESCALATION  # The twin keeps the readings, under the same key.
+            if background.notified:
+                return
+        else:
+            unmuted = background.alerts
+            for muter in (self._muters.inhibitions, self._muters.silences):
+                unmuted = unmuted.without(await muter.muted(unmuted, flush.now_ns, is_recorded=False))
+            await self._readings(flush, background, unmuted)
+            flush.group.escalation = Escalation(flush.now_ns)
         names = flush.active_time_intervals + flush.mute_time_intervals
         if (change_ns := self._muters.intervals.next_change_ns(names, flush.now_ns)) is not None:
             self._flush_at(flush, change_ns)
@@ -156,7 +165,7 @@ class MinAge(Stage):
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
         since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
-        of_route = self._quiet_spans(flush, since_ns)
+        of_route = stopped_spans(muters.intervals, flush, since_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         audible, room = frozenset(unmuted.hashes), ages.READINGS_MAX - len(saved)

@@ -207,3 +207,53 @@ def test_twins_whose_groups_differ_only_by_a_label_that_the_alerts_lack_repeat_n
         nodes.post(B, ends_in_s=400)
         nodes.pass_s(1500)
         assert [counts[1:] for counts in got(nodes)] == [(2, 0)]
+
+
+@pytest.mark.parametrize(
+    ("routes", "called_s"),
+    [
+        (["{receiver: pager}", "{receiver: abroad, mute_time_intervals: [day]}"], 0),
+        (["{receiver: pager, mute_time_intervals: [holiday]}"], 0),
+        ([], 0),
+        (
+            [
+                "{receiver: pager, active_time_intervals: [day]}",
+                "{receiver: abroad, active_time_intervals: [late]}",
+            ],
+            1200,
+        ),
+    ],
+    ids=["a chat for the night", "a pager for both shifts", "no pager", "hours of another name"],
+)
+def test_the_age_is_handed_over_unless_all_pagers_change_too(routes, called_s):
+    pagers = "".join(f"  - {route[:-1]}, matchers: [host=a], continue: true}}\n" for route in routes)
+    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers).replace(
+        "receivers:\n", 'receivers:\n- {name: abroad, webhook_configs: [{url: "http://abroad/"}]}\n'
+    )
+    config = config.replace(
+        "time_intervals: [{name",
+        "time_intervals: [{name: holiday, time_intervals: [{months: [may]}]}, "
+        '{name: late, time_intervals: [{times: [{start_time: "09:00", end_time: "20:00"}]}]}, {name',
+    )
+    with Nodes(config, 1, "pager abroad lead night", TWO_AGES) as nodes:
+        nodes.post(A, ends_in_s=9000)
+        nodes.until(NIGHT_S + 1500)
+        assert got(nodes, "night") == [(NIGHT_S + called_s, 1, 0)]
+
+
+@pytest.mark.parametrize(
+    ("config", "lead", "min_age_s"),
+    [(TWO_LEADS, "night", 1200), (SHIFTS.replace("lead, mute", "lead, group_by: [host], mute"), "lead", 900)],
+    ids=["another lead", "other groups"],
+)
+def test_the_night_does_not_count_a_silence_of_the_morning_that_the_node_has_forgotten(
+    config, lead, min_age_s
+):
+    extra = TWO_AGES if lead == "night" else EXTRA
+    with Nodes(config.replace("09:00", "11:00"), 1, "pager lead night", extra) as nodes:
+        nodes.silence("host=a", for_s=3600)
+        nodes.post(A, ends_in_s=20_000)
+        nodes.until(3600)
+        nodes.silence("host=a", for_s=8400)
+        nodes.until(14_000)
+        assert got(nodes, lead) == [(pytest.approx(12_000 + min_age_s, abs=1), 1, 0)]
