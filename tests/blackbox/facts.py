@@ -147,8 +147,9 @@ class Facts:
         keeps_s = UNSAVED_S if self.setup.nodes == 1 and not posts[0].is_of_script else NEWS_S
         for downtime in self.record.downtimes:
             killed_s = downtime.span.begin_s
-            recent = [post for post in posts if killed_s - keeps_s <= post.at_s <= killed_s]
-            earlier = [post.is_firing for post in posts if post.at_s < killed_s - keeps_s][-1:] or [None]
+            saved_s = killed_s - keeps_s
+            recent = [post for post in posts if saved_s <= post.at_s <= killed_s]
+            earlier = [post.ends_s > saved_s for post in posts if post.at_s < saved_s][-1:] or [None]
             is_at_risk = any(
                 post.nodes == (downtime.node,) and post.is_firing != earlier[0] for post in recent
             )

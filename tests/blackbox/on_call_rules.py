@@ -154,7 +154,9 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
         ]
         for (alert, fires), failed_s in _first_failures_s(destination, failures).items():
             over_s = max(failures[0].at_s + wait_s, failed_s + facts.setup.turn_s)
-            due_s = _undisturbed_s([*facts.deserted, *facts.unconfirmed[alert]], over_s, _round_s(facts))
+            # On lent time no node knows whether the alert fires, so no message could be true.
+            breaks = [*facts.deserted, *facts.unconfirmed[alert], *facts.lent[alert]]
+            due_s = _undisturbed_s(breaks, over_s, _round_s(facts))
             mutes = [
                 *facts.chosen[alert],
                 *facts.doubtful[alert],
@@ -162,8 +164,9 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             ]
             if due_s >= min(outage.end_s, facts.record.end_s) or touches(mutes, failed_s, due_s):
                 continue
-            # Only an alert that still fires is worth a fallback in a quiet time.
-            if touches(facts.quiet_times, failed_s, due_s) and fires.end_s < due_s:
+            # In a quiet time the fallback gets only what a flush has seen before it, and what still fires.
+            is_unflushed = touches(facts.quiet_times, fires.begin_s, facts.latest_flush_s(fires.begin_s))
+            if touches(facts.quiet_times, failed_s, due_s) and (is_unflushed or fires.end_s < due_s):
                 continue
             # A relapse between two flushes would not reach a working pager either, although a retry may carry it.
             is_brief = fires.end_s < facts.latest_flush_s(fires.begin_s)

@@ -476,6 +476,10 @@ def _comes_late(destination: Destination, alert: Alert, at_s: float) -> bool:
     # For a fallback and a lead it is a change too that a further alert has waited long enough.
     if not destination.receiver.team or destination.receiver.min_age_s:
         return _is_new(destination, alert, at_s)
+    # The last flush of a shift leaves an alert that comes during its peer wait to the next shift.
+    setup = destination.facts.setup
+    if any(0 <= at_s - change_s <= setup.group_interval_s + setup.turn_s for change_s in setup.day or ()):
+        return _is_new(destination, alert, at_s)
     # An acknowledgement that is undone at once may have held back the first message of an alert.
     return bool(destination.incidents[alert].maybe_acknowledged) and not destination.believes_firing(
         alert, at_s
