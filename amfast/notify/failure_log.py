@@ -84,6 +84,12 @@ def failing_since_ns(nflog: NotificationLog, key: Key) -> int | None:
     return _since_ns(texts) if texts.get("after") == _stamp(nflog.peek(key)) else None
 
 
+def last_failure_ns(nflog: NotificationLog, key: Key) -> int | None:
+    """When a group's last failure began, even if its alerts have ended since."""
+    failure = nflog.peek(_key_of(key))
+    return None if failure is None else _since_ns(texts_in(failure.receiver_data))
+
+
 def record_failure(nflog: NotificationLog, key: Key, since_ns: int, new: tuple[int, ...]) -> None:
     """Note that the ``new`` alerts cannot be notified. The note counts until the log has another entry for the key."""
     texts = {"since": str(since_ns), "after": _stamp(nflog.peek(key))}
@@ -97,7 +103,7 @@ def forget_failure(nflog: NotificationLog, key: Key, over: tuple[int, ...]) -> N
     """
     failure = nflog.peek(_key_of(key)) if over else None
     if failure is not None and failure.firing and frozenset(over).issuperset(failure.firing):
-        nflog.record(_key_of(key), (), failure.firing, _KEPT_NS)
+        nflog.record(_key_of(key), (), failure.firing, _KEPT_NS, failure.receiver_data)
 
 
 def is_failure(entry: EntryFields) -> bool:

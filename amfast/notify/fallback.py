@@ -21,6 +21,7 @@ from amfast.notify.failure_log import (
     end_outage,
     failing_since_ns,
     forget_failure,
+    last_failure_ns,
     outage_since_ns,
 )
 from amfast.notify.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
@@ -118,12 +119,15 @@ class Fallback:
     def _awaited_since_ns(self, flush: Flush) -> int:
         """When a group began to fail that the fallback has yet to get; 0 if none does, or its time is long past."""
         nflog = self._context.nflog
-        failures_ns = (failing_since_ns(nflog, first.key(flush)) for first in self._first_deliveries)
+        keys = [delivery.key(flush) for delivery in self.deliveries]
+        has_debts = any(key in nflog.unannounced for key in keys)
+        began_ns = last_failure_ns if has_debts else failing_since_ns
+        failures_ns = (began_ns(nflog, first.key(flush)) for first in self._first_deliveries)
         since_ns = max(filter(None, failures_ns), default=0)
         if not since_ns or flush.now_ns > self.clock.due_ns(since_ns, since_ns) + _OVERDUE_NS:
             return 0
-        entries = (nflog.peek(delivery.key(flush)) for delivery in self.deliveries)
-        return since_ns if any(entry is None or entry.timestamp_ns < since_ns for entry in entries) else 0
+        is_served = all(entry and entry.timestamp_ns >= since_ns for entry in map(nflog.peek, keys))
+        return 0 if is_served and not has_debts else since_ns
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""

@@ -164,9 +164,9 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             ]
             if due_s >= min(outage.end_s, facts.record.end_s) or touches(mutes, failed_s, due_s):
                 continue
-            # In a quiet time the fallback gets only what a flush has seen before it, and what still fires.
+            # In a quiet time the fallback gets only what a flush has seen before it.
             is_unflushed = touches(facts.quiet_times, fires.begin_s, facts.latest_flush_s(fires.begin_s))
-            if touches(facts.quiet_times, failed_s, due_s) and (is_unflushed or fires.end_s < due_s):
+            if is_unflushed and touches(facts.quiet_times, failed_s, due_s):
                 continue
             # A relapse between two flushes would not reach a working pager either, although a retry may carry it.
             is_brief = fires.end_s < facts.latest_flush_s(fires.begin_s)

@@ -121,3 +121,21 @@ def test_a_fallback_that_fails_too_does_not_keep_the_quiet_time_away(config):
         nodes.receivers["pager"].mode = nodes.receivers["sms"].mode = "well"
         nodes.until(QUIET_S + 1800)
         assert nodes.notified == []
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize("interval", ["20s", "1m", "5m"])
+def test_the_fallback_gets_it_in_the_quiet_time_although_it_has_ended(interval, is_restarted, config):
+    config = config.replace("  group_by:", f"  group_interval: {interval}\n  group_by:")
+    with Nodes(config, 1, "pager sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 15)
+        nodes.until(QUIET_S + 10)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(QUIET_S + 60)
+        if is_restarted:
+            nodes.restart(0)
+        nodes.until(QUIET_S + 500)
+        nodes.post(B)
+        nodes.until(QUIET_S + 900)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(0, 1)]
