@@ -21,6 +21,8 @@ from amfast.runtime.slices import STEP_ITEMS, batches
 
 _SILENCES_KNOWN_NS: Final = 1800 * NS
 """A node surely remembers the silences of this time, so it can tell that a reading of a mute is wrong."""
+_HAND_OVER_NS: Final = NS
+"""At a change of shifts, the last message of a twin gets this long to be answered. It would else be sent twice."""
 
 
 class MinAge(Stage):
@@ -114,8 +116,6 @@ class MinAge(Stage):
         """Follow the ages while another route is on duty, and flush at the change, as an alert may be due by then."""
         if flush.has_twin_on_duty:
             flush.group.escalation = NO_ESCALATION  # The twin keeps the readings, under the same key.
-            if background.notified:
-                return
         else:
             unmuted = background.alerts
             for muter in (self._muters.inhibitions, self._muters.silences):
@@ -124,7 +124,7 @@ class MinAge(Stage):
             flush.group.escalation = Escalation(flush.now_ns)
         names = flush.active_time_intervals + flush.mute_time_intervals
         if (change_ns := self._muters.intervals.next_change_ns(names, flush.now_ns)) is not None:
-            self._flush_at(flush, change_ns)
+            self._flush_at(flush, change_ns + (_HAND_OVER_NS if background.notified else 0))
 
     def _in_gap(self, flush: Flush, alerts: Alerts, readings: Mapping[int, Reading]) -> Mapping[int, int]:
         """See :attr:`amfast.dispatch.flush.Escalation.in_gap`. The group forgets such an alert before its gap ends."""
