@@ -140,6 +140,14 @@ class Acknowledged(NamedTuple):
     """For a fallback, the relapses that its owner has not got."""
 
 
+class AwaitedFallback(NamedTuple):
+    """A failure of a group that its fallback is about to get."""
+
+    since_ns: int
+    debts: frozenset[int]
+    """The hashes of the alerts that have ended before they arrived. They may have begun to fire again."""
+
+
 class Flush(NamedTuple):
     """One run of a group through its receiver's pipeline."""
 
@@ -198,8 +206,8 @@ class Flush(NamedTuple):
     """Whether a twin that no time interval mutes has a group with the same key."""
     first_now_ns: int = 0
     """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
-    failing_ns: int = 0
-    """If the route has time intervals and its fallback is about to be due, when the failure began; otherwise 0."""
+    awaited: AwaitedFallback | None = None
+    """This is set only if the route has time intervals."""
     group_wait_ns: int = 0
     """That of :attr:`amfast.dispatch.group.Group.pager`."""
 

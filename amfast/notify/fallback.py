@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
-from amfast.dispatch.flush import Flush
+from amfast.dispatch.flush import AwaitedFallback, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
@@ -112,22 +112,21 @@ class Fallback:
         )
 
     def annotate(self, flush: Flush) -> Flush:
-        """Set :attr:`amfast.dispatch.flush.Flush.failing_ns`, which matters only beside time intervals."""
+        """Say whether the fallback has yet to get a failure, which a quiet time must not put off."""
         has_hours = flush.active_time_intervals or flush.mute_time_intervals
-        return flush._replace(failing_ns=self._awaited_since_ns(flush)) if has_hours else flush
+        return flush._replace(awaited=self._awaited(flush)) if has_hours else flush
 
-    def _awaited_since_ns(self, flush: Flush) -> int:
-        """When a group began to fail that the fallback has yet to get; 0 if none does, or its time is long past."""
+    def _awaited(self, flush: Flush) -> AwaitedFallback | None:
         nflog = self._context.nflog
         keys = [delivery.key(flush) for delivery in self.deliveries]
-        has_debts = any(key in nflog.unannounced for key in keys)
-        began_ns = last_failure_ns if has_debts else failing_since_ns
+        debts = frozenset[int]().union(*map(nflog.unannounced.of, keys))
+        began_ns = last_failure_ns if debts else failing_since_ns
         failures_ns = (began_ns(nflog, first.key(flush)) for first in self._first_deliveries)
         since_ns = max(filter(None, failures_ns), default=0)
         if not since_ns or flush.now_ns > self.clock.due_ns(since_ns, since_ns) + _OVERDUE_NS:
-            return 0
+            return None
         is_served = all(entry and entry.timestamp_ns >= since_ns for entry in map(nflog.peek, keys))
-        return 0 if is_served and not has_debts else since_ns
+        return None if is_served and not debts else AwaitedFallback(since_ns, debts)
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""

@@ -139,3 +139,16 @@ def test_the_fallback_gets_it_in_the_quiet_time_although_it_has_ended(interval, 
         nodes.post(B)
         nodes.until(QUIET_S + 900)
         assert [counts[1:] for counts in got(nodes, "sms")] == [(0, 1)]
+
+
+def test_the_fallback_gets_it_in_the_quiet_time_although_a_new_incident_has_begun(config):
+    with Nodes(config, 1, "pager sms", FALLBACK.replace("2m", "10m")) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 75)
+        nodes.until(QUIET_S - 30)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(QUIET_S + 330)
+        nodes.post(A)
+        nodes.post(B)
+        nodes.until(QUIET_S + 1200)
+        assert [counts[1:] for counts in got(nodes, "sms")] == [(1, 0)]
