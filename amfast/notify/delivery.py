@@ -111,7 +111,7 @@ class Delivery:
         """
         context, key = self._context, self.key(flush)
         if flush.only_for and self._is_passed_over(flush, key):
-            return self._pending(key).union(alerts.resolved)
+            return self._pending(key).union(alerts.resolved, flush.muted_resolved)
         if await self.take_over(flush):
             flush, alerts = await renew(flush, alerts)
         due = self._deduplicate(key, flush, alerts)

@@ -185,7 +185,7 @@ class Fallback:
                 return frozenset()
             return await self._resolve(delivery, *await renew(flush, alerts), renew, stagger_s, due)
         if self._is_served(delivery, flush, alerts):
-            return frozenset(alerts.resolved)
+            return frozenset(alerts.resolved + flush.muted_resolved)
         renew_all = partial(self._renew_all, delivery, renew, reason)
         watched = Watched(delivery, flush, alerts, self._context)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
@@ -219,7 +219,7 @@ class Fallback:
             if reason or (reason is None and self.debts.held_s(delivery, flush)):
                 return frozenset()
             if self._is_served(delivery, flush, alerts):
-                return frozenset(alerts.resolved)
+                return frozenset(alerts.resolved + flush.muted_resolved)
             flush, alerts = await renew(flush, alerts)
         renew_notified = partial(self._renew_notified, delivery, renew)
         return await delivery.deliver(
