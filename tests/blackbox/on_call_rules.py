@@ -96,9 +96,16 @@ def early(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
             elif not (
                 touches(aged, message.at_s, message.at_s + NEWS_S)
                 or destination.was_told_within(alert, incident_s, message.at_s)
+                or _is_only_listed(destination, alert, message)
             ):
                 text = f"{alert.name} was escalated before its incident of {incident_s:.1f} was {min_age_s} s old"
                 yield Complaint(message.at_s, alert, text)
+
+
+def _is_only_listed(destination: Destination, alert: Alert, message: Request) -> bool:
+    """Return whether a message with other news lists an acknowledged alert that the lead takes for firing anyway."""
+    is_acknowledged = touches(destination.incidents[alert].maybe_acknowledged, message.at_s, message.at_s)
+    return is_acknowledged and bool(message.resolved) and destination.believes_firing(alert, message.at_s)
 
 
 def marked(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
