@@ -12,14 +12,14 @@ from itertools import islice
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
-from amfast.dispatch.destination import Destination, Destinations
-from amfast.dispatch.flush import Flush, FlushPipeline, RenderLabels
+from amfast.dispatch.destination import REMEMBERED, Destination, Destinations
+from amfast.dispatch.flush import Flush, FlushPipeline, PagerTimers, RenderLabels
 from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.group_timer import Timing
-from amfast.dispatch.pagers import Muting, Pagers, PagerTimers
+from amfast.dispatch.pagers import Muting, Pagers
 from amfast.dispatch.route import Route
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.budget import Budget, OverBudgetError
@@ -29,6 +29,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
+from amfast.model.shift import Rota
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
@@ -79,6 +80,8 @@ class Dispatcher:
         self._cancelled: list[list[Entry]] = []
         """The cancelled timers, kept until there is time to free them."""
         self._group_routes: dict[Route, GroupRoute] = {}
+        self._pagers: dict[tuple[Route, tuple[Route, ...]], PagerTimers] = {}
+        """By a route and all that take an alert, what :meth:`pager_of` has given."""
         flush_clock = flush_clock or clock
         self._arrivals = arrivals or Arrivals(clock)
         timing = Timing(
@@ -100,6 +103,7 @@ class Dispatcher:
             recording or Recording(),
             self._arrivals,
             on_flushed,
+            self._pager_of_alert,
         )
         self._late = WorkQueue(clock, on_done=partial(self._arrivals.end, _LATE_ROUTING))
         """Finds the groups of alerts for which that takes long."""
@@ -159,13 +163,27 @@ class Dispatcher:
             values = route.group_values(labels)
             group = self._groups.get(route, values)
             if group is None:
-                pager = self.pager_of(route, to.routes)
+                pager = self._remembered_pager(route, to.routes)
                 group = Group(self._group_route(route), values, stored.starts_at_ns, pager)
                 self._groups.add(group)
                 if self._is_running:
                     group.start(self._clock.now_ns(), self._clock.monotonic_us())
             groups.append(group.members)
         self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
+
+    def _pager_of_alert(self, route: Route, labels: Labels) -> PagerTimers | None:
+        """See :attr:`GroupContext.pager_of`."""
+        try:
+            return self._remembered_pager(route, self._destinations.of(labels, Budget()).routes)
+        except OverBudgetError:
+            return None
+
+    def _remembered_pager(self, route: Route, routes: tuple[Route, ...]) -> PagerTimers:
+        if (pager := self._pagers.get((route, routes))) is None:
+            if len(self._pagers) >= REMEMBERED:
+                self._pagers.clear()
+            pager = self._pagers[route, routes] = self.pager_of(route, routes)
+        return pager
 
     def pager_of(self, route: Route, routes: Sequence[Route], at_ns: int | None = None) -> PagerTimers:
         """See :attr:`Group.pager`. ``routes`` are all that take an alert. With ``at_ns`` it is for that time."""
@@ -177,14 +195,15 @@ class Dispatcher:
             if (pipeline := self.pipeline_of(other)).has_receivers and not pipeline.min_age_ns
         ]
         reliefs = [
-            other
+            other.shift
             for other in routes
             if other is not route
             and self.pipeline_of(other).min_age_ns
             and (other.active_time_intervals or other.mute_time_intervals)
         ]
         now_ns = self._clock.now_ns if at_ns is None else lambda: at_ns
-        return Pagers(route, paging, reliefs, self._muting, now_ns) if paging or reliefs else route.options
+        rota = Rota(tuple(other.shifts for other in paging), tuple(reliefs))
+        return Pagers(route, paging, rota, self._muting, now_ns) if paging or reliefs else route.options
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""

@@ -10,7 +10,7 @@ from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.notification import ESCALATION_LABEL
-from amfast.model.shift import NO_ROTA, Rota, Shift
+from amfast.model.shift import Rota, Shift
 
 STAGGER: Final = 0.1
 """The part of its peer wait by which a node waits longer when a notification is due.
@@ -73,6 +73,19 @@ class Background(NamedTuple):
     """Whether the last notification of every integration had a firing alert."""
     recovered_ns: Mapping[int, int]
     """For the firing alerts that some integration has last got as resolved, when that was."""
+
+
+class PagerTimers(Protocol):
+    """See :attr:`amfast.dispatch.group.Group.pager`."""
+
+    @property
+    def group_wait_ns(self) -> int: ...
+
+    @property
+    def group_interval_ns(self) -> int: ...
+
+    @property
+    def rota(self) -> Rota: ...
 
 
 class FlushedGroup(Protocol):
@@ -201,15 +214,14 @@ class Flush(NamedTuple):
     """This is set only for a stage that needs it."""
     shifts: tuple[Shift, ...] = ()
     """See :attr:`amfast.dispatch.route.Route.shifts`."""
-    rota: Rota = NO_ROTA
     has_twin_on_duty: bool = False
     """Whether a twin that no time interval mutes has a group with the same key."""
     first_now_ns: int = 0
     """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
     awaited: AwaitedFallback | None = None
     """This is set only if the route has time intervals."""
-    group_wait_ns: int = 0
-    """That of :attr:`amfast.dispatch.group.Group.pager`."""
+    pager_of: Callable[[Labels], PagerTimers] | None = None
+    """For a receiver with a ``min_age``, the pagers of one alert. Its group may have the alerts of several teams."""
 
     @property
     def is_off_duty(self) -> bool:

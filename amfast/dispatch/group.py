@@ -30,13 +30,13 @@ from amfast.dispatch.flush import (
     Flush,
     FlushedGroup,
     FlushPipeline,
+    PagerTimers,
     RenderLabels,
     spacing_ns,
 )
 from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import GroupTimer, Timing
-from amfast.dispatch.pagers import PagerTimers, rota_of
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
@@ -116,6 +116,8 @@ class GroupContext:
     arrivals: Arrivals
     on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
     """Is awaited after each flush that has succeeded, while the group still holds all its alerts."""
+    pager_of: Callable[[Route, Labels], PagerTimers | None] = lambda _route, _labels: None
+    """Gives :attr:`Group.pager` as it would be with another first alert; None if routing that takes too long."""
     flushing: dict[asyncio.Task[None], Group] = field(default_factory=dict)
     """The flushes that are under way, in the order in which they began."""
 
@@ -462,7 +464,9 @@ class Group:
         now_ns = clock.now_ns()
         if alert.ends_at_ns <= now_ns:
             return  # Prometheus repeats resolutions too, and those must not put off the ones that wait.
-        waited_us = clock.monotonic_us() + self.pager.group_wait_ns // 1000
+        min_age_ns = self._shared.pipeline.min_age_ns
+        group_wait_ns = (self._pager_of(alert.labels) if min_age_ns else self.pager).group_wait_ns
+        waited_us = clock.monotonic_us() + group_wait_ns // 1000
         if awaited is _Awaited.NEW_LIFE:
             self._await(_Awaited.NONE)
             if self.due_us is not None and not self.is_halted:
@@ -475,11 +479,15 @@ class Group:
             if not is_only_reason or self.due_us is None or turn_us < self.due_us:
                 self.timer.ask_for(waited_us)
         elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
-            clock.call_later(self.pager.group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
-        if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
-            self._flush_when_old_enough(alert, now_ns)
+            clock.call_later(group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
+        if min_age_ns and not self.escalation.has_begun:
+            self._flush_when_old_enough(alert, now_ns, group_wait_ns)
         elif self.escalation.in_gap and alert_hash(alert.labels) in self.escalation.in_gap:
             self._move_flushes_to(waited_us)
+
+    def _pager_of(self, labels: Labels) -> PagerTimers:
+        """See :attr:`amfast.dispatch.flush.Flush.pager_of`."""
+        return self._shared.context.pager_of(self.route, labels) or self.pager
 
     def _is_awaited(self, alert: StoredAlert, *, has_joined: bool) -> bool:
         if self._awaited is _Awaited.MISSED and self.flushed_us is not None:
@@ -517,15 +525,15 @@ class Group:
         if self.due_us is not None and rested_us <= time_us < self.due_us and not self.is_halted:
             self.timer.set_phase(time_us)
 
-    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int) -> None:
+    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, paged_ns: int) -> None:
         """Flush when an alert reaches ``min_age``, as no regular flush may see it firing.
 
-        Before a first escalation, also flush when the pager's group would, because only a flush notices a mute. An
-        alert that is old enough already waits as long, so that no blip calls the lead that the pager is spared.
+        Before a first escalation, also flush after ``paged_ns`` as the pager's group would, because only a flush
+        notices a mute. An alert that is old enough waits as long, so that the lead is spared the pager's blips.
         """
         min_age_ns, escalation = self._shared.pipeline.min_age_ns, self.escalation
         wait_ns = min_age_ns - max(now_ns - alert.incident_began_ns, 0)
-        paged_ns, is_quiet = self.pager.group_wait_ns, escalation.is_quiet(now_ns, min_age_ns)
+        is_quiet = escalation.is_quiet(now_ns, min_age_ns)
         if wait_ns < 0:
             if not is_quiet or alert_hash(alert.labels) in escalation.acknowledged:
                 return  # A flapping alert must not call the lead more often than the pager.
@@ -646,8 +654,7 @@ class Group:
             info,
             interval_us=self._shared.interval_us,
             shifts=route.shifts,
-            rota=rota_of(self.pager),
-            group_wait_ns=self.pager.group_wait_ns,
+            pager_of=self._pager_of,
         )
 
     async def _prepare(

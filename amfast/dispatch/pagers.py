@@ -4,32 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Protocol
 
 from amfast.dispatch.route import Route
-from amfast.model.shift import NO_ROTA, Rota
+from amfast.model.shift import Rota
 
 Muting = Callable[[tuple[str, ...], tuple[str, ...], int], tuple[str, ...]]
 """Gives those of a route's active and mute intervals that mute it at a time."""
 
 
-class PagerTimers(Protocol):
-    """See :attr:`amfast.dispatch.group.Group.pager`."""
-
-    @property
-    def group_wait_ns(self) -> int: ...
-
-    @property
-    def group_interval_ns(self) -> int: ...
-
-
 @dataclass(frozen=True, slots=True)
 class Pagers:
-    """The routes that are ``paging`` beside the route of a ``lead``, and the ``reliefs`` who take turns with it."""
+    """The routes that are ``paging`` beside the route of a ``lead``."""
 
     lead: Route
     paging: Sequence[Route]
-    reliefs: Sequence[Route]
+    rota: Rota
     muting: Muting
     now_ns: Callable[[], int]
 
@@ -48,10 +37,3 @@ class Pagers:
     @property
     def group_interval_ns(self) -> int:
         return min(route.options.group_interval_ns for route in self.paging or [self.lead])
-
-
-def rota_of(pager: PagerTimers) -> Rota:
-    """The hours around a group. One that has only the timers of its own route has none."""
-    if not isinstance(pager, Pagers) or not pager.reliefs:
-        return NO_ROTA
-    return Rota(tuple(route.shifts for route in pager.paging), tuple(route.shift for route in pager.reliefs))

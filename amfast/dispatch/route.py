@@ -13,7 +13,7 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
-from amfast.model.shift import ALL_LABELS, Shift
+from amfast.model.shift import ALL_LABELS, NO_ROTA, Rota, Shift
 from amfast.model.timestamp import NS
 
 FLUSH_TIME_MIN_S = 10.0
@@ -40,6 +40,11 @@ class RouteOptions:
         object.__setattr__(self, "flush_limit_us", int(limit_s * 1e6))
         are_templates = any(TEMPLATE_MARK in value for value in self.labels.values())
         object.__setattr__(self, "labels_are_templates", are_templates)
+
+    @property
+    def rota(self) -> Rota:
+        """These options also serve as the :class:`amfast.dispatch.flush.PagerTimers` of a route that stands alone."""
+        return NO_ROTA
 
 
 _ROOT_DEFAULTS = RouteOptions(

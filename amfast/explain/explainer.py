@@ -15,9 +15,8 @@ from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
 from amfast.config.types import Intervals
 from amfast.dispatch.dispatcher import Dispatcher
-from amfast.dispatch.flush import STAGGER, FlushPipeline
+from amfast.dispatch.flush import STAGGER, FlushPipeline, PagerTimers
 from amfast.dispatch.group import Group
-from amfast.dispatch.pagers import PagerTimers
 from amfast.dispatch.route import Route
 from amfast.explain import explanation as ex
 from amfast.explain.dry_run import key_of

@@ -12,7 +12,7 @@ from dataclasses import replace
 from itertools import islice
 from typing import Final
 
-from amfast.dispatch.pagers import PagerTimers
+from amfast.dispatch.flush import PagerTimers
 from amfast.dispatch.route import Route
 from amfast.explain.dry_run import stop_watching_peers
 from amfast.explain.forecast import Forecast

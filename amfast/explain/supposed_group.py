@@ -7,12 +7,11 @@ from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import contextmanager
 
 from amfast.alerts.store import AlertStore
-from amfast.dispatch.flush import Flush
+from amfast.dispatch.flush import Flush, PagerTimers
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import Timing
-from amfast.dispatch.pagers import PagerTimers
 from amfast.dispatch.route import Route
 from amfast.events import Recording
 from amfast.explain.dry_run import NO_LOG, ShiftedClock

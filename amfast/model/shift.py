@@ -25,7 +25,7 @@ class Shift(NamedTuple):
 
 
 class Rota(NamedTuple):
-    """The hours of the other routes that take the alerts of a lead, which is a receiver with a ``min_age``."""
+    """The hours of the other routes that take an alert of a lead, which is a receiver with a ``min_age``."""
 
     pagers: tuple[tuple[Shift, ...], ...] = ()
     """For each route to a receiver without a ``min_age``, its own hours and those of its twins."""

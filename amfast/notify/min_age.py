@@ -15,7 +15,7 @@ from amfast.model.timestamp import NS
 from amfast.notify import ages
 from amfast.notify.ages import Reading
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.shifts import stopped_spans
+from amfast.notify.shifts import Stops
 from amfast.notify.stage import Stage
 from amfast.runtime.slices import STEP_ITEMS, batches
 
@@ -54,12 +54,7 @@ class MinAge(Stage):
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.background) is None:  # The receiver has no integrations.
             return alerts
-        if (
-            not alerts
-            and flush.is_quiet_time
-            and not stopped_spans(self._muters.intervals, flush, flush.now_ns)
-        ):
-            await self._await_own_shift(flush, background)
+        if not alerts and flush.is_quiet_time and await self._await_own_shift(flush, background):
             return alerts
         readings = await self._readings(flush, background, alerts)
         now_ns, downtimes = flush.now_ns, self._context.restored.downtimes
@@ -106,25 +101,41 @@ class MinAge(Stage):
         aged, blips, ends_ns = only(alerts, frozenset(old)), {}, {}
         times_ns = zip(aged.incidents_ns(0, len(aged)), aged.starts_ns(0, len(aged)), strict=True)
         for position, (began_ns, starts_ns) in enumerate(times_ns):
-            if began_ns < starts_ns <= flush.now_ns < starts_ns + flush.group_wait_ns:
-                blips[aged.hashes[position]] = aged.labels_at(position), began_ns
-                ends_ns[aged.hashes[position]] = starts_ns + flush.group_wait_ns
+            if began_ns < starts_ns <= flush.now_ns and flush.pager_of is not None:
+                labels, alert_hash = aged.labels_at(position), aged.hashes[position]
+                ends_ns[alert_hash] = starts_ns + flush.pager_of(labels).group_wait_ns
+                if flush.now_ns < ends_ns[alert_hash]:
+                    blips[alert_hash] = labels, began_ns
+                await self._context.clock.pause()
         unpaged = self._context.unpaged
         return {hashed: ends_ns[hashed] for hashed in await unpaged(blips)} if blips and unpaged else {}
 
-    async def _await_own_shift(self, flush: Flush, background: Background) -> None:
-        """Follow the ages while another route is on duty, and flush at the change, as an alert may be due by then."""
+    async def _await_own_shift(self, flush: Flush, background: Background) -> bool:
+        """In a quiet time, follow the alerts that age under another route. False if there are none.
+
+        The group is flushed at the change of shifts, as an alert may be due by then.
+        """
         if flush.has_twin_on_duty:
             flush.group.escalation = NO_ESCALATION  # The twin keeps the readings, under the same key.
-        else:
-            unmuted = background.alerts
+        elif ageing := await self._ageing(flush, background.alerts):
             for muter in (self._muters.inhibitions, self._muters.silences):
-                unmuted = unmuted.without(await muter.muted(unmuted, flush.now_ns, is_recorded=False))
-            await self._readings(flush, background, unmuted)
+                ageing = ageing.without(await muter.muted(ageing, flush.now_ns, is_recorded=False))
+            await self._readings(flush, background, ageing)
             flush.group.escalation = Escalation(flush.now_ns)
+        else:
+            return False
         names = flush.active_time_intervals + flush.mute_time_intervals
         if (change_ns := self._muters.intervals.next_change_ns(names, flush.now_ns)) is not None:
             self._flush_at(flush, change_ns + (_HAND_OVER_NS if background.notified else 0))
+        return True
+
+    async def _ageing(self, flush: Flush, alerts: Alerts) -> Alerts:
+        """The alerts whose age no time interval stops now."""
+        stops, stopped = Stops(self._muters.intervals, flush, flush.now_ns), []
+        for positions in batches(range(len(alerts))):
+            stopped += [position for position in positions if stops.of(alerts, position)]
+            await self._context.clock.pause()
+        return alerts.without(stopped)
 
     def _in_gap(self, flush: Flush, alerts: Alerts, readings: Mapping[int, Reading]) -> Mapping[int, int]:
         """See :attr:`amfast.dispatch.flush.Escalation.in_gap`. The group forgets such an alert before its gap ends."""
@@ -165,7 +176,7 @@ class MinAge(Stage):
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
         since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
-        of_route = stopped_spans(muters.intervals, flush, since_ns)
+        stops = Stops(muters.intervals, flush, since_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         audible, room = frozenset(unmuted.hashes), ages.READINGS_MAX - len(saved)
@@ -176,7 +187,11 @@ class MinAge(Stage):
             for position in positions:
                 alert_hash, before = alerts.hashes[position], earlier[position]
                 is_muted = alert_hash not in audible
-                mutes = [*of_route, *inhibited.get(position, ()), *silenced.get(position, ())]
+                mutes = [
+                    *stops.of(alerts, position),
+                    *inhibited.get(position, ()),
+                    *silenced.get(position, ()),
+                ]
                 if before.is_muted and saved[alert_hash].is_contradicted(mutes, known_since_ns):
                     before = saved[alert_hash]._replace(is_muted=False)
                 # The peers take over a stopped age, and for them the time has counted in which this node was down.
