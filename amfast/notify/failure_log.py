@@ -90,6 +90,12 @@ def last_failure_ns(nflog: NotificationLog, key: Key) -> int | None:
     return None if failure is None else _since_ns(texts_in(failure.receiver_data))
 
 
+def failed_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
+    """The hashes of the alerts with which a group's failure began; none once it is over."""
+    failure = nflog.peek(_key_of(key))
+    return () if failure is None or failing_since_ns(nflog, key) is None else failure.firing
+
+
 def record_failure(nflog: NotificationLog, key: Key, since_ns: int, new: tuple[int, ...]) -> None:
     """Note that the ``new`` alerts cannot be notified. The note counts until the log has another entry for the key."""
     texts = {"since": str(since_ns), "after": _stamp(nflog.peek(key))}

@@ -19,6 +19,7 @@ from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, Renew, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failure_log import (
     end_outage,
+    failed_alerts,
     failing_since_ns,
     forget_failure,
     last_failure_ns,
@@ -121,11 +122,15 @@ class Fallback:
         keys = [delivery.key(flush) for delivery in self.deliveries]
         debts = frozenset[int]().union(*map(nflog.unannounced.of, keys))
         began_ns = last_failure_ns if debts else failing_since_ns
-        failures_ns = (began_ns(nflog, first.key(flush)) for first in self._first_deliveries)
-        since_ns = max(filter(None, failures_ns), default=0)
+        first_keys = [first.key(flush) for first in self._first_deliveries]
+        since_ns = max(filter(None, (began_ns(nflog, key) for key in first_keys)), default=0)
         if not since_ns or flush.now_ns > self.clock.due_ns(since_ns, since_ns) + _OVERDUE_NS:
             return None
-        is_served = all(entry and entry.timestamp_ns >= since_ns for entry in map(nflog.peek, keys))
+        failed = frozenset[int]().union(*[failed_alerts(nflog, key) for key in first_keys])
+        is_served = all(
+            entry and entry.timestamp_ns >= since_ns and failed.issubset((*entry.firing, *entry.resolved))
+            for entry in map(nflog.peek, keys)
+        )
         return None if is_served and not debts else AwaitedFallback(since_ns, debts)
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:

@@ -82,7 +82,7 @@ class FallbackDebts:
         context.outbox.waiting.setdefault(key, waiting)
 
     def resume(self, stand_in: Delivery, flush: Flush) -> None:
-        """Hold the debts of an earlier process again. Only their alerts were saved."""
+        """Hold the debts of an earlier process or configuration again. Only their alerts were saved."""
         nflog, key = self._context.nflog, stand_in.key(flush)
         if key not in nflog.unannounced:
             return
@@ -92,6 +92,8 @@ class FallbackDebts:
             if (since_ns := outage_since_ns(nflog, first_key))
         ]
         if failures:
+            if not self._context.outbox.held_until_us(key):  # A reload ends all waits.
+                self._context.outbox.waiting.pop(key, None)
             since_ns, first_key = min(failures)
             self._hold(key, first_key, since_ns)
 

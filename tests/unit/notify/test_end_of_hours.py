@@ -152,3 +152,20 @@ def test_the_fallback_gets_it_in_the_quiet_time_although_a_new_incident_has_begu
         nodes.post(B)
         nodes.until(QUIET_S + 1200)
         assert [counts[1:] for counts in got(nodes, "sms")] == [(1, 0)]
+
+
+@pytest.mark.parametrize("disturb", ["reload", "restart"])
+def test_the_end_of_one_alert_does_not_settle_what_the_fallback_is_owed_of_another(disturb, config):
+    config = config.replace("  group_by:", "  group_interval: 20s\n  group_by:")
+    with Nodes(config, 1, "pager sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 35)
+        nodes.post(B)
+        nodes.until(QUIET_S - 20)
+        nodes.post(B, ends_in_s=0)
+        nodes.until(QUIET_S + 20)
+        nodes.reload() if disturb == "reload" else nodes.restart(0)
+        nodes.until(QUIET_S + 600)
+        assert [(second // 10, *counts) for second, *counts in got(nodes, "sms")] == [
+            ((QUIET_S + 85) // 10, 1, 1)
+        ]
