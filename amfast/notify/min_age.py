@@ -131,7 +131,7 @@ class MinAge(Stage):
 
     async def _ageing(self, flush: Flush, alerts: Alerts) -> Alerts:
         """The alerts whose age no time interval stops now."""
-        stops, stopped = Stops(self._muters.intervals, flush, flush.now_ns), []
+        stops, stopped = Stops(self._muters.intervals, flush, flush.now_ns, self._min_age_ns), []
         for positions in batches(range(len(alerts))):
             stopped += [position for position in positions if stops.of(alerts, position)]
             await self._context.clock.pause()
@@ -176,7 +176,7 @@ class MinAge(Stage):
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
         since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
-        stops = Stops(muters.intervals, flush, since_ns)
+        stops = Stops(muters.intervals, flush, since_ns, self._min_age_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         audible, room = frozenset(unmuted.hashes), ages.READINGS_MAX - len(saved)

@@ -257,3 +257,26 @@ def test_the_night_does_not_count_a_silence_of_the_morning_that_the_node_has_for
         nodes.silence("host=a", for_s=8400)
         nodes.until(14_000)
         assert got(nodes, lead) == [(pytest.approx(12_000 + min_age_s, abs=1), 1, 0)]
+
+
+@pytest.mark.parametrize(("begin_s", "called_s"), [(100, NIGHT_S + 1200), (NIGHT_S - 600, NIGHT_S + 600)])
+def test_beside_a_chat_for_all_hours_the_next_region_takes_over_only_the_age_of_a_young_alert(
+    begin_s, called_s
+):
+    pagers = """\
+  - {receiver: chat, continue: true}
+  - {receiver: pager, continue: true, active_time_intervals: [day]}
+  - {receiver: abroad, continue: true, mute_time_intervals: [day]}
+"""
+    more = """\
+- {name: abroad, webhook_configs: [{url: "http://abroad/"}]}
+- {name: chat, webhook_configs: [{url: "http://chat/"}]}
+"""
+    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers)
+    with Nodes(
+        config.replace("receivers:\n", f"receivers:\n{more}"), 1, "pager abroad chat lead night", TWO_AGES
+    ) as nodes:
+        nodes.until(begin_s)
+        nodes.post(A, ends_in_s=9000)
+        nodes.until(NIGHT_S + 1500)
+        assert got(nodes, "night") == [(called_s, 1, 0)]
