@@ -63,10 +63,14 @@ class MinAge(Stage):
             for alert_hash in alerts.firing
             if alert_hash in readings
         }
-        if old := {alert_hash for alert_hash, at_ns in due_ns.items() if at_ns <= now_ns}:
-            due_ns |= await self._spared_until_ns(flush, alerts, old - background.notified)
         is_escalated = not background.notified.isdisjoint(alerts.firing)
+        if due_ns and (flush.active_time_intervals or flush.mute_time_intervals):
+            due_ns |= await self._after_swap_ns(flush, alerts, due_ns)
         if due_ns and not is_escalated:
+            old = {alert_hash for alert_hash, at_ns in due_ns.items() if at_ns <= now_ns}
+            # If the lead is called for one of them anyway, the others must not wait for the next flush.
+            if old and (spared_ns := await self._spared_until_ns(flush, alerts, old)).keys() == old:
+                due_ns |= spared_ns
             due_ns = _with_followers(due_ns, spacing_ns(self._min_age_ns))
         young = {alert_hash: at_ns for alert_hash, at_ns in due_ns.items() if at_ns > flush.now_ns}
         has_passed = len(young) < len(alerts.firing)
@@ -92,6 +96,19 @@ class MinAge(Stage):
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:
         """A regular flush takes the alerts that have become old enough."""
         return flush.now_ns if flush.group.escalation.has_young else None
+
+    async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
+        """The new times of the alerts that were due before the lead came on duty, perhaps with another pager."""
+        stops, later_ns = Stops(self._muters.intervals, flush, flush.now_ns - self._min_age_ns), {}
+        for positions in batches(range(len(alerts))):
+            for position in positions:
+                alert_hash = alerts.hashes[position]
+                if alert_hash in due_ns and due_ns[alert_hash] < (
+                    change_ns := stops.swapped_ns(alerts, position)
+                ):
+                    later_ns[alert_hash] = change_ns + self._min_age_ns
+            await self._context.clock.pause()
+        return later_ns
 
     async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
         """When those ``old`` alerts have fired again for ``group_wait`` of which no pager has heard.
@@ -131,7 +148,7 @@ class MinAge(Stage):
 
     async def _ageing(self, flush: Flush, alerts: Alerts) -> Alerts:
         """The alerts whose age no time interval stops now."""
-        stops, stopped = Stops(self._muters.intervals, flush, flush.now_ns, self._min_age_ns), []
+        stops, stopped = Stops(self._muters.intervals, flush, flush.now_ns), []
         for positions in batches(range(len(alerts))):
             stopped += [position for position in positions if stops.of(alerts, position)]
             await self._context.clock.pause()
@@ -176,7 +193,7 @@ class MinAge(Stage):
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
         since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
-        stops = Stops(muters.intervals, flush, since_ns, self._min_age_ns)
+        stops = Stops(muters.intervals, flush, since_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         audible, room = frozenset(unmuted.hashes), ages.READINGS_MAX - len(saved)

@@ -176,20 +176,6 @@ def test_the_lead_of_the_night_does_not_count_an_acknowledgement_of_the_day():
         assert (got(nodes), got(nodes, "night")) == ([], [(900 + 2400 + 900, 1, 0)])
 
 
-def test_a_lead_who_comes_on_duty_with_a_pager_of_their_own_leaves_it_the_time_to_answer():
-    pagers = """\
-  - {receiver: pager, continue: true, active_time_intervals: [day]}
-  - {receiver: abroad, continue: true, mute_time_intervals: [day]}
-"""
-    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers).replace(
-        "receivers:\n", 'receivers:\n- {name: abroad, webhook_configs: [{url: "http://abroad/"}]}\n'
-    )
-    with Nodes(config, 1, "pager abroad lead night", TWO_AGES) as nodes:
-        nodes.post(A, ends_in_s=9000)
-        nodes.until(NIGHT_S + 1500)
-        assert got(nodes, "night") == [(NIGHT_S + 1200, 1, 0)]
-
-
 def test_a_lead_who_is_always_on_duty_is_no_shift_before_that_of_the_next_step():
     config = TWO_LEADS.replace(", active_time_intervals: [day]", "")
     with Nodes(config, 1, "pager lead night", TWO_AGES) as nodes:
@@ -225,7 +211,7 @@ def test_twins_whose_groups_differ_only_by_a_label_that_the_alerts_lack_repeat_n
     ],
     ids=["a chat for the night", "a pager for both shifts", "no pager", "hours of another name"],
 )
-def test_the_age_is_handed_over_unless_all_pagers_change_too(routes, called_s):
+def test_the_new_lead_is_called_at_once_unless_the_pager_changes_too(routes, called_s):
     pagers = "".join(f"  - {route[:-1]}, matchers: [host=a], continue: true}}\n" for route in routes)
     config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers).replace(
         "receivers:\n", 'receivers:\n- {name: abroad, webhook_configs: [{url: "http://abroad/"}]}\n'
@@ -259,15 +245,21 @@ def test_the_night_does_not_count_a_silence_of_the_morning_that_the_node_has_for
         assert got(nodes, lead) == [(pytest.approx(12_000 + min_age_s, abs=1), 1, 0)]
 
 
-@pytest.mark.parametrize(("begin_s", "called_s"), [(100, NIGHT_S + 1200), (NIGHT_S - 600, NIGHT_S + 600)])
-def test_beside_a_chat_for_all_hours_the_next_region_takes_over_only_the_age_of_a_young_alert(
-    begin_s, called_s
-):
-    pagers = """\
-  - {receiver: chat, continue: true}
+@pytest.mark.parametrize(
+    ("begin_s", "silenced_s", "called_s"),
+    [(100, 1, NIGHT_S + 1200), (NIGHT_S - 600, 1, NIGHT_S + 600), (100, NIGHT_S - 630, NIGHT_S + 600)],
+)
+@pytest.mark.parametrize(
+    "chat", ["", "  - {receiver: chat, continue: true}\n"], ids=["alone", "beside a chat"]
+)
+def test_the_next_region_takes_over_only_the_age_of_a_young_alert(chat, begin_s, silenced_s, called_s):
+    pagers = (
+        chat
+        + """\
   - {receiver: pager, continue: true, active_time_intervals: [day]}
   - {receiver: abroad, continue: true, mute_time_intervals: [day]}
 """
+    )
     more = """\
 - {name: abroad, webhook_configs: [{url: "http://abroad/"}]}
 - {name: chat, webhook_configs: [{url: "http://chat/"}]}
@@ -276,7 +268,8 @@ def test_beside_a_chat_for_all_hours_the_next_region_takes_over_only_the_age_of_
     with Nodes(
         config.replace("receivers:\n", f"receivers:\n{more}"), 1, "pager abroad chat lead night", TWO_AGES
     ) as nodes:
+        nodes.silence("host=a", for_s=silenced_s)
         nodes.until(begin_s)
         nodes.post(A, ends_in_s=9000)
         nodes.until(NIGHT_S + 1500)
-        assert got(nodes, "night") == [(called_s, 1, 0)]
+        assert got(nodes, "night") == [(pytest.approx(called_s, abs=1), 1, 0)]
