@@ -54,7 +54,9 @@ class GroupDeliveries:
             members["undelivered"] = undelivered
         if _has_yet_to_escalate(pipeline, group):
             times_ns = []
-            for twin in _with_twins(dispatcher, group) if active.number else ():
+            # A quiet route counts no alert as active, but they age while a relief is on duty.
+            is_ageing = active.number or (group.members.muted_by and group.pager.rota.reliefs)
+            for twin in _with_twins(dispatcher, group) if is_ageing else ():
                 times_ns.append((yield from self._escalation_ns(pipeline, twin, active)))  # noqa: PERF401 - it yields
             at_ns = min(filter(None, times_ns), default=None)
             at = None if at_ns is None else format_ms(Time(at_ns))

@@ -70,7 +70,7 @@ function isWaiting({ escalation, undelivered }) {
 }
 
 /**
- * The next escalation among groups of the same alerts.
+ * The next escalation among groups of the same alerts. One without a time comes last.
  *
  * @param {Group[]} groups
  * @returns {Escalation | undefined}
@@ -79,7 +79,7 @@ function escalationOf(groups) {
   return groups
     .filter(isWaiting)
     .flatMap(({ receiver, escalation }) => (escalation ? { receiver: receiver.name, ...escalation } : []))
-    .sort((one, other) => Date.parse(one.at ?? "") - Date.parse(other.at ?? "") || 0)[0];
+    .sort((one, other) => Number(!one.at) - Number(!other.at) || (one.at ?? "").localeCompare(other.at ?? ""))[0];
 }
 
 /** @param {Row} facts */
