@@ -384,7 +384,7 @@ class App:
             last_peer_wait_s=self._last_peer_wait_s,
             can_escalate=self.on_call.can_escalate,
             is_on_call=self.on_call.is_on_call,
-            unpaged=self.on_call.heard.unpaged,
+            heard=self.on_call.heard,
             release_ended=self.on_call.release_ended,
             external_url=external_url,
             restored=self._missed.restored_alerts(restored.pauses),

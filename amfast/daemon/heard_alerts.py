@@ -94,6 +94,16 @@ class HeardAlerts:
             paged.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
         return watched - paged
 
+    async def escalated(self, alerts: Mapping[int, tuple[Labels, int]]) -> set[int]:
+        """The alerts of whose incidents a receiver with a ``min_age`` has heard. They are given as above."""
+        escalated: set[int] = set()
+        labels_by_hash = {hashed: labels for hashed, (labels, _) in alerts.items()}
+        async for _, group_key, receiver, pipeline, hashes in self._by_group(labels_by_hash):
+            if pipeline.min_age_ns:
+                began_ns = {hashed: alerts[hashed][1] for hashed in hashes}
+                escalated.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
+        return escalated
+
     async def _by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_Routed]:
         """Route alerts that are given by their hashes, so that each entry of the log is read once."""
         dispatcher = self._queries.dispatcher

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import islice
@@ -29,7 +30,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
-from amfast.model.shift import Rota
+from amfast.model.shift import Rota, Shift
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
@@ -202,7 +203,10 @@ class Dispatcher:
             and (other.active_time_intervals or other.mute_time_intervals)
         ]
         now_ns = self._clock.now_ns if at_ns is None else lambda: at_ns
-        rota = Rota(tuple(other.shifts for other in paging), tuple(reliefs))
+        by_receiver: dict[str, tuple[Shift, ...]] = defaultdict(tuple)
+        for other in paging:
+            by_receiver[other.options.receiver] += (other.shift,)
+        rota = Rota(tuple(by_receiver.values()), tuple(reliefs))
         return Pagers(route, paging, rota, self._muting, now_ns) if paging or reliefs else route.options
 
     async def _place_late(self, stored: StoredAlert) -> None:

@@ -28,7 +28,7 @@ class Rota(NamedTuple):
     """The hours of the other routes that take an alert of a lead, which is a receiver with a ``min_age``."""
 
     pagers: tuple[tuple[Shift, ...], ...] = ()
-    """For each route to a receiver without a ``min_age``, its own hours and those of its twins."""
+    """For each receiver without a ``min_age``, the hours of its routes."""
     reliefs: tuple[Shift, ...] = ()
     """The other routes to leads that have time intervals."""
 

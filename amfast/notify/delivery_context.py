@@ -7,6 +7,7 @@ import random
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from typing import Protocol
 
 from amfast.events import Recording
 from amfast.model.labels import Labels
@@ -21,8 +22,16 @@ from amfast.runtime.tracing import Tracing
 
 ReleaseEnded = Callable[[Iterable[tuple[Labels, Sequence[str]]]], Awaitable[bool]]
 """See :meth:`amfast.oncall.incident_ends.IncidentEnds.check_alerts`."""
-Unpaged = Callable[[Mapping[int, tuple[Labels, int]]], Awaitable[set[int]]]
-"""See :meth:`amfast.daemon.heard_alerts.HeardAlerts.unpaged`."""
+Incidents = Mapping[int, tuple[Labels, int]]
+"""By their hashes, the labels of some alerts and when their incidents began."""
+
+
+class Heard(Protocol):
+    """See :class:`amfast.daemon.heard_alerts.HeardAlerts`."""
+
+    async def unpaged(self, alerts: Incidents, /) -> set[int]: ...
+
+    async def escalated(self, alerts: Incidents, /) -> set[int]: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +54,8 @@ class DeliveryContext:
     """Whether a route takes an alert to a receiver with a ``min_age``."""
     is_on_call: Callable[[Labels], bool] = lambda _labels: False
     """Whether an alert can escalate, or somebody has acknowledged it in an earlier incident."""
-    unpaged: Unpaged | None = None
+    heard: Heard | None = None
+    """Knows what the receivers of other routes have got."""
     release_ended: ReleaseEnded | None = None
     """This is None in a dry run, which must change no acknowledgement."""
     tracing: Tracing = field(default_factory=Tracing)

@@ -98,17 +98,21 @@ class MinAge(Stage):
         return flush.now_ns if flush.group.escalation.has_young else None
 
     async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
-        """The new times of the alerts that were due before the lead came on duty, perhaps with another pager."""
-        stops, later_ns = Stops(self._muters.intervals, flush, flush.now_ns - self._min_age_ns), {}
+        """The new times of the alerts that a relief was called for, if the lead has come with another pager."""
+        stops, later_ns, incidents = (
+            Stops(self._muters.intervals, flush, flush.now_ns - self._min_age_ns),
+            {},
+            {},
+        )
         for positions in batches(range(len(alerts))):
             for position in positions:
-                alert_hash = alerts.hashes[position]
-                if alert_hash in due_ns and due_ns[alert_hash] < (
-                    change_ns := stops.swapped_ns(alerts, position)
-                ):
+                alert_hash, change_ns = alerts.hashes[position], stops.swapped_ns(alerts, position)
+                if alert_hash in due_ns and due_ns[alert_hash] < change_ns:
                     later_ns[alert_hash] = change_ns + self._min_age_ns
+                    incidents[alert_hash] = alerts.labels_at(position), alerts.incidents_ns(position, 1)[0]
             await self._context.clock.pause()
-        return later_ns
+        heard = self._context.heard
+        return {hashed: later_ns[hashed] for hashed in await heard.escalated(incidents)} if heard else {}
 
     async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
         """When those ``old`` alerts have fired again for ``group_wait`` of which no pager has heard.
@@ -124,8 +128,8 @@ class MinAge(Stage):
                 if flush.now_ns < ends_ns[alert_hash]:
                     blips[alert_hash] = labels, began_ns
                 await self._context.clock.pause()
-        unpaged = self._context.unpaged
-        return {hashed: ends_ns[hashed] for hashed in await unpaged(blips)} if blips and unpaged else {}
+        heard = self._context.heard
+        return {hashed: ends_ns[hashed] for hashed in await heard.unpaged(blips)} if blips and heard else {}
 
     async def _await_own_shift(self, flush: Flush, background: Background) -> bool:
         """In a quiet time, follow the alerts that age under another route. False if there are none.

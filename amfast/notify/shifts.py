@@ -1,7 +1,7 @@
 """Says how a lead's alerts age over changes of shifts (docs/on-call.md, Escalate).
 
 An alert ages while the lead's route, a twin of it or a relief is on duty, so no change puts a first call off. One that
-was due before the change has gone to the relief. It goes to the new lead at once, unless the pager is *swapped* too,
+the relief was called for goes to the new lead at once, unless the pager is *swapped* too,
 as for that of another time zone. That pager then gets a ``min_age`` to answer.
 
 Nothing tells a pager from a chat. So a receiver that comes on duty counts as a swap if another goes, or none stays.

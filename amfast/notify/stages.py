@@ -84,7 +84,7 @@ class _IntervalStage(Stage):
         if muting and flush.first_now_ns and not self._muting(flush, flush.first_now_ns):
             return alerts.without(_begun_after(alerts, flush.first_now_ns))
         if muting and (awaited := flush.awaited) is not None and not flush.has_twin_on_duty:
-            quiet = self._muters.intervals.muted_spans(flush.shifts[:1], awaited.since_ns, flush.now_ns)
+            quiet = self._muters.intervals.muted_spans(flush.shifts, awaited.since_ns, flush.now_ns)
             later = _begun_after(alerts, quiet[0].since_ns if quiet else flush.now_ns)
             return alerts.without([at for at in later if alerts.hashes[at] not in awaited.debts])
         flush.group.mark_muted(muting)

@@ -273,3 +273,47 @@ def test_the_next_region_takes_over_only_the_age_of_a_young_alert(chat, begin_s,
         nodes.post(A, ends_in_s=9000)
         nodes.until(NIGHT_S + 1500)
         assert got(nodes, "night") == [(pytest.approx(called_s, abs=1), 1, 0)]
+
+
+def test_an_alert_that_the_last_lead_never_got_does_not_wait_for_the_next_pager():
+    chats = """\
+  - {receiver: pager, continue: true, active_time_intervals: [day]}
+  - {receiver: abroad, continue: true, mute_time_intervals: [day]}
+"""
+    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", chats).replace(
+        "receivers:\n", 'receivers:\n- {name: abroad, webhook_configs: [{url: "http://abroad/"}]}\n'
+    )
+    with Nodes(config, 1, "pager abroad lead night", TWO_AGES.replace("20m", "15m")) as nodes:
+        nodes.until(NIGHT_S - 1000)
+        nodes.post(A, ends_in_s=870)
+        nodes.until(NIGHT_S + 30)
+        nodes.post(A)
+        nodes.until(NIGHT_S + 1500)
+        assert (got(nodes), got(nodes, "night")) == ([], [(NIGHT_S + 60, 1, 0)])
+
+
+def test_a_pager_with_other_matchers_at_night_is_the_same_pager():
+    pagers = """\
+  - {receiver: pager, continue: true, active_time_intervals: [day]}
+  - {receiver: pager, continue: true, mute_time_intervals: [day], matchers: [host=a]}
+"""
+    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers)
+    with Nodes(config, 1, "pager lead night", TWO_AGES) as nodes:
+        nodes.post(A, ends_in_s=9000)
+        nodes.until(NIGHT_S + 1500)
+        assert got(nodes, "night") == [(NIGHT_S, 1, 0)]
+
+
+def test_the_summary_says_before_the_change_when_the_lead_of_the_night_is_called():
+    with Nodes(TWO_LEADS, 1, "pager lead night", TWO_AGES) as nodes:
+        nodes.until(NIGHT_S - 600)
+        nodes.post(A, ends_in_s=9000)
+        nodes.pass_s(100)
+
+        def called_at():
+            groups = nodes.get("alerts/groups/summary?acknowledged=true")["groups"]
+            return next(one["escalation"]["at"] for one in groups if one["receiver"]["name"] == "night")
+
+        assert called_at().startswith("2027-01-15T09:10:00")
+        acknowledge(nodes)
+        assert called_at() is None or called_at() > "2027-01-15T13:00"
