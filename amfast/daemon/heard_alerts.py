@@ -94,15 +94,21 @@ class HeardAlerts:
             paged.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
         return watched - paged
 
-    async def escalated(self, alerts: Mapping[int, tuple[Labels, int]]) -> set[int]:
-        """The alerts of whose incidents a receiver with a ``min_age`` has heard. They are given as above."""
-        escalated: set[int] = set()
+    async def handed_over(self, alerts: Mapping[int, tuple[Labels, int]], change_ns: int) -> set[int]:
+        """The alerts, given as above, that a lead has got whose shift is over at a change.
+
+        Only a forecast asks before the change. It takes alerts to fire on, so that lead will get them.
+        """
+        if change_ns > self._clock.now_ns():
+            return set(alerts)
+        intervals, called = self._queries.intervals, set[int]()
         labels_by_hash = {hashed: labels for hashed, (labels, _) in alerts.items()}
-        async for _, group_key, receiver, pipeline, hashes in self._by_group(labels_by_hash):
-            if pipeline.min_age_ns:
+        async for route, group_key, receiver, pipeline, hashes in self._by_group(labels_by_hash):
+            has_left = intervals.muting(route.active_time_intervals, route.mute_time_intervals, change_ns)
+            if pipeline.min_age_ns and has_left:
                 began_ns = {hashed: alerts[hashed][1] for hashed in hashes}
-                escalated.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
-        return escalated
+                called.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
+        return called
 
     async def _by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_Routed]:
         """Route alerts that are given by their hashes, so that each entry of the log is read once."""

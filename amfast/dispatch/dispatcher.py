@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import islice
@@ -20,7 +19,7 @@ from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.group_timer import Timing
-from amfast.dispatch.pagers import Muting, Pagers
+from amfast.dispatch.pagers import Muting, Pagers, rota_of
 from amfast.dispatch.route import Route
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.budget import Budget, OverBudgetError
@@ -30,7 +29,6 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
-from amfast.model.shift import Rota, Shift
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
@@ -195,19 +193,9 @@ class Dispatcher:
             for other in routes
             if (pipeline := self.pipeline_of(other)).has_receivers and not pipeline.min_age_ns
         ]
-        reliefs = [
-            other.shift
-            for other in routes
-            if other is not route
-            and self.pipeline_of(other).min_age_ns
-            and (other.active_time_intervals or other.mute_time_intervals)
-        ]
+        rota = rota_of(route, {other: self.pipeline_of(other).min_age_ns for other in routes}, paging)
         now_ns = self._clock.now_ns if at_ns is None else lambda: at_ns
-        by_receiver: dict[str, tuple[Shift, ...]] = defaultdict(tuple)
-        for other in paging:
-            by_receiver[other.options.receiver] += (other.shift,)
-        rota = Rota(tuple(by_receiver.values()), tuple(reliefs))
-        return Pagers(route, paging, rota, self._muting, now_ns) if paging or reliefs else route.options
+        return Pagers(route, paging, rota, self._muting, now_ns) if paging or rota.reliefs else route.options
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""

@@ -31,6 +31,8 @@ class Rota(NamedTuple):
     """For each receiver without a ``min_age``, the hours of its routes."""
     reliefs: tuple[Shift, ...] = ()
     """The other routes to leads that have time intervals."""
+    slower: tuple[Shift, ...] = ()
+    """Those of them with a longer ``min_age``. One that is on duty together with the lead is a later step."""
 
 
 NO_ROTA: Final = Rota()

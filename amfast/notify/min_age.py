@@ -99,20 +99,18 @@ class MinAge(Stage):
 
     async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
         """The new times of the alerts that a relief was called for, if the lead has come with another pager."""
-        stops, later_ns, incidents = (
-            Stops(self._muters.intervals, flush, flush.now_ns - self._min_age_ns),
-            {},
-            {},
-        )
+        stops = Stops(self._muters.intervals, flush, flush.now_ns - self._min_age_ns)
+        incidents, change_ns = {}, 0
         for positions in batches(range(len(alerts))):
             for position in positions:
-                alert_hash, change_ns = alerts.hashes[position], stops.swapped_ns(alerts, position)
-                if alert_hash in due_ns and due_ns[alert_hash] < change_ns:
-                    later_ns[alert_hash] = change_ns + self._min_age_ns
+                alert_hash, swapped_ns = alerts.hashes[position], stops.swapped_ns(alerts, position)
+                if alert_hash in due_ns and due_ns[alert_hash] < swapped_ns:
                     incidents[alert_hash] = alerts.labels_at(position), alerts.incidents_ns(position, 1)[0]
+                    change_ns = swapped_ns
             await self._context.clock.pause()
-        heard = self._context.heard
-        return {hashed: later_ns[hashed] for hashed in await heard.escalated(incidents)} if heard else {}
+        if not incidents or (heard := self._context.heard) is None:
+            return {}
+        return dict.fromkeys(await heard.handed_over(incidents, change_ns), change_ns + self._min_age_ns)
 
     async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
         """When those ``old`` alerts have fired again for ``group_wait`` of which no pager has heard.

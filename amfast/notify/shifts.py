@@ -1,8 +1,8 @@
 """Says how a lead's alerts age over changes of shifts (docs/on-call.md, Escalate).
 
 An alert ages while the lead's route, a twin of it or a relief is on duty, so no change puts a first call off. One that
-the relief was called for goes to the new lead at once, unless the pager is *swapped* too,
-as for that of another time zone. That pager then gets a ``min_age`` to answer.
+the relief was called for goes to the new lead at once, unless the pager is *swapped* too, as for that of another time
+zone. That pager then gets a ``min_age`` to answer.
 
 Nothing tells a pager from a chat. So a receiver that comes on duty counts as a swap if another goes, or none stays.
 """
@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from amfast.dispatch.flush import Flush
+from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts
 from amfast.model.shift import NO_ROTA, Rota, Shift
 from amfast.model.span import Span
@@ -53,7 +54,12 @@ class Stops:
 
     def _turns(self, rota: Rota) -> _Turns:
         flush, change_ns = self._flush, self._quiet[-1].until_ns
-        stopped = self._intervals.muted_spans(flush.shifts + rota.reliefs, self._since_ns, flush.now_ns)
+        at_ns = flush.now_ns if change_ns == NEVER_NS else change_ns
+        later_steps = {
+            shift for shift in rota.slower if not self._intervals.muted_spans([shift], at_ns, at_ns)
+        }
+        reliefs = [shift for shift in rota.reliefs if shift not in later_steps]
+        stopped = self._intervals.muted_spans([*flush.shifts, *reliefs], self._since_ns, flush.now_ns)
         if change_ns > flush.now_ns:
             return _Turns(stopped)
         before, after = self._on_duty(rota, change_ns - 1), self._on_duty(rota, change_ns)
