@@ -28,19 +28,12 @@ const PHONE = matchMedia("(max-width: 40rem)");
  * @param {Group[]} groups
  * @param {Partial<Address>} [address] of the list, to which a click on a label adds a matcher
  * @param {Wanted} [wanted] what has selected the alerts that the rows count
+ * @param {Group[]} [all] also those that get no row, such as that of a lead whose shift is still to come
  */
-export function rowsOf(groups, address = {}, wanted = address) {
-  /** @type {Map<string, Group[]>} */
-  const alike = new Map();
-  const others = groups.map((group) => {
-    const key = JSON.stringify(Object.entries({ ...group.commonLabels, ...group.oldest.labels }).sort());
-    const same = alike.get(key) ?? [];
-    alike.set(key, same);
-    same.push(group);
-    return same;
-  });
-  return groups.flatMap((group, place) => {
-    const same = others[place];
+export function rowsOf(groups, address = {}, wanted = address, all = groups) {
+  const [alike, allAlike] = [byAlerts(groups), byAlerts(all)];
+  return groups.flatMap((group) => {
+    const same = alike.get(group) ?? [];
     const listed = same.filter(
       (one) => !isWaiting(one) || !same.some((it) => !it.escalation && sumOf(it.alerts) === sumOf(one.alerts)),
     );
@@ -54,10 +47,29 @@ export function rowsOf(groups, address = {}, wanted = address) {
       wanted: { matchers: wanted.matchers?.filter(({ name }) => !(name in group.labels)), words: wanted.words },
       since: ago(Date.now() - Date.parse(group.startsAt)),
       receiver: listed.some((one) => one.receiver.name !== group.receiver.name) ? group.receiver.name : "",
-      escalation: escalationOf(same),
+      escalation: escalationOf(allAlike.get(group) ?? same),
       hasRoom: !PHONE.matches && !address.wall,
     };
   });
+}
+
+/**
+ * For each group, all that seem to have the same alerts.
+ *
+ * @param {Group[]} groups
+ */
+function byAlerts(groups) {
+  /** @type {Map<string, Group[]>} */
+  const alike = new Map();
+  return new Map(
+    groups.map((group) => {
+      const key = JSON.stringify(Object.entries({ ...group.commonLabels, ...group.oldest.labels }).sort());
+      const same = alike.get(key) ?? [];
+      alike.set(key, same);
+      same.push(group);
+      return [group, same];
+    }),
+  );
 }
 
 /**

@@ -177,7 +177,7 @@ export async function open(place, asked) {
     if (columns) {
       columns.paint(list, some, now);
     } else {
-      showRows(rowsOf(groups, now), added);
+      showRows(rowsOf(groups, now, now, found.groups), added);
     }
     const hasMore = !columns && found.next !== null && groups.length === found.groups.length;
     more.hidden = !hasMore || count === MOST;

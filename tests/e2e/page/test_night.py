@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
@@ -28,13 +29,16 @@ route:
   routes:
   - {{matchers: [case=~"escalating|refused"], receiver: pager, continue: true}}
   - {{matchers: [case=escalating], receiver: lead}}
+  - {{matchers: [case=unused], receiver: pager, continue: true}}
+  - {{matchers: [case=unused], receiver: night}}
 receivers:
 - name: people
 - name: others
 - {{name: pager, webhook_configs: [{{url: "{SINK}"}}]}}
 - {{name: lead, webhook_configs: [{{url: "{SINK}"}}]}}
+- {{name: night, webhook_configs: [{{url: "{SINK}"}}]}}
 """
-EXTRA = "receivers: {lead: {min_age: 15m}}"
+EXTRA = "receivers: {lead: {min_age: 15m}, night: {min_age: 15m}}"
 BY_HOST = CONFIG.replace("receiver: people\n  group_by: [case]", "receiver: others\n  group_by: [host]")
 LINK = "/#/group?receiver=people&filter=case%3D%22{}%22%2C"
 
@@ -121,6 +125,31 @@ def test_a_row_and_its_group_say_when_they_escalate(nodes: Installation, visitor
     for scheme in ("light", "dark") if AXE.exists() else ():
         page.emulate_media(color_scheme=scheme)
         assert faults(page) == []
+
+
+def test_a_row_names_the_lead_whose_shift_is_about_to_begin(nodes: Installation, visitor: Visitor) -> None:
+    now = datetime.now(UTC)
+    minutes = [now + timedelta(minutes=number) for number in range(-1, 10)]
+    # One range for each minute, so that the shift may last past midnight.
+    times = [
+        {
+            "start_time": f"{at:%H:%M}",
+            "end_time": f"{at + timedelta(minutes=1):%H:%M}".replace("00:00", "24:00"),
+        }
+        for at in minutes
+    ]
+    leads = """\
+  - {matchers: [case=relieved], receiver: pager, continue: true}
+  - {matchers: [case=relieved], receiver: lead, continue: true, active_time_intervals: [now]}
+  - {matchers: [case=relieved], receiver: night, mute_time_intervals: [now]}
+"""
+    intervals = json.dumps([{"name": "now", "time_intervals": [{"times": times}]}])
+    nodes.reload(f"{CONFIG.replace('receivers:', f'{leads}receivers:')}time_intervals: {intervals}\n")
+    try:
+        nodes.post_alerts([alert("relieved", severity="critical")])
+        expect(visitor.open(nodes.url).locator(".row")).to_contain_text("Escalates to night at")
+    finally:
+        nodes.reload(CONFIG)
 
 
 def test_a_group_is_marked_while_its_notification_has_not_arrived(
