@@ -126,12 +126,20 @@ class SafetyNets:
                 victim = f"{pager!r} gets none of them"
             elif first_receivers.isdisjoint(others):
                 victim = "nobody is notified of them at once"
+            elif self._reaches_only_leads(route, labels := _likely_labels([*inherited, *route.matchers])):
+                victim = f"nobody is notified at once of one such as {format_labels(labels)}"
             else:
                 continue
             yield (
                 f"the route {route.name} takes alerts for {lead!r}, which has a min_age, and {victim}: "
                 "put a route to the pager with continue: true before it"
             )
+
+    def _reaches_only_leads(self, route: Route, labels: Labels) -> bool:
+        """Whether a route takes an alert that no pager does, as one without a team beside the pagers of teams."""
+        routes = self._root.match(labels)
+        receivers = {one.options.receiver for one in routes}
+        return route in routes and receivers.isdisjoint(self._notifying - self._leads)
 
     def _hasty_escalations(self) -> Iterator[str]:
         """An alert waits for the pager's first or next flush, and ages meanwhile."""

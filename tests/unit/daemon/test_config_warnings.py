@@ -52,6 +52,8 @@ FAULTY = [
             "{matchers: [a=b], receiver: lead, continue: true}",
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [a=c]}, {receiver: nobody}",
             "{matchers: [a=b], routes: [{receiver: lead}]}",
+            "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [c=d]}",
+            "{matchers: [c=d], continue: true}, {matchers: [a=b], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{matchers: [a=b], receiver: lead}]}",
         )
     ],
@@ -99,8 +101,8 @@ SOUND = [
     *[
         (f"{TO_PAGE}, routes: [{routes}]", LEAD)
         for routes in (
-            "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [c=d]}",
-            "{matchers: [c=d], continue: true}, {matchers: [a=b], routes: [{receiver: lead}]}",
+            "{matchers: [a=b], receiver: lead, continue: true}, {matchers: ['a=~\"b|c\"']}",
+            "{matchers: [c=d], continue: true}, {matchers: [a=b, c=d], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{continue: true}, {receiver: lead}]}",
             f"{{continue: true, {AT_NIGHT}}}, {{receiver: lead, {AT_NIGHT}}}",
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true}}, {{receiver: lead}}",
