@@ -53,8 +53,8 @@ CHECKED_MAX = 100
 them."""
 ENDED_SILENCE_NS = 3600 * NS
 """A silence stays in the index this long after its end, because the next flush must know when an alert began to age."""
-ENDED_ACKNOWLEDGEMENT_NS = 86_400 * NS
-"""An acknowledgement stays in the index this long after its end, because the next flush must know to page again."""
+ENDED_ACKNOWLEDGEMENT_NS = 31 * 86_400 * NS
+"""An ended acknowledgement stays in the index this long if it is retained. It pages again, if need be after a mute."""
 CREATED_BYTES_MAX = DELIMITED_BYTES_MAX - 100
 """The size of the largest silence that may be created, with its length. Peers, and this node when it starts again, can
 read it even if its times take more bytes later."""

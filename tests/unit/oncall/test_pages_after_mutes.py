@@ -1,0 +1,36 @@
+"""The end of an acknowledgement pages, although something else has come in between."""
+
+from tests.support.nodes import Nodes
+from tests.unit.notify.test_min_age import A, got
+
+CONFIG = """
+route: {receiver: pager, group_by: [alertname], repeat_interval: 4d}
+receivers:
+- {name: pager, webhook_configs: [{url: "http://pager/"}]}
+- {name: sms, webhook_configs: [{url: "http://sms/"}]}
+"""
+ACKNOWLEDGEMENTS = "/acknowledgements?filter=host%3Da"
+HOUR_S = 3600
+
+
+def test_a_deadline_that_falls_into_a_mute_of_more_than_a_day_pages_after_it():
+    with Nodes(CONFIG.replace("4d", "4d, group_interval: 30m"), 1, "pager sms", "") as nodes:
+        nodes.post(A, ends_in_s=40 * HOUR_S)
+        nodes.until(200)
+        nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada", "atMost": "20m"})
+        nodes.silence("host=a", for_s=26 * HOUR_S)
+        nodes.until(27 * HOUR_S)
+        assert [second // HOUR_S for second, _, _ in got(nodes, "pager")] == [0, 26]
+
+
+def test_an_acknowledgement_that_is_undone_does_not_put_off_the_fallback():
+    with Nodes(CONFIG, 1, "pager sms", "receivers: {pager: {fallback: sms, fallback_after: 2m}}") as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.until(100)
+        nodes.post(A)
+        nodes.until(135)
+        nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada"})
+        nodes.until(160)
+        nodes.request("DELETE", ACKNOWLEDGEMENTS)
+        nodes.until(600)
+        assert got(nodes, "sms") == [(130 + 120, 1, 0)]
