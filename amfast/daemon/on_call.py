@@ -136,7 +136,22 @@ class OnCall:
 
     async def unacknowledge(self, wanted: AlertFilter, user: str = "") -> Sequence[TakenBack]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
-        return await self._acknowledgements.take_back(alerts, user)
+        taken_back = await self._acknowledgements.take_back(alerts, user)
+        if taken_back:
+            await self._retry_failing(alerts)
+        return taken_back
+
+    async def _retry_failing(self, alerts: Sequence[Labels]) -> None:
+        """Flush the groups whose retries an acknowledgement may have ended, or their fallback would come late."""
+        for labels in alerts:
+            if (dispatcher := self._queries.dispatcher) is None:
+                return
+            for route in dispatcher.root.match(labels):
+                pipeline, group = dispatcher.pipeline_of(route), dispatcher.group_of(route, labels)
+                fallback = pipeline.fallback if isinstance(pipeline, Pipeline) else None
+                if group and not group.is_flushing and fallback and fallback.is_failing(group.key):
+                    group.flush_by(self._clock.monotonic_us())
+            await self._clock.pause()
 
     async def _in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
         """The wanted alerts that are acknowledged and do not fire at the moment. No list has them."""

@@ -96,7 +96,7 @@ class Fallback:
             if not first_delivery.integration.send_resolved:
                 first_delivery.corrects = [one for one in self.deliveries if one.integration.send_resolved]
 
-    def _is_failing(self, group_key: str) -> bool:
+    def is_failing(self, group_key: str) -> bool:
         """Whether one of the first integrations has failed without a success since, for any group or for this one."""
         nflog = self._context.nflog
         keys = (first.key_of(group_key, self.settings.owner) for first in self._first_deliveries)
@@ -108,7 +108,7 @@ class Fallback:
         entries = [nflog.peek(first.key_of(group_key, owner)) for first in self._first_deliveries]
         taken_ns = min((0 if entry is None else entry.timestamp_ns for entry in entries), default=0)
         told = filter(None, (nflog.peek(delivery.key_of(group_key, owner)) for delivery in self.deliveries))
-        return self._is_failing(group_key) or any(
+        return self.is_failing(group_key) or any(
             entry.firing and entry.timestamp_ns > taken_ns for entry in told
         )
 
@@ -215,7 +215,7 @@ class Fallback:
         is_resolved = alerts.resolved and not delivery.notified(flush).isdisjoint(alerts.resolved)
         if not (is_resolved or delivery.has_muted_news(flush) or self._relapsed(delivery, flush, alerts)):
             return delivery.keep_pending(flush, alerts)
-        if self._is_failing(flush.group_key):
+        if self.is_failing(flush.group_key):
             # The first attempt will probably fail or wait, and the fallback then gets the whole group in one message.
             if self.debts.held_s(delivery, flush):
                 await delivery.take_over(flush)
@@ -278,7 +278,7 @@ class Fallback:
         """
         nflog = self._context.nflog
         entry = nflog.peek(delivery.key(flush))
-        if entry is None or not entry.firing or not self._is_failing(flush.group_key):
+        if entry is None or not entry.firing or not self.is_failing(flush.group_key):
             return frozenset()
         entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries)
         firing = frozenset(alerts.firing)
