@@ -12,14 +12,14 @@ from itertools import islice
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
-from amfast.dispatch.destination import REMEMBERED, Destination, Destinations
+from amfast.dispatch.destination import Destination, Destinations
 from amfast.dispatch.flush import Flush, FlushPipeline, PagerTimers, RenderLabels
 from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.group_timer import Timing
-from amfast.dispatch.pagers import Muting, Pagers, rota_of
+from amfast.dispatch.pagers import Muting, PagerBook
 from amfast.dispatch.route import Route
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.budget import Budget, OverBudgetError
@@ -69,7 +69,6 @@ class Dispatcher:
         arrivals: Arrivals | None = None,
         muting: Muting = lambda _active, _mute, _at_ns: (),
     ) -> None:
-        self._muting = muting
         self._root = root
         self._destinations = destinations or Destinations(root)
         self._pipelines = pipelines
@@ -79,8 +78,7 @@ class Dispatcher:
         self._cancelled: list[list[Entry]] = []
         """The cancelled timers, kept until there is time to free them."""
         self._group_routes: dict[Route, GroupRoute] = {}
-        self._pagers: dict[tuple[Route, tuple[Route, ...]], PagerTimers] = {}
-        """By a route and all that take an alert, what :meth:`pager_of` has given."""
+        self._pagers = PagerBook(self._destinations, pipelines, muting, clock)
         flush_clock = flush_clock or clock
         self._arrivals = arrivals or Arrivals(clock)
         timing = Timing(
@@ -102,7 +100,7 @@ class Dispatcher:
             recording or Recording(),
             self._arrivals,
             on_flushed,
-            self._pager_of_alert,
+            self._pagers.of_alert,
         )
         self._late = WorkQueue(clock, on_done=partial(self._arrivals.end, _LATE_ROUTING))
         """Finds the groups of alerts for which that takes long."""
@@ -162,7 +160,7 @@ class Dispatcher:
             values = route.group_values(labels)
             group = self._groups.get(route, values)
             if group is None:
-                pager = self._remembered_pager(route, to.routes)
+                pager = self._pagers.of(route, to.routes)
                 group = Group(self._group_route(route), values, stored.starts_at_ns, pager)
                 self._groups.add(group)
                 if self._is_running:
@@ -170,32 +168,9 @@ class Dispatcher:
             groups.append(group.members)
         self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
 
-    def _pager_of_alert(self, route: Route, labels: Labels) -> PagerTimers | None:
-        """See :attr:`GroupContext.pager_of`."""
-        try:
-            return self._remembered_pager(route, self._destinations.of(labels, Budget()).routes)
-        except OverBudgetError:
-            return None
-
-    def _remembered_pager(self, route: Route, routes: tuple[Route, ...]) -> PagerTimers:
-        if (pager := self._pagers.get((route, routes))) is None:
-            if len(self._pagers) >= REMEMBERED:
-                self._pagers.clear()
-            pager = self._pagers[route, routes] = self.pager_of(route, routes)
-        return pager
-
     def pager_of(self, route: Route, routes: Sequence[Route], at_ns: int | None = None) -> PagerTimers:
-        """See :attr:`Group.pager`. ``routes`` are all that take an alert. With ``at_ns`` it is for that time."""
-        if len(routes) == 1 or not self.pipeline_of(route).min_age_ns:
-            return route.options
-        paging = [
-            other
-            for other in routes
-            if (pipeline := self.pipeline_of(other)).has_receivers and not pipeline.min_age_ns
-        ]
-        rota = rota_of(route, {other: self.pipeline_of(other).min_age_ns for other in routes}, paging)
-        now_ns = self._clock.now_ns if at_ns is None else lambda: at_ns
-        return Pagers(route, paging, rota, self._muting, now_ns) if paging or rota.reliefs else route.options
+        """See :meth:`PagerBook.make`."""
+        return self._pagers.make(route, routes, at_ns)
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""

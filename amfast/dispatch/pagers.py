@@ -6,8 +6,13 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
+from amfast.dispatch.destination import REMEMBERED, Destinations
+from amfast.dispatch.flush import FlushPipeline, PagerTimers
 from amfast.dispatch.route import Route
+from amfast.matching.budget import Budget, OverBudgetError
+from amfast.model.labels import Labels
 from amfast.model.shift import Rota, Shift
+from amfast.runtime.clock import Clock
 
 Muting = Callable[[tuple[str, ...], tuple[str, ...], int], tuple[str, ...]]
 """Gives those of a route's active and mute intervals that mute it at a time."""
@@ -40,7 +45,45 @@ class Pagers:
         return min(route.options.group_interval_ns for route in self.paging or [self.lead])
 
 
-def rota_of(lead: Route, min_ages_ns: Mapping[Route, int], paging: Sequence[Route]) -> Rota:
+class PagerBook:
+    """Finds :attr:`amfast.dispatch.group.Group.pager`. It must not keep its dispatcher alive after a reload."""
+
+    def __init__(
+        self, destinations: Destinations, pipelines: Mapping[str, FlushPipeline], muting: Muting, clock: Clock
+    ) -> None:
+        self._destinations = destinations
+        self._pipelines = pipelines
+        self._muting = muting
+        self._clock = clock
+        self._made: dict[tuple[Route, tuple[Route, ...]], PagerTimers] = {}
+
+    def of_alert(self, route: Route, labels: Labels) -> PagerTimers | None:
+        """The pagers of one alert on a route; None if routing it takes too long."""
+        try:
+            return self.of(route, self._destinations.of(labels, Budget()).routes)
+        except OverBudgetError:
+            return None
+
+    def of(self, route: Route, routes: tuple[Route, ...]) -> PagerTimers:
+        """What :meth:`make` gives for the present, made once for all alerts with these routes."""
+        if (pager := self._made.get((route, routes))) is None:
+            if len(self._made) >= REMEMBERED:
+                self._made.clear()
+            pager = self._made[route, routes] = self.make(route, routes)
+        return pager
+
+    def make(self, route: Route, routes: Sequence[Route], at_ns: int | None = None) -> PagerTimers:
+        """``routes`` are all that take an alert. With ``at_ns`` the answer is for that time."""
+        if len(routes) == 1 or not self._pipelines[route.options.receiver].min_age_ns:
+            return route.options
+        pipelines = {other: self._pipelines[other.options.receiver] for other in routes}
+        paging = [other for other, its in pipelines.items() if its.has_receivers and not its.min_age_ns]
+        rota = _rota_of(route, {other: its.min_age_ns for other, its in pipelines.items()}, paging)
+        now_ns = self._clock.now_ns if at_ns is None else lambda: at_ns
+        return Pagers(route, paging, rota, self._muting, now_ns) if paging or rota.reliefs else route.options
+
+
+def _rota_of(lead: Route, min_ages_ns: Mapping[Route, int], paging: Sequence[Route]) -> Rota:
     """The hours around a lead. ``min_ages_ns`` has all routes that take an alert."""
     by_receiver: dict[str, tuple[Shift, ...]] = defaultdict(tuple)
     for route in paging:
@@ -48,7 +91,9 @@ def rota_of(lead: Route, min_ages_ns: Mapping[Route, int], paging: Sequence[Rout
     reliefs = [
         route
         for route, min_age_ns in min_ages_ns.items()
-        if route is not lead and min_age_ns and (route.active_time_intervals or route.mute_time_intervals)
+        if min_age_ns
+        and (route.active_time_intervals or route.mute_time_intervals)
+        and (route.key, route.options.receiver) != (lead.key, lead.options.receiver)
     ]
     quicker = {route.shift for route in reliefs if min_ages_ns[route] <= min_ages_ns[lead]}
     shifts = tuple(route.shift for route in reliefs)
