@@ -127,7 +127,11 @@ class OnCall:
         return silence_id in silences.kinds.acknowledgements and silences.get(silence_id) is not None
 
     async def end_acknowledgement(self, silence_id: str, user: str = "") -> None:
+        silence = self._queries.mutes.silences.get(silence_id)
+        named = () if silence is None else silence.named_alerts or ()
+        alerts = list(filter(None, map(self._labels_of, named)))
         await self._acknowledgements.end(silence_id, self._labels_of, user)
+        await self._retry_failing(alerts)
 
     def _labels_of(self, fingerprint: int) -> Labels | None:
         """The labels of an acknowledged alert, which the table may have removed in a gap of its incident."""
@@ -149,7 +153,7 @@ class OnCall:
             for route in dispatcher.root.match(labels):
                 pipeline, group = dispatcher.pipeline_of(route), dispatcher.group_of(route, labels)
                 fallback = pipeline.fallback if isinstance(pipeline, Pipeline) else None
-                if group and not group.is_flushing and fallback and fallback.is_failing(group.key):
+                if group and fallback and fallback.is_failing(group.key):
                     group.flush_by(self._clock.monotonic_us())
             await self._clock.pause()
 

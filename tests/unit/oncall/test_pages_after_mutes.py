@@ -1,5 +1,7 @@
 """The end of an acknowledgement pages, although something else has come in between."""
 
+import pytest
+
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import A, got
 
@@ -23,14 +25,16 @@ def test_a_deadline_that_falls_into_a_mute_of_more_than_a_day_pages_after_it():
         assert [second // HOUR_S for second, _, _ in got(nodes, "pager")] == [0, 26]
 
 
-def test_an_acknowledgement_that_is_undone_does_not_put_off_the_fallback():
+@pytest.mark.parametrize("is_by_id", [False, True], ids=["unack", "the page's undo"])
+@pytest.mark.parametrize("mode", ["fails", "hangs"])
+def test_an_acknowledgement_that_is_undone_does_not_put_off_the_fallback(mode, is_by_id):
     with Nodes(CONFIG, 1, "pager sms", "receivers: {pager: {fallback: sms, fallback_after: 2m}}") as nodes:
-        nodes.receivers["pager"].mode = "fails"
+        nodes.receivers["pager"].mode = mode
         nodes.until(100)
         nodes.post(A)
         nodes.until(135)
-        nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada"})
+        _, (made,) = nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada"})
         nodes.until(160)
-        nodes.request("DELETE", ACKNOWLEDGEMENTS)
+        nodes.request("DELETE", f"/silence/{made['silenceID']}" if is_by_id else ACKNOWLEDGEMENTS)
         nodes.until(600)
         assert got(nodes, "sms") == [(130 + 120, 1, 0)]
