@@ -19,6 +19,7 @@ from amfast.oncall.heartbeats import missing_labels
 _USUAL_HEARTBEATS: Final = ("Watchdog", "DeadMansSwitch")
 """kube-prometheus and its predecessor give these names to the alert that always fires."""
 _WATCHDOG: Final = {"alertname": "Watchdog", "severity": "none"}
+_UNKNOWN_ALERT: Final = {"alertname": "Example"}
 _VARYING_IN_REMINDERS: Final = (SILENCE_LABEL, "created_by")
 
 
@@ -122,11 +123,12 @@ class SafetyNets:
             pager, lead = above[-1].options.receiver, route.options.receiver
             others = {other.options.receiver for other in _beside((*above, route))}
             inherited = [matcher for parent in above for matcher in parent.matchers]
+            labels = _UNKNOWN_ALERT | _likely_labels([*inherited, *route.matchers])
             if pager in first_receivers - others and _imply(inherited, route.matchers):
                 victim = f"{pager!r} gets none of them"
             elif first_receivers.isdisjoint(others):
                 victim = "nobody is notified of them at once"
-            elif self._reaches_only_leads(route, labels := _likely_labels([*inherited, *route.matchers])):
+            elif self._reaches_only_leads(route, labels):
                 victim = f"nobody is notified at once of one such as {format_labels(labels)}"
             else:
                 continue

@@ -104,6 +104,7 @@ SOUND = [
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: ['a=~\"b|c\"']}",
             "{matchers: [c=d], continue: true}, {matchers: [a=b, c=d], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{continue: true}, {receiver: lead}]}",
+            "{matchers: ['alertname=~\".+\"'], continue: true}, {matchers: [a=b], receiver: lead}",
             f"{{continue: true, {AT_NIGHT}}}, {{receiver: lead, {AT_NIGHT}}}",
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true}}, {{receiver: lead}}",
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true, {ONLY_AT_NIGHT}}}, {{receiver: lead}}",
