@@ -95,17 +95,16 @@ class HeardAlerts:
         return watched - paged
 
     async def handed_over(self, alerts: Mapping[int, tuple[Labels, int]], change_ns: int) -> set[int]:
-        """The alerts, given as above, that a lead has got whose shift is over at a change.
+        """The alerts, given as above, that a lead with time intervals has got before a change of shifts.
 
         Only a forecast asks before the change. It takes alerts to fire on, so that lead will get them.
         """
         if change_ns > self._clock.now_ns():
             return set(alerts)
-        intervals, called = self._queries.intervals, set[int]()
+        called = set[int]()
         labels_by_hash = {hashed: labels for hashed, (labels, _) in alerts.items()}
         async for route, group_key, receiver, pipeline, hashes in self._by_group(labels_by_hash):
-            has_left = intervals.muting(route.active_time_intervals, route.mute_time_intervals, change_ns)
-            if pipeline.min_age_ns and has_left:
+            if pipeline.min_age_ns and (route.active_time_intervals or route.mute_time_intervals):
                 began_ns = {hashed: alerts[hashed][1] for hashed in hashes}
                 called.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
         return called

@@ -32,7 +32,7 @@ class Rota(NamedTuple):
     reliefs: tuple[Shift, ...] = ()
     """The other routes to leads that have time intervals."""
     slower: tuple[Shift, ...] = ()
-    """Those of them with a longer ``min_age``. One that is on duty together with the lead is a later step."""
+    """Those of them with a longer ``min_age``. One that stays on duty beside the lead is a later step."""
 
 
 NO_ROTA: Final = Rota()

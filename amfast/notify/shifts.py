@@ -10,14 +10,18 @@ Nothing tells a pager from a chat. So a receiver that comes on duty counts as a 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from amfast.dispatch.flush import Flush
 from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts
 from amfast.model.shift import NO_ROTA, Rota, Shift
 from amfast.model.span import Span
+from amfast.model.timestamp import NS
 from amfast.notify.stage import TimeIntervals
+
+_OVERLAP_NS: Final = 3600 * NS
+"""A slower lead who stays this long after the change is a later step. One who leaves sooner hands over."""
 
 
 class _Turns(NamedTuple):
@@ -56,7 +60,9 @@ class Stops:
         flush, change_ns = self._flush, self._quiet[-1].until_ns
         at_ns = flush.now_ns if change_ns == NEVER_NS else change_ns
         later_steps = {
-            shift for shift in rota.slower if not self._intervals.muted_spans([shift], at_ns, at_ns)
+            shift
+            for shift in rota.slower
+            if not self._intervals.muted_spans([shift], at_ns, at_ns + _OVERLAP_NS)
         }
         reliefs = [shift for shift in rota.reliefs if shift not in later_steps]
         stopped = self._intervals.muted_spans([*flush.shifts, *reliefs], self._since_ns, flush.now_ns)

@@ -46,7 +46,7 @@ def test_a_later_step_with_longer_hours_is_no_relief(chat):
         assert got(nodes) == [(CHANGE_S + 900, 1, 0)]
 
 
-@pytest.mark.parametrize(("hours", "min_age"), [("day", "30m"), ("late", "15m")])
+@pytest.mark.parametrize(("hours", "min_age"), [("day", "30m"), ("late", "15m"), ("late", "30m")])
 def test_a_lead_who_leaves_or_is_of_the_same_step_hands_the_age_over(hours, min_age):
     with nodes_with(f"pager first@{hours} lead@night", {"lead": "15m", "first": min_age}) as nodes:
         nodes.until(CHANGE_S - 600)
@@ -74,3 +74,10 @@ def test_the_forecast_for_the_next_region_expects_that_the_present_lead_is_calle
         (called_at,) = [group["escalation"]["at"] for group in groups if group["receiver"]["name"] == "lead"]
         nodes.until(CHANGE_S + 1500)
         assert (called_at[:19], got(nodes)) == ("2027-01-15T09:15:00", [(CHANGE_S + 900, 1, 0)])
+
+
+def test_the_next_pager_gets_its_time_although_the_last_lead_stays_a_little_longer():
+    with nodes_with("pager@day abroad@night first@late lead@night", {"first": "15m", "lead": "15m"}) as nodes:
+        nodes.post(A, ends_in_s=9000)
+        nodes.until(CHANGE_S + 1500)
+        assert got(nodes) == [(CHANGE_S + 900, 1, 0)]
