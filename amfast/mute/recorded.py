@@ -239,17 +239,28 @@ class RecordingSilences:
         silences, acknowledged_by, ends_ns = self._silences, {}, {}
         while (wait := silences.settled_matchers()) is not None:
             await wait()
+        # The alerts of a storm share their silences, and those of several days may have gathered.
+        by_silences: dict[tuple[str, ...], tuple[tuple[str, ...], int]] = {}
         for some in batches(await self._matching(alerts, self._searches.deadline_us())):
             for position, _, matching, _ in some:
-                if not (its := list(filter(silences.kinds.acknowledgements.__contains__, matching))):
-                    continue
-                if active := silences.active(matching, now_ns):
-                    if silences.kinds.are_acknowledgements(active):
-                        acknowledged_by[position] = active
-                elif end_ns := _last_end_ns(silences.stored(its), now_ns):
+                if matching not in by_silences:
+                    by_silences[matching] = self._acknowledging(matching, now_ns)
+                active, end_ns = by_silences[matching]
+                if active:
+                    acknowledged_by[position] = active
+                elif end_ns:
                     ends_ns[position] = end_ns
             await self._clock.pause()
         return acknowledged_by, ends_ns
+
+    def _acknowledging(self, matching: tuple[str, ...], now_ns: int) -> tuple[tuple[str, ...], int]:
+        """The active silences if all are acknowledgements. If none is active, when the last of those ended."""
+        silences = self._silences
+        if not (its := list(filter(silences.kinds.acknowledgements.__contains__, matching))):
+            return (), 0
+        if active := silences.active(matching, now_ns):
+            return active if silences.kinds.are_acknowledgements(active) else (), 0
+        return (), _last_end_ns(silences.stored(its), now_ns) or 0
 
     async def next_change_ns(self, alerts: Alerts, since_ns: int) -> int | None:
         """The first time after ``since_ns`` at which a silence of one of the alerts begins or ends."""
