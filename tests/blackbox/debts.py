@@ -92,11 +92,7 @@ class _Account:
             since_s, is_exact = self._escalated_s(alert, span.begin_s), False
         else:
             since_s, is_exact = self._due(span.begin_s)
-        # A message that is being answered when the acknowledgement ends is that page.
-        pages_again = span.begin_s in destination.incidents[alert].pages_again_s and not any(
-            alert in message.firing and message.at_s <= span.begin_s <= message.ended_s
-            for message in self._messages
-        )
+        pages_again = span.begin_s in destination.incidents[alert].pages_again_s
         if pages_again and (repeated_s := self._repeated_s(alert, span.begin_s)) > self._facts.latest_flush_s(
             span.begin_s
         ):

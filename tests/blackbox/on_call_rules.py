@@ -96,16 +96,9 @@ def early(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
             elif not (
                 touches(aged, message.at_s, message.at_s + NEWS_S)
                 or destination.was_told_within(alert, incident_s, message.at_s)
-                or _is_only_listed(destination, alert, message)
             ):
                 text = f"{alert.name} was escalated before its incident of {incident_s:.1f} was {min_age_s} s old"
                 yield Complaint(message.at_s, alert, text)
-
-
-def _is_only_listed(destination: Destination, alert: Alert, message: Request) -> bool:
-    """Return whether a message with other news lists an acknowledged alert that the lead takes for firing anyway."""
-    is_acknowledged = touches(destination.incidents[alert].maybe_acknowledged, message.at_s, message.at_s)
-    return is_acknowledged and bool(message.resolved) and destination.believes_firing(alert, message.at_s)
 
 
 def marked(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
@@ -161,9 +154,7 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
         ]
         for (alert, fires), failed_s in _first_failures_s(destination, failures).items():
             over_s = max(failures[0].at_s + wait_s, failed_s + facts.setup.turn_s)
-            # On lent time no node knows whether the alert fires, so no message could be true.
-            breaks = [*facts.deserted, *facts.unconfirmed[alert], *facts.lent[alert]]
-            due_s = _undisturbed_s(breaks, over_s, _round_s(facts))
+            due_s = _undisturbed_s([*facts.deserted, *facts.unconfirmed[alert]], over_s, _round_s(facts))
             mutes = [
                 *facts.chosen[alert],
                 *facts.doubtful[alert],
