@@ -95,7 +95,7 @@ class HeardAlerts:
         return watched - paged
 
     async def handed_over(self, alerts: Mapping[int, tuple[Labels, int]], change_ns: int) -> set[int]:
-        """The alerts, given as above, that a lead with time intervals has got before a change of shifts.
+        """The alerts that a lead with time intervals has got. They are given as for :meth:`unpaged`.
 
         Only a forecast asks before the change. It takes alerts to fire on, so that lead will get them.
         """
