@@ -29,6 +29,7 @@ from amfast.config.types import Config
 from amfast.daemon import parts
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.answers import Answers
+from amfast.daemon.brief_mutes import BriefMutes
 from amfast.daemon.config_file import ConfigFile, matcher_mode
 from amfast.daemon.coordinator import Coordinator, Parts
 from amfast.daemon.environment import MACHINE, Environment, Http
@@ -386,6 +387,7 @@ class App:
             is_on_call=self.on_call.is_on_call,
             heard=self.on_call.heard,
             release_ended=self.on_call.release_ended,
+            on_dropped_meanwhile=BriefMutes(self._queries, self._tasks, self._flush_clock).watch,
             external_url=external_url,
             restored=self._missed.restored_alerts(restored.pauses),
             cold_start=None if restored.saved_at_ns else self._cold_start(),

@@ -13,13 +13,14 @@ from amfast._ext.matching.pair_cache import CandidatePairs, Prefilter
 from amfast.matching.budget import Budget
 from amfast.matching.matcher_index import MatcherIndex, Pair, may_match
 from amfast.model.json_text import encode_for_html, receivers_json
-from amfast.model.labels import Labels
+from amfast.model.labels import Labels, label_key
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.runtime.clock import Clock
 
 STATUSES_REMEMBERED: Final = 4096
 """How many statuses of alerts are kept as JSON. Each takes some hundred bytes."""
+_SEARCH_US: Final = 1_000_000
 _UNESCAPED: Final = (string.ascii_letters + string.digits + "-").encode()
 
 
@@ -49,6 +50,19 @@ class Mutes:
         self._answers: dict[int, tuple[str]] = {}
         """The status of inhibited alerts, by the alert that inhibits them."""
         self._rules_everywhere: bool | CandidatePairs = False
+
+    def search_deadline_us(self) -> int:
+        """The monotonic time until which a question about some alerts may wait for long searches."""
+        return self._clock.monotonic_us() + _SEARCH_US
+
+    async def is_muted(self, labels: Labels, deadline_us: int) -> bool:
+        """Whether an alert is silenced or inhibited now. A search that is not over by the deadline finds no mute."""
+        key = label_key(labels)
+        matching, _ = await self.silences.search(labels, key, deadline_us)
+        if self.silences.active(matching):
+            return True
+        inhibition, _ = await self.inhibitor.search(labels, key, deadline_us)
+        return inhibition is not None
 
     @property
     def silences_version(self) -> int:

@@ -127,11 +127,7 @@ class OnCall:
         return silence_id in silences.kinds.acknowledgements and silences.get(silence_id) is not None
 
     async def end_acknowledgement(self, silence_id: str, user: str = "") -> None:
-        silence = self._queries.mutes.silences.get(silence_id)
-        named = () if silence is None else silence.named_alerts or ()
-        alerts = list(filter(None, map(self._labels_of, named)))
         await self._acknowledgements.end(silence_id, self._labels_of, user)
-        await self._retry_failing(alerts)
 
     def _labels_of(self, fingerprint: int) -> Labels | None:
         """The labels of an acknowledged alert, which the table may have removed in a gap of its incident."""
@@ -140,22 +136,7 @@ class OnCall:
 
     async def unacknowledge(self, wanted: AlertFilter, user: str = "") -> Sequence[TakenBack]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
-        taken_back = await self._acknowledgements.take_back(alerts, user)
-        if taken_back:
-            await self._retry_failing(alerts)
-        return taken_back
-
-    async def _retry_failing(self, alerts: Sequence[Labels]) -> None:
-        """Flush the groups whose retries an acknowledgement may have ended, or their fallback would come late."""
-        for labels in alerts:
-            if (dispatcher := self._queries.dispatcher) is None:
-                return
-            for route in dispatcher.root.match(labels):
-                pipeline, group = dispatcher.pipeline_of(route), dispatcher.group_of(route, labels)
-                fallback = pipeline.fallback if isinstance(pipeline, Pipeline) else None
-                if group and fallback and fallback.is_failing(group.key):
-                    group.flush_by(self._clock.monotonic_us())
-            await self._clock.pause()
+        return await self._acknowledgements.take_back(alerts, user)
 
     async def _in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
         """The wanted alerts that are acknowledged and do not fire at the moment. No list has them."""

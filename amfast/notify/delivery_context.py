@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Protocol
 
+from amfast.dispatch.flush import Flush
 from amfast.events import Recording
 from amfast.model.labels import Labels
 from amfast.notify.cold_start import ColdStart
@@ -58,6 +59,8 @@ class DeliveryContext:
     """Knows what the receivers of other routes have got."""
     release_ended: ReleaseEnded | None = None
     """This is None in a dry run, which must change no acknowledgement."""
+    on_dropped_meanwhile: Callable[[Flush, Sequence[Labels]], None] | None = None
+    """Is called with the firing alerts that have passed the stages of a flush, and no longer do after a wait."""
     tracing: Tracing = field(default_factory=Tracing)
     recording: Recording = field(default_factory=Recording)
     restored: RestoredAlerts = NOTHING_RESTORED

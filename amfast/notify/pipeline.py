@@ -9,6 +9,7 @@ from typing import ClassVar
 from amfast.dispatch.flush import STAGGER, Background, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
+from amfast.model.news import only
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import Destination
 from amfast.notify.delivery import Delivery, LastWord, Target
@@ -199,7 +200,15 @@ class Pipeline:
 
     async def _renew(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         """The flush as it would reach the deliveries if it began now. Its muted alerts are not counted twice."""
-        return await self._run_stages(*await flush.group.renew(flush, alerts), is_counted=False)
+        flush, passed = await self._run_stages(*await flush.group.renew(flush, alerts), is_counted=False)
+        on_dropped = self.context.on_dropped_meanwhile
+        if on_dropped is not None and flush.muted_among is not None:
+            dropped = only(
+                flush.muted_among.still_firing(), frozenset(alerts.firing).intersection(flush.muted)
+            )
+            if dropped:
+                on_dropped(flush, [dropped.labels_at(position) for position in range(len(dropped))])
+        return flush, passed
 
 
 def _combined(outcomes: Sequence[frozenset[int] | BaseException]) -> frozenset[int]:

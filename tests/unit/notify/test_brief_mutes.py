@@ -1,0 +1,91 @@
+"""A mute that begins and ends while a notification is retried does not put that off until the next flush.
+
+Alertmanager does not look at mutes between its attempts, so it pages as soon as the service is back.
+"""
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.notify.test_min_age import OUTAGE, A, B, got
+
+CONFIG = """
+route: {receiver: pager, group_by: [alertname], group_interval: 10m}
+receivers:
+- {name: pager, webhook_configs: [{url: "http://pager/"}]}
+- {name: sms, webhook_configs: [{url: "http://sms/"}]}
+inhibit_rules: [{source_matchers: [alertname=Outage], target_matchers: [host=a]}]
+"""
+FALLBACK = "receivers: {pager: {fallback: sms, fallback_after: 2m}}"
+FLUSH_S = 130
+
+
+def silence_that_runs_out(nodes, for_s):
+    nodes.silence("host=a", for_s=for_s)
+    nodes.pass_s(for_s)
+
+
+def silence_that_is_expired_elsewhere(nodes, for_s):
+    silence_id = nodes.silence("host=a", for_s=7200)
+    nodes.pass_s(for_s)
+    nodes.expire(silence_id, node=len(nodes.nodes) - 1)
+
+
+def inhibition(nodes, for_s):
+    nodes.post(OUTAGE, ends_in_s=for_s)
+    nodes.pass_s(for_s)
+
+
+def acknowledgement(nodes, for_s):
+    nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+    nodes.pass_s(for_s)
+    nodes.request("DELETE", "/acknowledgements?filter=host%3Da", node=len(nodes.nodes) - 1)
+
+
+MUTES = [silence_that_runs_out, silence_that_is_expired_elsewhere, inhibition, acknowledgement]
+
+
+def fail_from_the_first_flush(nodes, *alerts):
+    nodes.receivers["pager"].mode = "fails"
+    nodes.until(FLUSH_S - 30)
+    for alert in alerts:
+        nodes.post(alert)
+    nodes.until(FLUSH_S + 5)
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("mute", MUTES)
+def test_the_page_comes_once_when_the_service_is_back_and_the_mute_is_over(mute, count):
+    with Nodes(CONFIG, count, "pager sms", "") as nodes:
+        fail_from_the_first_flush(nodes, A)
+        mute(nodes, 64)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(1000)
+        assert got(nodes, "pager") == [(200, 1, 0)]
+
+
+@pytest.mark.parametrize("mute", MUTES)
+def test_the_fallback_keeps_its_time(mute):
+    with Nodes(CONFIG, 1, "pager sms", FALLBACK) as nodes:
+        fail_from_the_first_flush(nodes, A)
+        mute(nodes, 64)
+        nodes.until(700)
+        assert got(nodes, "sms") == [(FLUSH_S + 120, 1, 0)]
+
+
+def test_an_alert_follows_the_others_of_its_notification_which_have_arrived_during_its_mute():
+    with Nodes(CONFIG, 1, "pager sms", "") as nodes:
+        fail_from_the_first_flush(nodes, A, B)
+        nodes.silence("host=a", for_s=64)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(1000)
+        first, second = got(nodes, "pager")
+        assert (first[1:], second) == ((1, 0), (200, 2, 0))
+
+
+def test_a_mute_that_lasts_beyond_the_next_flush_is_waited_out_as_in_alertmanager():
+    with Nodes(CONFIG, 1, "pager sms", "") as nodes:
+        fail_from_the_first_flush(nodes, A)
+        nodes.silence("host=a", for_s=700)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(1500)
+        assert got(nodes, "pager") == [(FLUSH_S + 1200, 1, 0)]
