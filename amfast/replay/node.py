@@ -32,6 +32,7 @@ from amfast.receivers.only_changes import OnlyChanges
 from amfast.replay.checks import Checks
 from amfast.replay.past import Change, Past
 from amfast.replay.skipping import FAR_NS, Skipping
+from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.sim.contract.defects import listening
 from amfast.sim.contract.disk import Disk, Machine
@@ -225,7 +226,9 @@ class Node:
         return stand_ins
 
     async def _collect(self) -> None:
+        """Forget alerts and silences as a running node does, or a test could pass by an acknowledgement that is long gone."""
         await self.app.store.collect_garbage()
+        await in_steps(self.app.silences.collecting(), self._clock.pause)
 
     def _begin_checks(self) -> None:
         """Run those of the daemon's periodic checks that have something to look at."""

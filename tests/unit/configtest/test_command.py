@@ -388,3 +388,11 @@ def test_an_acknowledgement_that_is_undone_lets_the_alert_escalate(run: Run) -> 
         "acknowledgements: [{at: 5m, undone_at: 30m}]",
         "notified: [{receiver: pager}, {receiver: lead, after: 30m}]",
     ) == (0, "t.yml: 1 passed, 0 failed\n")
+
+
+@pytest.mark.parametrize(("muted_until", "pages"), [("4d", 2), ("6d", 1)])
+def test_an_acknowledgement_is_forgotten_after_the_retention_as_on_a_running_node(run, muted_until, pages):
+    config = "route: {receiver: a, repeat_interval: 30d}\nreceivers: [{name: a, webhook_configs: [{url: 'http://a/'}]}]"
+    silence = f"silences: [{{matchers: [severity=page], from: 10m, to: {muted_until}}}]"
+    notified = f"notified: [{', '.join(['{receiver: a}'] * pages)}]"
+    assert run("duration: 7d", PAGE, "acknowledgements: [{at: 5m}]", silence, notified, config=config)[0] == 0
