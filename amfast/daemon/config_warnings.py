@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from itertools import islice, pairwise
 from operator import itemgetter
 from typing import Final
 
@@ -11,6 +11,7 @@ from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.matcher_index import needs_of
+from amfast.matching.samples import samples
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, format_labels
 from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
@@ -19,7 +20,8 @@ from amfast.oncall.heartbeats import missing_labels
 _USUAL_HEARTBEATS: Final = ("Watchdog", "DeadMansSwitch")
 """kube-prometheus and its predecessor give these names to the alert that always fires."""
 _WATCHDOG: Final = {"alertname": "Watchdog", "severity": "none"}
-_UNKNOWN_ALERT: Final = {"alertname": "Example"}
+_SAMPLES_MAX: Final = 100
+"""So many alerts are routed for each route to a lead. A reload has to stay quick with hundreds of teams."""
 _VARYING_IN_REMINDERS: Final = (SILENCE_LABEL, "created_by")
 
 
@@ -123,12 +125,11 @@ class SafetyNets:
             pager, lead = above[-1].options.receiver, route.options.receiver
             others = {other.options.receiver for other in _beside((*above, route))}
             inherited = [matcher for parent in above for matcher in parent.matchers]
-            labels = _UNKNOWN_ALERT | _likely_labels([*inherited, *route.matchers])
             if pager in first_receivers - others and _imply(inherited, route.matchers):
                 victim = f"{pager!r} gets none of them"
             elif first_receivers.isdisjoint(others):
                 victim = "nobody is notified of them at once"
-            elif self._reaches_only_leads(route, labels):
+            elif labels := self._reaching_only_leads((*above, route)):
                 victim = f"nobody is notified at once of one such as {format_labels(labels)}"
             else:
                 continue
@@ -137,11 +138,15 @@ class SafetyNets:
                 "put a route to the pager with continue: true before it"
             )
 
-    def _reaches_only_leads(self, route: Route, labels: Labels) -> bool:
-        """Whether a route takes an alert that no pager does, as one without a team beside the pagers of teams."""
-        routes = self._root.match(labels)
-        receivers = {one.options.receiver for one in routes}
-        return route in routes and receivers.isdisjoint(self._notifying - self._leads)
+    def _reaching_only_leads(self, path: Sequence[Route]) -> Labels | None:
+        """An alert that goes down a path and to no pager, as one without a team beside the pagers of teams."""
+        asked = [matcher for route in path for matcher in route.matchers]
+        for labels in islice(samples(asked, [route.matchers for route in _beside(path)]), _SAMPLES_MAX):
+            routes = self._root.match(labels)
+            receivers = {route.options.receiver for route in routes}
+            if path[-1] in routes and receivers.isdisjoint(self._notifying - self._leads):
+                return labels
+        return None
 
     def _hasty_escalations(self) -> Iterator[str]:
         """An alert waits for the pager's first or next flush, and ages meanwhile."""
@@ -192,12 +197,12 @@ class SafetyNets:
 
     def _find_heartbeat_routes(self) -> list[Route]:
         """Take the routes that ask for a heartbeat's name, and those that its likely labels lead to."""
-        samples = [_likely_labels(expectation.matchers) for expectation in self._config.extra.expect]
-        names = {*_USUAL_HEARTBEATS, *(labels["alertname"] for labels in samples if "alertname" in labels)}
+        likely = [_likely_labels(expectation.matchers) for expectation in self._config.extra.expect]
+        names = {*_USUAL_HEARTBEATS, *(labels["alertname"] for labels in likely if "alertname" in labels)}
         # The usual rule gives the heartbeat labels that routes may ask for, although ``expect`` does not name them.
-        samples += [_WATCHDOG | labels for labels in samples if labels.get("alertname") in (None, "Watchdog")]
+        likely += [_WATCHDOG | labels for labels in likely if labels.get("alertname") in (None, "Watchdog")]
         named = [route for route in self._root.walk() if _asks_for(route.matchers, names)]
-        return [*named, *(route for labels in samples for route in self._root.match(labels))]
+        return [*named, *(route for labels in likely for route in self._root.match(labels))]
 
 
 def _paths(route: Route) -> Iterator[tuple[Route, ...]]:

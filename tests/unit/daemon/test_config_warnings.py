@@ -55,6 +55,11 @@ FAULTY = [
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [c=d]}",
             "{matchers: [c=d], continue: true}, {matchers: [a=b], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{matchers: [a=b], receiver: lead}]}",
+            "{matchers: [a=b], continue: true}, {matchers: ['a=~\"b|c\"'], receiver: lead}",
+            "{matchers: [team=db], continue: true}, {matchers: ['team!=\"\"'], receiver: lead}",
+            "{matchers: [a=b, env!=dev], continue: true}, {matchers: [a=b], receiver: lead}",
+            "{matchers: ['env!~\"dev|test\"'], continue: true}, {matchers: [env!=dev], receiver: lead}",
+            "{continue: true, routes: [{matchers: [env=dev, a=b], receiver: nobody}]}, {receiver: lead}",
         )
     ],
     (
@@ -104,6 +109,10 @@ SOUND = [
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: ['a=~\"b|c\"']}",
             "{matchers: [c=d], continue: true}, {matchers: [a=b, c=d], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{continue: true}, {receiver: lead}]}",
+            "{matchers: [env=prod], continue: true}, {matchers: [env!=prod], continue: true}, {receiver: lead}",
+            "{matchers: [env!=dev], continue: true}, {matchers: ['env!~\"dev|test\"'], receiver: lead}",
+            "{matchers: [env=dev], receiver: nobody}, {continue: true}, {receiver: lead}",
+            "{matchers: ['a=~\"db.*\"'], continue: true}, {matchers: ['a=~\"db1|db2\"'], receiver: lead}",
             "{matchers: ['alertname=~\".+\"'], continue: true}, {matchers: [a=b], receiver: lead}",
             f"{{continue: true, {AT_NIGHT}}}, {{receiver: lead, {AT_NIGHT}}}",
             f"{{continue: true, {AT_NIGHT}}}, {{continue: true}}, {{receiver: lead}}",

@@ -1,0 +1,53 @@
+"""Makes up alerts that fulfil some matchers, to try routes with."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.regex import literals_of
+from amfast.model.labels import Labels
+
+_ANY_VALUE: Final = "Example"
+
+
+def samples(asked: Sequence[Matcher], others: Sequence[Sequence[Matcher]]) -> Iterator[Labels]:
+    """Different alerts that fulfil the ``asked`` matchers, the plainest first.
+
+    The rest differ from it in one label, or in the labels that one list of the ``others`` spells out. For
+    ``severity=page`` beside ``env!=dev``, one sample has no ``env`` and another has ``env=dev``.
+    """
+    values = _values_by_name(asked, others)
+    if not all(values.values()):
+        return
+    plainest = {name: its[0] for name, its in values.items()}
+    changes = [{name: value} for name, its in values.items() for value in its]
+    changes += [
+        {one.name: value for one in matchers for value in _spelled_out(one)[:1] if value in values[one.name]}
+        for matchers in others
+    ]
+    for pairs in dict.fromkeys(tuple(change.items() - plainest.items()) for change in changes):
+        yield {name: value for name, value in sorted((plainest | dict(pairs)).items()) if value}
+
+
+def _values_by_name(asked: Sequence[Matcher], others: Sequence[Sequence[Matcher]]) -> dict[str, list[str]]:
+    """For each label, the values worth trying that the ``asked`` matchers allow. Every alert has a name."""
+    values = {"alertname": [_ANY_VALUE]}
+    for matcher in (*asked, *(matcher for matchers in others for matcher in matchers)):
+        values.setdefault(matcher.name, [""]).extend(_spelled_out(matcher))
+    return {
+        name: [
+            value
+            for value in dict.fromkeys((*its, _ANY_VALUE))
+            if all(matcher.matches(value) for matcher in asked if matcher.name == name)
+            and (value or name != "alertname")
+        ]
+        for name, its in values.items()
+    }
+
+
+def _spelled_out(matcher: Matcher) -> tuple[str, ...]:
+    if matcher.type in (MatchType.EQUAL, MatchType.NOT_EQUAL):
+        return (matcher.value,)
+    return literals_of(matcher.value) or ()
