@@ -26,11 +26,3 @@ def reminders(flush: Flush, notified_ns: int) -> frozenset[int]:
     ends_ns = {} if flush.acknowledged is None else flush.acknowledged.ends_ns
     ended = frozenset(alert_hash for alert_hash, ended_ns in ends_ns.items() if ended_ns > notified_ns)
     return ended.difference(flush.muted) if ended else ended
-
-
-def repeat_after_ns(flush: Flush) -> int:
-    """The age from which a notification is repeated. One that is older than the end of an acknowledgement is."""
-    ends_ns = {} if flush.acknowledged is None else flush.acknowledged.ends_ns
-    # An alert that a later stage has dropped is no reason to repeat the others.
-    ended_ns = max(map(ends_ns.__getitem__, ends_ns.keys() - flush.muted), default=0) if ends_ns else 0
-    return min(flush.repeat_interval_ns, flush.now_ns - ended_ns) if ended_ns else flush.repeat_interval_ns

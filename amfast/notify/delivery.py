@@ -14,7 +14,7 @@ from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.acknowledged import reminders, repeat_after_ns, with_acknowledged
+from amfast.notify.acknowledged import reminders, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
@@ -31,7 +31,15 @@ from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outgoing import Channel, Outgoing, Refresh
 from amfast.notify.partial import forget_partial
 from amfast.notify.pending_resolved import Key
-from amfast.notify.receiver_data import ALL_LISTED_AT, KEY_SUFFIX, all_listed_ns, texts_in, with_texts
+from amfast.notify.receiver_data import (
+    ACKNOWLEDGED_AT,
+    ALL_LISTED_AT,
+    KEY_SUFFIX,
+    acknowledged_ns,
+    all_listed_ns,
+    texts_in,
+    with_texts,
+)
 from amfast.notify.relapses import (
     ends_among_sent,
     note_corrections,
@@ -380,8 +388,9 @@ class Delivery:
         firing, resolved = alerts.firing, alerts.resolved
         if not firing and self._has_muted_resolution(flush):
             resolved += flush.muted_resolved
-        interval_ns = flush.repeat_interval_ns if acknowledged is None else repeat_after_ns(flush)
         age_ns = 0 if entry is None else self._listed_ago_ns(key, entry, flush.now_ns)
+        reminded = _NOTHING if entry is None or acknowledged is None else self._reminded(key, flush, entry)
+        interval_ns = 0 if reminded else flush.repeat_interval_ns
         returned = self.returned(alerts, entry) | self._fired_again(flush, firing, entry)
         reason = reason_to_notify(
             entry._replace(firing=tuple(frozenset(entry.firing) - returned)) if entry and returned else entry,
@@ -400,7 +409,6 @@ class Delivery:
             if entry is not None and resolved and not (send_resolved or self.logged_as):
                 note_unsent_ends(nflog, entry, flush, firing)
             return None
-        reminded = _NOTHING if entry is None else reminders(flush, flush.now_ns - age_ns)
         if not restored.allows(reason, alerts):
             if reminded and self._context.clock.now_ns() < restored.doubted_until_ns:
                 # The page is due, and lacks only the first report of its alerts since the start.
@@ -421,6 +429,12 @@ class Delivery:
             returned,
             reminded,
         )
+
+    def _reminded(self, key: Key, flush: Flush, entry: EntryFields) -> frozenset[int]:
+        """The alerts whose acknowledgement has ended since the last message of all alerts was made."""
+        logged_ns = flush.now_ns - self._context.nflog.age_ns(key, entry, flush.now_ns)
+        made_before_ns = entry.timestamp_ns - min(all_listed_ns(entry), acknowledged_ns(entry))
+        return reminders(flush, logged_ns - made_before_ns)
 
     def _fired_again(
         self, flush: Flush, firing: Collection[int], entry: EntryFields | None
@@ -553,6 +567,8 @@ class Delivery:
         data, kept = _receiver_data(due), notification.kept
         if notification.has_left_out and due.entry is not None:
             kept = {**kept, ALL_LISTED_AT: str(all_listed_ns(due.entry))}
+        if flush.acknowledged is not None and not flush.acknowledged.firing.isdisjoint(due.firing):
+            kept = {**kept, ACKNOWLEDGED_AT: str(flush.now_ns)}
         if key_suffix := self._key_suffix_of(due):
             kept = {**kept, KEY_SUFFIX: key_suffix}
         at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us, sent_us)
@@ -563,8 +579,8 @@ class Delivery:
     def _notification(self, flush: Flush, due: Due) -> Notification:
         data = _receiver_data(due)
         kept = texts_in(data) if data else {}
-        kept.pop(ALL_LISTED_AT, None)
-        kept.pop(KEY_SUFFIX, None)
+        for name in (ALL_LISTED_AT, ACKNOWLEDGED_AT, KEY_SUFFIX):
+            kept.pop(name, None)
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:
             known_resolved = (*known_resolved, *self._old_recoveries(due.key, due.sent_alerts, due.entry))

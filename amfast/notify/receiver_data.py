@@ -14,6 +14,8 @@ from amfast._ext.codec.pb import EntryFields, decode_part, encode_part
 
 ALL_LISTED_AT: Final = "only_changes.all_listed_ns"
 """After a message that listed only changes, this text has the time of the last one that listed all alerts."""
+ACKNOWLEDGED_AT: Final = "amfast.acknowledged_ns"
+"""When a message took some of its alerts for acknowledged. Its entry is written only after the answer."""
 KEY_SUFFIX: Final = "fallback.key_suffix"
 """What the messages of an open incident have behind the key of their group. A reload must not change that."""
 _TIME_DIGITS_MAX: Final = 20
@@ -31,7 +33,16 @@ def texts_in(data: bytes) -> dict[str, str]:
 
 def all_listed_ns(entry: EntryFields) -> int:
     """The time of the last message that listed all alerts, up to the message of an entry."""
-    text = texts_in(entry.receiver_data).get(ALL_LISTED_AT, "")
+    return _time_ns(entry, ALL_LISTED_AT)
+
+
+def acknowledged_ns(entry: EntryFields) -> int:
+    """The time from which the end of an acknowledgement is news to the receiver of an entry."""
+    return _time_ns(entry, ACKNOWLEDGED_AT)
+
+
+def _time_ns(entry: EntryFields, name: str) -> int:
+    text = texts_in(entry.receiver_data).get(name, "")
     is_time = text.isdecimal() and len(text) <= _TIME_DIGITS_MAX
     return min(int(text), entry.timestamp_ns) if is_time else entry.timestamp_ns
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import A, got
+from tests.unit.notify.test_min_age import A, B, got
 
 CONFIG = """
 route: {receiver: pager, group_by: [alertname], repeat_interval: 4d}
@@ -38,3 +38,15 @@ def test_an_acknowledgement_that_is_undone_does_not_put_off_the_fallback(mode, i
         nodes.request("DELETE", f"/silence/{made['silenceID']}" if is_by_id else ACKNOWLEDGEMENTS)
         nodes.until(600)
         assert got(nodes, "sms") == [(130 + 120, 1, 0)]
+
+
+def test_a_deadline_pages_although_a_message_that_took_the_alert_for_acknowledged_is_answered_after_it():
+    with Nodes(CONFIG, 1, "pager sms", "") as nodes:
+        nodes.until(100)
+        nodes.post(A)
+        nodes.until(135)
+        nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada", "atMost": "297s"})
+        nodes.post(B)
+        nodes.receivers["pager"].mode, nodes.receivers["pager"].late_s = "late", 5
+        nodes.until(1500)
+        assert [second // 100 for second, _, _ in got(nodes, "pager")] == [1, 4, 7]
