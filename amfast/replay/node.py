@@ -226,7 +226,7 @@ class Node:
         return stand_ins
 
     async def _collect(self) -> None:
-        """Forget alerts and silences as a running node does, or a test could pass by an acknowledgement that is long gone."""
+        """Forget as a running node does, or a test could pass by an acknowledgement that is long gone."""
         await self.app.store.collect_garbage()
         await in_steps(self.app.silences.collecting(), self._clock.pause)
 
