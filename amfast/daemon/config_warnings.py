@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from itertools import islice, pairwise
 from operator import itemgetter
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
@@ -20,9 +20,25 @@ from amfast.oncall.heartbeats import missing_labels
 _USUAL_HEARTBEATS: Final = ("Watchdog", "DeadMansSwitch")
 """kube-prometheus and its predecessor give these names to the alert that always fires."""
 _WATCHDOG: Final = {"alertname": "Watchdog", "severity": "none"}
+_WITHOUT_SEVERITY: Final = (*_USUAL_HEARTBEATS, "InfoInhibitor")
+"""The usual rule sets give these alerts the severity ``none``, so one with another severity is no sample."""
 _SAMPLES_MAX: Final = 100
 """So many alerts are routed for each route to a lead. A reload has to stay quick with hundreds of teams."""
 _VARYING_IN_REMINDERS: Final = (SILENCE_LABEL, "created_by")
+
+
+class Findings(NamedTuple):
+    """What the :class:`SafetyNets` of a configuration show."""
+
+    warnings: list[str]
+    holes: list[str]
+    heartbeat_routes: Container[Route]
+
+
+def examine(config: Config, root: Route) -> Findings:
+    """Check a configuration. A node does so in a thread, as the work grows with the leads times the routes."""
+    nets = SafetyNets(config, root)
+    return Findings(nets.warnings(), nets.holes(), nets.heartbeat_routes)
 
 
 class SafetyNets:
@@ -33,6 +49,14 @@ class SafetyNets:
         self._root = root
         self._notifying = {receiver.name for receiver in config.receivers if receiver.integrations}
         self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
+        self._pagers = self._notifying - self._leads
+        self._paths = {path[-1]: path for path in _paths(root)} if self._leads else {}
+        self._beside = {
+            route: list(_beside(path))
+            for route, path in self._paths.items()
+            if route.options.receiver in self._leads
+        }
+        """For each route to a lead, the other routes that may take its alerts."""
         self.heartbeat_routes = dict.fromkeys(self._find_heartbeat_routes())
         """The routes that take a heartbeat, as far as the configuration shows its labels."""
 
@@ -114,22 +138,19 @@ class SafetyNets:
 
     def _lone_escalations(self) -> Iterator[str]:
         """A route that matches keeps its alerts from the parent's receiver, whatever its ``continue`` says."""
-        first_receivers = self._notifying - self._leads
-        if not self._leads or all(
-            route.options.receiver not in first_receivers for route in self._root.walk()
-        ):
+        if all(route.options.receiver not in self._pagers for route in self._paths):
             return
-        for *above, route in _paths(self._root):
-            if not above or route.options.receiver not in self._leads:
+        for route, beside in self._beside.items():
+            if not (above := self._paths[route][:-1]):
                 continue
             pager, lead = above[-1].options.receiver, route.options.receiver
-            others = {other.options.receiver for other in _beside((*above, route))}
+            others = {other.options.receiver for other in beside}
             inherited = [matcher for parent in above for matcher in parent.matchers]
-            if pager in first_receivers - others and _imply(inherited, route.matchers):
+            if pager in self._pagers and pager not in others and _imply(inherited, route.matchers):
                 victim = f"{pager!r} gets none of them"
-            elif first_receivers.isdisjoint(others):
+            elif self._pagers.isdisjoint(others):
                 victim = "nobody is notified of them at once"
-            elif labels := self._reaching_only_leads((*above, route)):
+            elif labels := self._reaching_no_pager(route):
                 victim = f"nobody is notified at once of one such as {format_labels(labels)}"
             else:
                 continue
@@ -138,24 +159,29 @@ class SafetyNets:
                 "put a route to the pager with continue: true before it"
             )
 
-    def _reaching_only_leads(self, path: Sequence[Route]) -> Labels | None:
-        """An alert that goes down a path and to no pager, as one without a team beside the pagers of teams."""
-        asked = [matcher for route in path for matcher in route.matchers]
-        for labels in islice(samples(asked, [route.matchers for route in _beside(path)]), _SAMPLES_MAX):
+    def _reaching_no_pager(self, lead: Route) -> Labels | None:
+        """An alert that a lead's route takes and no pager does, as one without a team beside the pagers of teams.
+
+        The plainest alert is tried first. Then it is changed by what its pagers and the routes below them ask for.
+        """
+        asked = [matcher for route in self._paths[lead] for matcher in route.matchers]
+        if (plainest := next(samples(asked, []), None)) is None:
+            return None
+        pagers = [route for route in self._root.match(plainest) if route.options.receiver in self._pagers]
+        deciding = [other.matchers for route in pagers for other in (*self._paths[route], *route.walk())]
+        for labels in islice(samples(asked, deciding), _SAMPLES_MAX):
+            if labels["alertname"] in _WITHOUT_SEVERITY and labels.get("severity", "none") != "none":
+                continue
             routes = self._root.match(labels)
-            receivers = {route.options.receiver for route in routes}
-            if path[-1] in routes and receivers.isdisjoint(self._notifying - self._leads):
+            if lead in routes and self._pagers.isdisjoint(route.options.receiver for route in routes):
                 return labels
         return None
 
     def _hasty_escalations(self) -> Iterator[str]:
         """An alert waits for the pager's first or next flush, and ages meanwhile."""
         min_ages_ns = {receiver.name: receiver.extra.min_age_ns for receiver in self._config.receivers}
-        for path in _paths(self._root) if self._leads else ():
-            lead = path[-1].options.receiver
-            if lead not in self._leads:
-                continue
-            waits_ns = _shortest_waits_ns(self._pagers_beside(path), path[-1])
+        for route in self._beside:
+            lead, waits_ns = route.options.receiver, _shortest_waits_ns(self._pagers_beside(route), route)
             setting, wait_ns = max(waits_ns, key=itemgetter(1), default=("", 0))
             if min_ages_ns[lead] <= wait_ns:
                 yield (
@@ -163,21 +189,19 @@ class SafetyNets:
                     f"pager's {setting} of {format_duration(wait_ns)}: make min_age at least twice that"
                 )
 
-    def _pagers_beside(self, path: Sequence[Route]) -> list[Route]:
-        """The routes that notify at once of the alerts which go down a path."""
-        return [route for route in _beside(path) if route.options.receiver in self._notifying - self._leads]
+    def _pagers_beside(self, lead: Route) -> list[Route]:
+        """The routes that notify at once of the alerts of a lead's route."""
+        return [route for route in self._beside[lead] if route.options.receiver in self._pagers]
 
     def _restless_escalations(self) -> Iterator[str]:
         """Time intervals hold for one route only, so those of the pager do not stop the age of the lead's alerts."""
-        for path in _paths(self._root) if self._leads else ():
-            lead = path[-1].options.receiver
-            if lead not in self._leads or _has_quiet_times(path[-1]):
-                continue
-            pagers = self._pagers_beside(path)
+        for route in self._beside:
+            pagers = [] if _has_quiet_times(route) else self._pagers_beside(route)
             if pagers and _are_quiet_together(pagers):
                 yield (
-                    f"{lead!r} is notified while a time interval mutes {pagers[0].options.receiver!r}, of alerts that "
-                    f"nobody else has got: give the route {path[-1].name} time intervals too"
+                    f"{route.options.receiver!r} is notified while a time interval mutes "
+                    f"{pagers[0].options.receiver!r}, of alerts that nobody else has got: "
+                    f"give the route {route.name} time intervals too"
                 )
 
     def _halved_repeats(self) -> Iterator[str]:

@@ -18,7 +18,7 @@ from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.backlogs import backlogs
-from amfast.daemon.config_warnings import SafetyNets
+from amfast.daemon.config_warnings import Findings, examine
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
@@ -226,6 +226,7 @@ class Coordinator:
         """
         old = self._in_force
         new = self._prepare(config, *await self._parts.run(partial(self._file_matchers, config)))
+        findings = await self._parts.run(partial(examine, config, new.root))
         await self._parts.trace(config.tracing)
         try:
             await self._put_in_force(new, timers)
@@ -234,7 +235,7 @@ class Coordinator:
                 await self._parts.trace(old.config.tracing)
                 await self._put_in_force(old)
             raise
-        self._warn(new)
+        self._warn(new, findings)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
 
@@ -390,19 +391,21 @@ class Coordinator:
         }
         return pipelines, sum(map(len, targets.values()))
 
-    def _warn(self, new: Prepared) -> None:
+    def _warn(self, new: Prepared, findings: Findings) -> None:
         """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""
-        log, nets = self._parts.log, SafetyNets(new.config, new.root)
-        broken_texts, useless_nets = list(typos(new.config, new.templates)), nets.warnings()
-        self.warnings, self.holes = (*new.config.warnings, *broken_texts, *useless_nets), nets.holes()
+        log, broken_texts = self._parts.log, list(typos(new.config, new.templates))
+        self.warnings, self.holes = (*new.config.warnings, *broken_texts, *findings.warnings), findings.holes
         for typo in broken_texts:
             log.warning("A text of a receiver can never be rendered", extra={"attrs": {"err": typo}})
-        for warning in useless_nets:
+        for warning in findings.warnings:
             log.warning(warning)
         for route in new.root.walk():
             options = route.options
             # For a heartbeat, this is the way to have it repeated at every flush.
-            if options.repeat_interval_ns < options.group_interval_ns and route not in nets.heartbeat_routes:
+            if (
+                options.repeat_interval_ns < options.group_interval_ns
+                and route not in findings.heartbeat_routes
+            ):
                 text = (
                     "repeat_interval is below group_interval, which then decides when a notification repeats"
                 )

@@ -48,6 +48,7 @@ def _values_by_name(asked: Sequence[Matcher], others: Sequence[Sequence[Matcher]
 
 
 def _spelled_out(matcher: Matcher) -> tuple[str, ...]:
+    """The values that a matcher names. For a pattern such as ``prod-.*`` that is one with a word for the wildcard."""
     if matcher.type in (MatchType.EQUAL, MatchType.NOT_EQUAL):
         return (matcher.value,)
-    return literals_of(matcher.value) or ()
+    return literals_of(matcher.value.replace(".*", _ANY_VALUE).replace(".+", _ANY_VALUE)) or ()

@@ -13,7 +13,7 @@ from amfast.config.load import loads, read_extra_bytes
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.types import Config
-from amfast.daemon.config_warnings import SafetyNets
+from amfast.daemon.config_warnings import examine
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
@@ -64,7 +64,7 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
     warnings = [*config.warnings, *_missing_packages(config)]
     if templates is not None:
         warnings += typos(config, templates)
-    warnings += SafetyNets(config, build_routes(config.route)).warnings()
+    warnings += examine(config, build_routes(config.route)).warnings
     for warning in warnings:
         call.warning(warning)
     if strict and warnings:
