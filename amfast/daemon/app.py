@@ -387,7 +387,7 @@ class App:
             is_on_call=self.on_call.is_on_call,
             heard=self.on_call.heard,
             release_ended=self.on_call.release_ended,
-            on_dropped_meanwhile=BriefMutes(self._queries, self._tasks, self._flush_clock).watch,
+            on_stopped=BriefMutes(self._queries, self._tasks, self._flush_clock).watch,
             external_url=external_url,
             restored=self._missed.restored_alerts(restored.pauses),
             cold_start=None if restored.saved_at_ns else self._cold_start(),

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.flush import Flush
 from amfast.model.labels import Labels
@@ -29,7 +30,7 @@ class _Stopped(NamedTuple):
 
 
 class BriefMutes:
-    """Watches alerts for as long as Alertmanager would have gone on with their notification."""
+    """Watches alerts until the limit of their flush. Each flush reports those anew that a fallback has yet to get."""
 
     def __init__(self, queries: AlertQueries, tasks: Tasks, clock: Clock) -> None:
         self._queries = queries
@@ -37,7 +38,7 @@ class BriefMutes:
         self._clock = clock
 
     def watch(self, flush: Flush, alerts: Sequence[Labels]) -> None:
-        """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_dropped_meanwhile`."""
+        """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""
         self._tasks.begin(self._watch(_Stopped(flush.receiver, flush.group_key, flush.deadline_us), alerts))
 
     async def _watch(self, stopped: _Stopped, alerts: Sequence[Labels]) -> None:
@@ -49,7 +50,7 @@ class BriefMutes:
                 return
             muted, audible = await self._sorted_by_mute(muted)
             if audible:
-                self._flush(stopped, audible[0])
+                self._flush(stopped, audible)
 
     async def _sorted_by_mute(self, alerts: Sequence[Labels]) -> tuple[list[Labels], list[Labels]]:
         """The alerts that are silenced or inhibited now, and the others."""
@@ -60,10 +61,10 @@ class BriefMutes:
             await self._clock.pause()
         return muted, audible
 
-    def _flush(self, stopped: _Stopped, labels: Labels) -> None:
+    def _flush(self, stopped: _Stopped, alerts: Sequence[Labels]) -> None:
         if (dispatcher := self._queries.dispatcher) is None:
             return
-        for route in dispatcher.root.match(labels):
-            group = dispatcher.group_of(route, labels)
+        for route in dispatcher.root.match(alerts[0]):
+            group = dispatcher.group_of(route, alerts[0])
             if group and (route.options.receiver, group.key) == (stopped.receiver, stopped.group_key):
-                group.flush_by(self._clock.monotonic_us())
+                group.flush_for(frozenset(map(alert_hash, alerts)))

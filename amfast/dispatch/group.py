@@ -79,7 +79,7 @@ class _Awaited(Enum):
     SUCCESSOR = auto()
     """All alerts have ended while their notification waited, so any alert that fires next is awaited."""
     EXTRA_FLUSH = auto()
-    """The relapse or successor has come. Its flush is only for the integrations that lack the last message."""
+    """The relapse or successor has come, or a mute has ended. The flush is only for the integrations that lack it."""
     ANY = auto()
     """Alertmanager may not have this group."""
     NEW_LIFE = auto()
@@ -421,6 +421,13 @@ class Group:
         if self._awaited is _Awaited.EXTRA_FLUSH:
             self._await(_Awaited.NONE)
         self.timer.ask_for(time_us)
+
+    def flush_for(self, hashes: frozenset[int]) -> None:
+        """Flush now for the integrations that lack one of these alerts, or for all if more is asked for."""
+        if self._awaited is _Awaited.EXTRA_FLUSH or not self.timer.is_asked_for:
+            self._fired |= hashes
+            self._await(_Awaited.EXTRA_FLUSH)
+        self.timer.ask_for(self._shared.context.clock.monotonic_us())
 
     def on_older_incidents(self) -> None:
         """Flush now if the group has yet to escalate, because the time that it has asked for may be too late."""

@@ -167,7 +167,7 @@ class DryRun:
             cluster_wait_s=lambda: 0.0,
             cluster_settled=lambda: None,
             release_ended=None,
-            on_dropped_meanwhile=None,
+            on_stopped=None,
             tracing=Tracing(),
             recording=Recording(),
             cold_start=context.cold_start and replace(context.cold_start, clock=self._clock),

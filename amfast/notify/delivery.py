@@ -139,7 +139,8 @@ class Delivery:
         entry = self._context.nflog.peek(key)
         if entry is None or self.logged_as or key in self._context.outbox.sending:
             return False
-        return bool(entry.firing) and flush.only_for.difference(flush.muted).issubset(entry.firing)
+        heard = frozenset(entry.firing) - self._reminded(key, flush, entry)
+        return bool(heard) and flush.only_for.difference(flush.muted).issubset(heard)
 
     async def _stagger(
         self, flush: Flush, due: Due, renew: Renew, stagger_s: float

@@ -96,6 +96,14 @@ def failed_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
     return () if failure is None or failing_since_ns(nflog, key) is None else failure.firing
 
 
+def undelivered_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
+    """The alerts of a group's last failure, even if they have ended or were muted since; none after a success."""
+    failure = nflog.peek(_key_of(key))
+    if failure is None or texts_in(failure.receiver_data).get("after") != _stamp(nflog.peek(key)):
+        return ()
+    return failure.firing or failure.resolved
+
+
 def record_failure(nflog: NotificationLog, key: Key, since_ns: int, new: tuple[int, ...]) -> None:
     """Note that the ``new`` alerts cannot be notified. The note counts until the log has another entry for the key."""
     texts = {"since": str(since_ns), "after": _stamp(nflog.peek(key))}

@@ -24,6 +24,7 @@ from amfast.notify.failure_log import (
     forget_failure,
     last_failure_ns,
     outage_since_ns,
+    undelivered_alerts,
 )
 from amfast.notify.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
 from amfast.notify.fallback_debts import FallbackDebts
@@ -111,6 +112,12 @@ class Fallback:
         return self.is_failing(group_key) or any(
             entry.firing and entry.timestamp_ns > taken_ns for entry in told
         )
+
+    def never_arrived(self, flush: Flush) -> frozenset[int]:
+        """The alerts with which a first integration has last failed, and which the fallback has not got."""
+        nflog = self._context.nflog
+        failed = [undelivered_alerts(nflog, first.key(flush)) for first in self._first_deliveries]
+        return frozenset[int]().union(*failed).difference(*[one.notified(flush) for one in self.deliveries])
 
     def annotate(self, flush: Flush) -> Flush:
         """Say whether the fallback has yet to get a failure, which a quiet time must not put off."""

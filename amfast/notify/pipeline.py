@@ -59,6 +59,8 @@ class Pipeline:
         deliveries = self.deliveries
         if flush.number == 1:
             self._inherit(flush, alerts)
+        if self.fallback is not None and flush.muted:
+            self._report_stopped(flush, self.fallback.never_arrived(flush))
         if not alerts and flush.is_off_duty:
             return await self._stand_by(flush)
         if not deliveries or not (alerts or any(one.has_muted_news(flush) for one in self._all)):
@@ -200,15 +202,20 @@ class Pipeline:
 
     async def _renew(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         """The flush as it would reach the deliveries if it began now. Its muted alerts are not counted twice."""
+        muted_before = flush.muted
         flush, passed = await self._run_stages(*await flush.group.renew(flush, alerts), is_counted=False)
-        on_dropped = self.context.on_dropped_meanwhile
-        if on_dropped is not None and flush.muted_among is not None:
-            dropped = only(
-                flush.muted_among.still_firing(), frozenset(alerts.firing).intersection(flush.muted)
-            )
-            if dropped:
-                on_dropped(flush, [dropped.labels_at(position) for position in range(len(dropped))])
+        if flush.muted != muted_before:
+            # A message may list acknowledged alerts, which had not passed the stages before either.
+            self._report_stopped(flush, frozenset(alerts.firing).difference(muted_before))
         return flush, passed
+
+    def _report_stopped(self, flush: Flush, owed: frozenset[int]) -> None:
+        """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""
+        on_stopped, hashes = self.context.on_stopped, owed.intersection(flush.muted)
+        if on_stopped is None or flush.muted_among is None or not hashes:
+            return
+        if stopped := only(flush.muted_among.still_firing(), hashes):
+            on_stopped(flush, [stopped.labels_at(position) for position in range(len(stopped))])
 
 
 def _combined(outcomes: Sequence[frozenset[int] | BaseException]) -> frozenset[int]:

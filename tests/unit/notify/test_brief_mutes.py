@@ -5,6 +5,7 @@ Alertmanager does not look at mutes between its attempts, so it pages as soon as
 
 import pytest
 
+from amfast.daemon.brief_mutes import BriefMutes
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import OUTAGE, A, B, got
 
@@ -72,6 +73,24 @@ def test_the_fallback_keeps_its_time(mute):
         assert got(nodes, "sms") == [(FLUSH_S + 120, 1, 0)]
 
 
+def test_the_fallback_keeps_its_time_over_a_reload_during_the_mute():
+    with Nodes(CONFIG, 1, "pager sms", FALLBACK) as nodes:
+        fail_from_the_first_flush(nodes, A)
+        nodes.pass_s(30)
+        nodes.silence("host=a", for_s=34)
+        nodes.reload()
+        nodes.until(700)
+        assert got(nodes, "sms") == [(FLUSH_S + 120, 1, 0)]
+
+
+def test_a_fallback_that_has_yet_to_get_an_alert_gets_it_when_a_long_mute_ends():
+    with Nodes(CONFIG, 1, "pager sms", FALLBACK) as nodes:
+        fail_from_the_first_flush(nodes, A)
+        nodes.silence("host=a", for_s=1264)
+        nodes.until(2000)
+        assert got(nodes, "sms") == [(1400, 1, 0)]
+
+
 def test_an_alert_follows_the_others_of_its_notification_which_have_arrived_during_its_mute():
     with Nodes(CONFIG, 1, "pager sms", "") as nodes:
         fail_from_the_first_flush(nodes, A, B)
@@ -80,6 +99,42 @@ def test_an_alert_follows_the_others_of_its_notification_which_have_arrived_duri
         nodes.until(1000)
         first, second = got(nodes, "pager")
         assert (first[1:], second) == ((1, 0), (200, 2, 0))
+
+
+def test_a_working_integration_beside_the_failing_one_keeps_to_its_interval():
+    config = CONFIG.replace('{url: "http://pager/"}', '{url: "http://pager/"}, {url: "http://sms/"}')
+    with Nodes(config, 1, "pager sms", "") as nodes:
+        fail_from_the_first_flush(nodes, A)
+        for host in "bcdef":
+            nodes.post({**A, "host": host})
+            inhibition(nodes, 64)
+            nodes.pass_s(30)
+        nodes.until(1000)
+        assert got(nodes, "sms") == [(FLUSH_S, 1, 0), (FLUSH_S + 600, 6, 0)]
+
+
+def test_the_page_at_the_deadline_of_an_acknowledgement_goes_on_too():
+    with Nodes(CONFIG, 1, "pager sms", "") as nodes:
+        nodes.until(FLUSH_S - 30)
+        nodes.post(A)
+        nodes.until(FLUSH_S + 5)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada", "atMost": "5m"})
+        nodes.receivers["pager"].mode = "fails"
+        nodes.until(FLUSH_S + 605)
+        silence_that_runs_out(nodes, 64)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(1300)
+        assert got(nodes, "pager") == [(FLUSH_S, 1, 0), (800, 1, 0)]
+
+
+def test_retries_of_a_message_that_lists_acknowledged_alerts_begin_no_watch(monkeypatch):
+    watched = []
+    monkeypatch.setattr(BriefMutes, "watch", lambda _self, _flush, alerts: watched.append(alerts))
+    with Nodes(CONFIG, 1, "pager sms", "") as nodes:
+        fail_from_the_first_flush(nodes, A, B)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        nodes.until(2000)
+        assert watched == [[A]]
 
 
 def test_a_mute_that_lasts_beyond_the_next_flush_is_waited_out_as_in_alertmanager():
