@@ -258,6 +258,10 @@ class FlushPipeline(Protocol):
         """
         ...
 
+    def never_arrived(self, group_key: str) -> frozenset[int]:
+        """With a fallback, the hashes of the alerts of a group that have failed and have reached nobody since."""
+        ...
+
     def notified_ns(self, group_key: str, receiver: str) -> int:
         """The wall time of a group's last notification by any node; 0 if there was none."""
         ...

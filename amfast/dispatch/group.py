@@ -333,6 +333,9 @@ class Group:
         """
         if not self._shared.pipeline.min_age_ns:
             self._await(_Awaited.ANY if may_have_ended else _Awaited.NONE_YET)
+        if self._shared.pipeline.never_arrived(self.key):
+            # A mute may have ended the last flush, and only a flush has the node watch for the end of that mute.
+            due_us -= self._shared.interval_us
         longest_us = max(self.pager.group_wait_ns, self.route.options.group_interval_ns) // 1000
         self.timer.set_phase(min(due_us, self._shared.context.clock.monotonic_us() + longest_us))
 

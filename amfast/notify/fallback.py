@@ -113,11 +113,14 @@ class Fallback:
             entry.firing and entry.timestamp_ns > taken_ns for entry in told
         )
 
-    def never_arrived(self, flush: Flush) -> frozenset[int]:
+    def never_arrived(self, group_key: str) -> frozenset[int]:
         """The alerts with which a first integration has last failed, and which the fallback has not got."""
-        nflog = self._context.nflog
-        failed = [undelivered_alerts(nflog, first.key(flush)) for first in self._first_deliveries]
-        return frozenset[int]().union(*failed).difference(*[one.notified(flush) for one in self.deliveries])
+        nflog, owner = self._context.nflog, self.settings.owner
+        failed = [
+            undelivered_alerts(nflog, first.key_of(group_key, owner)) for first in self._first_deliveries
+        ]
+        entries = (nflog.peek(delivery.key_of(group_key, owner)) for delivery in self.deliveries)
+        return frozenset[int]().union(*failed).difference(*[entry.firing for entry in entries if entry])
 
     def annotate(self, flush: Flush) -> Flush:
         """Say whether the fallback has yet to get a failure, which a quiet time must not put off."""

@@ -59,8 +59,8 @@ class Pipeline:
         deliveries = self.deliveries
         if flush.number == 1:
             self._inherit(flush, alerts)
-        if self.fallback is not None and flush.muted:
-            self._report_stopped(flush, self.fallback.never_arrived(flush))
+        if flush.muted:
+            self._report_stopped(flush, self.never_arrived(flush.group_key))
         if not alerts and flush.is_off_duty:
             return await self._stand_by(flush)
         if not deliveries or not (alerts or any(one.has_muted_news(flush) for one in self._all)):
@@ -135,6 +135,9 @@ class Pipeline:
             return True
         # An acknowledgement has to keep the last message true, but must not page more often than the alerts did before.
         return is_rested and self.context.is_on_call(labels)
+
+    def never_arrived(self, group_key: str) -> frozenset[int]:
+        return frozenset() if self.fallback is None else self.fallback.never_arrived(group_key)
 
     def notified_ns(self, group_key: str, receiver: str) -> int:
         entries = (self.context.nflog.peek(one.key_of(group_key, receiver)) for one in self.deliveries)

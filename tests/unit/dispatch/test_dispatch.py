@@ -63,6 +63,9 @@ class Recorder:
             raise self.error
         return frozenset()
 
+    def never_arrived(self, _group_key: str) -> frozenset[int]:
+        return frozenset()
+
     @staticmethod
     def _seen(flush: Flush, alerts: Alerts) -> tuple[float, list[str], list[bool]]:
         seconds = round((flush.now_ns - START_NS) / 1e9, 3)

@@ -73,12 +73,15 @@ def test_the_fallback_keeps_its_time(mute):
         assert got(nodes, "sms") == [(FLUSH_S + 120, 1, 0)]
 
 
-def test_the_fallback_keeps_its_time_over_a_reload_during_the_mute():
+@pytest.mark.parametrize("renew", [Nodes.reload, lambda nodes: nodes.restart(0)], ids=["reload", "restart"])
+@pytest.mark.parametrize("muted_s", [0, 30])
+def test_the_fallback_keeps_its_time_over_a_reload_or_restart_during_the_mute(renew, muted_s):
     with Nodes(CONFIG, 1, "pager sms", FALLBACK) as nodes:
         fail_from_the_first_flush(nodes, A)
-        nodes.pass_s(30)
-        nodes.silence("host=a", for_s=34)
-        nodes.reload()
+        nodes.silence("host=a", for_s=64)
+        nodes.pass_s(muted_s)
+        renew(nodes)
+        nodes.post(A)
         nodes.until(700)
         assert got(nodes, "sms") == [(FLUSH_S + 120, 1, 0)]
 
