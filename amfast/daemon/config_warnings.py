@@ -162,13 +162,16 @@ class SafetyNets:
     def _reaching_no_pager(self, lead: Route) -> Labels | None:
         """An alert that a lead's route takes and no pager does, as one without a team beside the pagers of teams.
 
-        The plainest alert is tried first. Then it is changed by what its pagers and the routes below them ask for.
+        The plainest alert is tried first. Then it is changed by what its pagers ask for, and the routes to nobody.
         """
         asked = [matcher for route in self._paths[lead] for matcher in route.matchers]
         if (plainest := next(samples(asked, []), None)) is None:
             return None
         pagers = [route for route in self._root.match(plainest) if route.options.receiver in self._pagers]
         deciding = [other.matchers for route in pagers for other in (*self._paths[route], *route.walk())]
+        deciding += [
+            route.matchers for route in self._beside[lead] if route.options.receiver not in self._notifying
+        ]
         for labels in islice(samples(asked, deciding), _SAMPLES_MAX):
             if labels["alertname"] in _WITHOUT_SEVERITY and labels.get("severity", "none") != "none":
                 continue

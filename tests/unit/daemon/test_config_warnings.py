@@ -59,6 +59,8 @@ FAULTY = [
             "{matchers: [team=db], continue: true}, {matchers: ['team!=\"\"'], receiver: lead}",
             "{matchers: [a=b], continue: true}, {matchers: ['a=~\"b|crit.*\"'], receiver: lead}",
             "{matchers: ['env!~\"dev-.+\"'], continue: true}, {matchers: ['a=~\"prod-.*\"'], receiver: lead}",
+            "{receiver: lead, continue: true}, {matchers: [env=dev], receiver: nobody}, {}",
+            "{continue: true, routes: [{matchers: [env=dev], receiver: nobody}, {}]}, {receiver: lead}",
             "{matchers: [a=b, env!=dev], continue: true}, {matchers: [a=b], receiver: lead}",
             "{matchers: ['env!~\"dev|test\"'], continue: true}, {matchers: [env!=dev], receiver: lead}",
             "{continue: true, routes: [{matchers: [env=dev, a=b], receiver: nobody}]}, {receiver: lead}",
