@@ -199,7 +199,7 @@ class Flush(NamedTuple):
     interval_us: int = 0
     """The ``group_interval`` of the route."""
     only_for: frozenset[int] = frozenset()
-    """If not empty, the flush is out of turn, and only for the integrations that lack one of these as firing."""
+    """If not empty, the flush is out of turn, and not for integrations that have got these in this interval."""
     maybe_inhibited: frozenset[int] = frozenset()
     """The hashes of alerts whose inhibiting alert may not have been received since the start."""
     fallback_for: str = ""
@@ -227,6 +227,11 @@ class Flush(NamedTuple):
     def is_off_duty(self) -> bool:
         """Whether the route is quiet while a twin notifies the same group, under the same keys of the log."""
         return self.is_quiet_time and self.has_twin_on_duty
+
+    @property
+    def regular_ns(self) -> int:
+        """For a flush out of turn, the wall time of the last regular one."""
+        return self.now_ns - (self.began_us + self.interval_us - (self.next_us or 0)) * 1000
 
     @property
     def is_escalation(self) -> bool:

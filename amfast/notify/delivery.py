@@ -136,11 +136,12 @@ class Delivery:
 
     def _is_passed_over(self, flush: Flush, key: Key) -> bool:
         """Whether a flush is out of turn for another integration. This one then keeps to ``group_interval``."""
-        entry = self._context.nflog.peek(key)
-        if entry is None or self.logged_as or key in self._context.outbox.sending:
+        entry, outbox = self._context.nflog.peek(key), self._context.outbox
+        if entry is None or self.logged_as or key in outbox.sending or key in outbox.waiting:
             return False
-        heard = frozenset(entry.firing) - self._reminded(key, flush, entry)
-        return bool(heard) and flush.only_for.difference(flush.muted).issubset(heard)
+        if entry.timestamp_ns < flush.regular_ns:
+            return False  # A mute may have stopped its repeat or resolution, and it has had no message since.
+        return bool(entry.firing) and flush.only_for.difference(flush.muted).issubset(entry.firing)
 
     async def _stagger(
         self, flush: Flush, due: Due, renew: Renew, stagger_s: float

@@ -59,8 +59,8 @@ class DeliveryContext:
     """Knows what the receivers of other routes have got."""
     release_ended: ReleaseEnded | None = None
     """This is None in a dry run, which must change no acknowledgement."""
-    on_stopped: Callable[[Flush, Sequence[Labels]], None] | None = None
-    """Is called with firing alerts whose notification was on its way, and which the stages now drop."""
+    on_stopped: Callable[[Flush, Mapping[int, Labels]], None] | None = None
+    """Is called with the alerts, by hash, whose notification was on its way, and which the stages now drop."""
     tracing: Tracing = field(default_factory=Tracing)
     recording: Recording = field(default_factory=Recording)
     restored: RestoredAlerts = NOTHING_RESTORED

@@ -251,9 +251,8 @@ class Fallback:
         if entry is None or key in context.nflog.unannounced or key in context.outbox.sending:
             return False
         if flush.only_for:
-            regular_ns = flush.now_ns - (flush.began_us + flush.interval_us - (flush.next_us or 0)) * 1000
             is_true = bool(entry.firing) and flush.only_for.intersection(alerts.firing).issubset(entry.firing)
-            return is_true and entry.timestamp_ns >= regular_ns
+            return is_true and entry.timestamp_ns >= flush.regular_ns
         listed = frozenset((*entry.firing, *entry.resolved))
         return entry.timestamp_ns >= flush.now_ns and listed.issuperset(alerts.firing)
 

@@ -59,7 +59,7 @@ class Pipeline:
         deliveries = self.deliveries
         if flush.number == 1:
             self._inherit(flush, alerts)
-        if flush.muted:
+        if flush.muted and not flush.only_for:
             self._report_stopped(flush, self.never_arrived(flush.group_key))
         if not alerts and flush.is_off_duty:
             return await self._stand_by(flush)
@@ -209,7 +209,7 @@ class Pipeline:
         flush, passed = await self._run_stages(*await flush.group.renew(flush, alerts), is_counted=False)
         if flush.muted != muted_before:
             # A message may list acknowledged alerts, which had not passed the stages before either.
-            self._report_stopped(flush, frozenset(alerts.firing).difference(muted_before))
+            self._report_stopped(flush, frozenset(alerts.hashes).difference(muted_before))
         return flush, passed
 
     def _report_stopped(self, flush: Flush, owed: frozenset[int]) -> None:
@@ -217,8 +217,8 @@ class Pipeline:
         on_stopped, hashes = self.context.on_stopped, owed.intersection(flush.muted)
         if on_stopped is None or flush.muted_among is None or not hashes:
             return
-        if stopped := only(flush.muted_among.still_firing(), hashes):
-            on_stopped(flush, [stopped.labels_at(position) for position in range(len(stopped))])
+        if stopped := only(flush.muted_among, hashes):
+            on_stopped(flush, {hashed: stopped.labels_at(at) for at, hashed in enumerate(stopped.hashes)})
 
 
 def _combined(outcomes: Sequence[frozenset[int] | BaseException]) -> frozenset[int]:

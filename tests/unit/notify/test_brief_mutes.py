@@ -6,6 +6,7 @@ Alertmanager does not look at mutes between its attempts, so it pages as soon as
 import pytest
 
 from amfast.daemon.brief_mutes import BriefMutes
+from amfast.dispatch.group import Group
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import OUTAGE, A, B, got
 
@@ -94,6 +95,26 @@ def test_a_fallback_that_has_yet_to_get_an_alert_gets_it_when_a_long_mute_ends()
         assert got(nodes, "sms") == [(1400, 1, 0)]
 
 
+@pytest.mark.parametrize(
+    ("fires_on_s", "expected"), [(9000, [(935, 1, 0), (1330, 27, 0), (1930, 30, 0)]), (0, [])]
+)
+def test_alerts_whose_mutes_end_one_by_one_make_one_flush_in_an_interval(monkeypatch, fires_on_s, expected):
+    flushes, flush_for = [], Group.flush_for
+    monkeypatch.setattr(Group, "flush_for", lambda *given: flushes.append(flush_for(*given)))
+    muted_s = {f"h{number}": 799 + 15 * number for number in range(30)}
+    with Nodes(CONFIG, 1, "pager sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.until(FLUSH_S - 30)
+        for host, for_s in muted_s.items():
+            nodes.post({**A, "host": host}, ends_in_s=30 + for_s + fires_on_s)
+        nodes.until(FLUSH_S + 5)
+        for host, for_s in muted_s.items():
+            nodes.silence(f"host={host}", for_s=for_s)
+        nodes.until(2500)
+        assert got(nodes, "sms") == expected
+        assert len(flushes) <= 2
+
+
 def test_an_alert_follows_the_others_of_its_notification_which_have_arrived_during_its_mute():
     with Nodes(CONFIG, 1, "pager sms", "") as nodes:
         fail_from_the_first_flush(nodes, A, B)
@@ -116,6 +137,22 @@ def test_a_working_integration_beside_the_failing_one_keeps_to_its_interval():
         assert got(nodes, "sms") == [(FLUSH_S, 1, 0), (FLUSH_S + 600, 6, 0)]
 
 
+@pytest.mark.parametrize(
+    ("ends_in_s", "counts"), [(9000, (1, 0)), (200, (0, 1))], ids=["repeat", "resolution"]
+)
+def test_other_messages_than_a_first_page_go_on_too(ends_in_s, counts):
+    with Nodes(CONFIG.replace("10m}", "10m, repeat_interval: 9m}"), 1, "pager sms", "") as nodes:
+        nodes.until(FLUSH_S - 30)
+        nodes.post(A, ends_in_s=ends_in_s)
+        nodes.until(FLUSH_S + 5)
+        nodes.receivers["pager"].mode = "fails"
+        nodes.until(FLUSH_S + 605)
+        silence_that_runs_out(nodes, 64)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(1300)
+        assert got(nodes, "pager") == [(FLUSH_S, 1, 0), (800, *counts)]
+
+
 def test_the_page_at_the_deadline_of_an_acknowledgement_goes_on_too():
     with Nodes(CONFIG, 1, "pager sms", "") as nodes:
         nodes.until(FLUSH_S - 30)
@@ -132,7 +169,7 @@ def test_the_page_at_the_deadline_of_an_acknowledgement_goes_on_too():
 
 def test_retries_of_a_message_that_lists_acknowledged_alerts_begin_no_watch(monkeypatch):
     watched = []
-    monkeypatch.setattr(BriefMutes, "watch", lambda _self, _flush, alerts: watched.append(alerts))
+    monkeypatch.setattr(BriefMutes, "watch", lambda _self, _flush, alerts: watched.append([*alerts.values()]))
     with Nodes(CONFIG, 1, "pager sms", "") as nodes:
         fail_from_the_first_flush(nodes, A, B)
         nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
