@@ -3,6 +3,8 @@
 No test depends on how long something takes, as the machine may be busy.
 """
 
+import gc
+from collections.abc import Generator
 from dataclasses import replace
 from pathlib import Path
 
@@ -16,6 +18,18 @@ __all__ = ["no_loop_hides_an_error", "pytest_configure", "pytest_report_header",
 
 settings.register_profile("patient", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("patient")
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Modules and tests stay to the end, so Python need not look through them for cycles again and again."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.collect()
+        gc.freeze()
+        gc.enable()
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
