@@ -19,6 +19,8 @@ def inhibitors(
     """The fingerprints, any one of which may be named as what inhibits the labels: those of the first rule."""
     firing = [alert for alert in alerts if alert.ends_at.is_zero or alert.ends_at.ns > now_ns]
     for rule in rules:
+        if not fulfils(labels, rule.target):
+            continue
         found = {f"{alert.fingerprint:016x}" for alert in firing if _inhibits(rule, alert.labels, labels)}
         if found:
             return found
@@ -26,7 +28,8 @@ def inhibitors(
 
 
 def _inhibits(rule: InhibitRule, source: Labels, target: Labels) -> bool:
-    if not (fulfils(source, rule.source) and fulfils(target, rule.target)):
+    """Whether the source inhibits labels that are a target of the rule."""
+    if not fulfils(source, rule.source):
         return False
     if any(source.get(name, "") != target.get(name, "") for name in rule.equal):
         return False

@@ -15,12 +15,15 @@ SOURCE = """
 from libc.stdint cimport uint64_t
 from amfast._ext.codec.xxh64 cimport xxh64, xxh64_with
 
-def digest(const unsigned char[:] data, uint64_t seed):
-    return xxh64(&data[0] if len(data) else NULL, len(data), seed)
+def digest(bytes data, uint64_t seed):
+    cdef const unsigned char* start = data
+    return xxh64(start if len(data) else NULL, len(data), seed)
 
-def digest_with(const unsigned char[:] data, uint64_t seed, uint64_t factor):
-    return xxh64_with(&data[0], len(data), seed, factor)
+def digest_with(bytearray data, uint64_t seed, uint64_t factor):
+    cdef const unsigned char* start = data
+    return xxh64_with(start, len(data), seed, factor)
 """
+"""It has no memory views, because their support code takes many times as long to compile as the rest."""
 
 
 @pytest.fixture(scope="module")

@@ -10,10 +10,10 @@ import pytest
 
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.silence import MatcherSpec, Silence
-from amfast.model.timestamp import NS
+from amfast.model.timestamp import NS, format_nano
 from amfast.web.ports import AlertFilter, LabelsAsked, Page
-from tests.support.alert_side import AlertSide, Nobody, post
-from tests.support.alerts import alert
+from tests.support.alert_side import FAR_NS, AlertSide, Nobody
+from tests.support.alerts import at
 from tests.support.virtual import VirtualClock, run_virtual
 
 pytestmark = pytest.mark.slow
@@ -39,20 +39,24 @@ class Life:
 
     def come(self, count: int) -> None:
         rng, now_s = self._rng, self._clock.elapsed_s
+        starts = format_nano(at(0))
+        ends = [format_nano(at(now_s + in_s)) for in_s in (5, 60, 3600)]
         for start in range(0, min(count, ALERTS_MAX - self._count), 5000):
-            post(
-                self.side.store,
-                *(
-                    alert(
-                        ends=now_s + rng.choice((5, 60, 3600)),
-                        a=str(self._count + number),
-                        b=str(rng.randrange(5)),
-                        c=str(rng.randrange(200)),
-                        g=str(rng.randrange(rng.choice((1, 30, 3000)))),
-                    )
-                    for number in range(start, min(start + 5000, count))
-                ),
-            )
+            # The body is written directly, because to make each alert as a value first takes longer than all answers.
+            alerts = [
+                {
+                    "startsAt": starts,
+                    "endsAt": rng.choice(ends),
+                    "labels": {
+                        "a": str(self._count + number),
+                        "b": str(rng.randrange(5)),
+                        "c": str(rng.randrange(200)),
+                        "g": str(rng.randrange(rng.choice((1, 30, 3000)))),
+                    },
+                }
+                for number in range(start, min(start + 5000, count))
+            ]
+            self.side.store.post(json.dumps(alerts).encode(), FAR_NS)
         self._count += count
 
     def silence(self) -> None:
