@@ -4,7 +4,7 @@ VENV_PYTHON := .venv/bin/python
 # Cython keeps the C that it has made, for `make wheel` and for a return to another branch.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
-.PHONY: setup setup-tests build lint types page lowest bytecode check test cluster bench soak wheel dist constraints clean
+.PHONY: setup setup-tests build lint types page lowest bytecode test-bytecode check test cluster bench soak wheel dist constraints clean
 
 setup: .venv/ready
 
@@ -43,6 +43,11 @@ lowest: build
 bytecode: build
 	$(VENV_PYTHON) -m compileall -q amfast
 
+# Each of pytest's processes would rewrite the assertions of all tests, and wait for the modules that tests compile.
+# An error in a test file is left for the run itself to report.
+test-bytecode: build
+	-env -u PYTHONDONTWRITEBYTECODE $(VENV_PYTHON) -m pytest --collect-only -p no:cacheprovider >/dev/null
+
 # Four at a time, also with two cores: most of what takes long waits for processes. A file's tests stay together, as
 # they share fixtures. They keep the order of tests/conftest.py, in which the slow files come first.
 PYTEST := $(VENV_PYTHON) -m pytest -n 4 --dist loadfile --no-loadscope-reorder
@@ -52,7 +57,8 @@ check: lint types bytecode
 	$(PYTEST) -m 'not slow' tests/unit
 
 test: setup-tests lint bytecode
-	$(MAKE) --jobs=2 --output-sync --no-print-directory --assume-old=build --assume-old=setup-tests lowest types page
+	$(MAKE) --jobs=2 --output-sync --no-print-directory --assume-old=build --assume-old=setup-tests \
+		lowest types page test-bytecode
 	$(PYTEST)
 
 # The commands that it prints call curl. The nodes run without it.
