@@ -6,6 +6,7 @@ import contextlib
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
 from dataclasses import fields, is_dataclass
+from functools import cache
 from typing import Any, Generic, TypeVar
 
 from amfast.client.redaction import parts_of, without
@@ -104,12 +105,12 @@ def files_of(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configur
     if isinstance(value, tuple):
         for one in value:
             yield from files_of(one)
-    elif is_dataclass(value):
-        for field in fields(value):
-            one = getattr(value, field.name)
-            if field.name.endswith("_file") and isinstance(one, str) and one:
+    else:
+        for name in _field_names(value.__class__):
+            one = getattr(value, name)
+            if name.endswith("_file") and isinstance(one, str) and one:
                 yield one
-            elif isinstance(value, Header) and field.name == "files":
+            elif isinstance(value, Header) and name == "files":
                 yield from value.files
             else:
                 yield from files_of(one)
@@ -125,6 +126,12 @@ def _secrets(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configur
     elif isinstance(value, tuple):
         for one in value:
             yield from _secrets(one)
-    elif is_dataclass(value):
-        for field in fields(value):
-            yield from _secrets(getattr(value, field.name))
+    else:
+        for name in _field_names(value.__class__):
+            yield from _secrets(getattr(value, name))
+
+
+@cache
+def _field_names(kind: type) -> tuple[str, ...]:
+    """Return the fields of a data class, and none for another class. Each request asks this for every value."""
+    return tuple(field.name for field in fields(kind)) if is_dataclass(kind) else ()
