@@ -115,6 +115,24 @@ def test_alerts_whose_mutes_end_one_by_one_make_one_flush_in_an_interval(monkeyp
         assert len(flushes) <= 2
 
 
+def test_the_end_of_a_mute_leaves_a_fallback_its_retries_for_another_alert():
+    async def refuse(_node, _body):
+        return 403
+
+    with Nodes(CONFIG, 1, "pager sms", FALLBACK) as nodes:
+        nodes.until(FLUSH_S - 30)
+        nodes.post(A)
+        nodes.until(FLUSH_S + 5)
+        nodes.post(B)
+        nodes.receivers["pager"].take, nodes.receivers["sms"].mode = refuse, "fails"
+        nodes.until(FLUSH_S + 605)
+        silence_that_runs_out(nodes, 64)
+        nodes.pass_s(3)
+        nodes.receivers["sms"].mode = "well"
+        nodes.until(FLUSH_S + 1100)
+        assert [counts for _, *counts in got(nodes, "sms")] == [[2, 0]]
+
+
 def test_an_alert_follows_the_others_of_its_notification_which_have_arrived_during_its_mute():
     with Nodes(CONFIG, 1, "pager sms", "") as nodes:
         fail_from_the_first_flush(nodes, A, B)
