@@ -6,14 +6,16 @@ is silenced for a minute, and the pager comes back. Alertmanager pages then, so 
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.flush import Flush
+from amfast.dispatch.group import Group
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
+from amfast.notify.pipeline import Pipeline
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 
@@ -21,6 +23,8 @@ _LOOK_NS: Final = 5 * NS
 """Nodes look at whole multiples of this wall time, so that they flush together and their peer waits keep them apart."""
 _AFTER_END_NS: Final = NS // 10
 """They look this much later, as silences end at round times and Alertmanager counts their last moment."""
+_MESSAGES_MAX: Final = 3
+"""A watch ends after so many messages in an interval, or hosts that come back one by one would each make a page."""
 
 
 class _GroupOf(NamedTuple):
@@ -36,10 +40,12 @@ class _Watch:
 
     alerts: dict[int, Labels]
     deadline_us: int
+    messages_ns: set[int] = field(default_factory=set)
+    """The time of the group's last message at each flush that was asked for. A flush may have nothing to send."""
 
 
 class BriefMutes:
-    """Has one watch for a group. It ends with the first mute, as further alerts follow ``group_interval``."""
+    """Has at most one watch for a group."""
 
     def __init__(self, queries: AlertQueries, tasks: Tasks, clock: Clock) -> None:
         self._queries = queries
@@ -51,27 +57,37 @@ class BriefMutes:
         """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""
         self._tasks.begin(self._add(_GroupOf(flush.receiver, flush.group_key), alerts, flush.deadline_us))
 
-    async def _add(self, group: _GroupOf, alerts: Mapping[int, Labels], deadline_us: int) -> None:
+    async def _add(self, name: _GroupOf, alerts: Mapping[int, Labels], deadline_us: int) -> None:
         audible = await self._audible(alerts)  # These were dropped for their age, or by a time interval.
         muted = {hashed: labels for hashed, labels in alerts.items() if hashed not in audible}
-        if (watch := self._watches.get(group)) is not None:
+        if (watch := self._watches.get(name)) is not None:
             watch.alerts, watch.deadline_us = watch.alerts | muted, max(watch.deadline_us, deadline_us)
+            watch.messages_ns.clear()
         elif muted:
-            watch = self._watches[group] = _Watch(muted, deadline_us)
+            watch = self._watches[name] = _Watch(muted, deadline_us)
             try:
-                await self._flush_when_audible(group, watch)
+                await self._flush_when_audible(name, watch)
             finally:
-                del self._watches[group]
+                del self._watches[name]
 
-    async def _flush_when_audible(self, group: _GroupOf, watch: _Watch) -> None:
+    async def _flush_when_audible(self, name: _GroupOf, watch: _Watch) -> None:
         clock = self._clock
-        while True:
+        while watch.alerts:
             await clock.sleep((_LOOK_NS - (clock.now_ns() - _AFTER_END_NS) % _LOOK_NS) / NS)
             if clock.monotonic_us() >= watch.deadline_us:
                 return
             if audible := await self._audible(watch.alerts):
-                self._flush(group, watch.alerts[min(audible)], audible)
+                self._flush(name, watch, audible)
+
+    def _flush(self, name: _GroupOf, watch: _Watch, audible: frozenset[int]) -> None:
+        """Flush for some alerts of a watch, and take them out of it."""
+        for group, pipeline in self._groups(name, watch.alerts[min(audible)]):
+            watch.messages_ns.add(pipeline.last_message_ns(name.key, name.receiver))
+            if len(watch.messages_ns) > _MESSAGES_MAX:
+                watch.alerts = {}
                 return
+            group.flush_for(audible)
+        watch.alerts = {hashed: labels for hashed, labels in watch.alerts.items() if hashed not in audible}
 
     async def _audible(self, alerts: Mapping[int, Labels]) -> frozenset[int]:
         """The hashes of the alerts that are neither silenced nor inhibited now."""
@@ -83,10 +99,11 @@ class BriefMutes:
             await self._clock.pause()
         return frozenset(audible)
 
-    def _flush(self, name: _GroupOf, member: Labels, hashes: frozenset[int]) -> None:
+    def _groups(self, name: _GroupOf, member: Labels) -> Iterator[tuple[Group, Pipeline]]:
+        """The groups of the configuration in force that have this name. Twin routes have one each."""
         if (dispatcher := self._queries.dispatcher) is None:
             return
         for route in dispatcher.root.match(member):
-            group = dispatcher.group_of(route, member)
-            if group and _GroupOf(route.options.receiver, group.key) == name:
-                group.flush_for(hashes)
+            group, pipeline = dispatcher.group_of(route, member), dispatcher.pipeline_of(route)
+            if group and isinstance(pipeline, Pipeline) and (route.options.receiver, group.key) == name:
+                yield group, pipeline

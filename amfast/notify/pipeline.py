@@ -143,6 +143,11 @@ class Pipeline:
         entries = (self.context.nflog.peek(one.key_of(group_key, receiver)) for one in self.deliveries)
         return max((entry.timestamp_ns for entry in entries if entry is not None), default=0)
 
+    def last_message_ns(self, group_key: str, receiver: str) -> int:
+        """The wall time at which an integration or the fallback has last got a firing alert of a group; 0 if none."""
+        entries = (self.context.nflog.peek(one.key_of(group_key, receiver)) for one in self._all)
+        return max((entry.timestamp_ns for entry in entries if entry is not None and entry.firing), default=0)
+
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         """The first time after a flush at which another one may notify although no alert has changed; None for never.
 
