@@ -236,7 +236,11 @@ class SeriesEdits:
         series = next((series for series in going_on if _is_of(series, posted, origin, now_ns)), None)
         if series is not None and _supersedes_next(series, posted, now_ns):
             return self._edit(series, series.coming(now_ns)[-1], posted, user)
-        if known is not None and not is_scheduled(posted):
+        # The export of a series that has since been ended may have a next window that somebody had moved.
+        restores = (
+            known is not None and series is None and was_expired(known) and posted.starts_at_ns > now_ns
+        )
+        if known is not None and not (is_scheduled(posted) or restores):
             # Whoever takes back the finish of a window posts the end that it had, which a person may have chosen.
             return (
                 self._put_in_front(series, posted, user)
