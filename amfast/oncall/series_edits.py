@@ -408,7 +408,10 @@ def _as_edit_of(old: Silence, posted: Silence) -> Silence:
     edited = replace(posted, annotations={**schedule, **posted.annotations})
     if edited.annotations[REPEAT] != old.annotations[REPEAT]:
         return _dated(_on_day(replace(edited, id=""), ""))
-    return _dated(_on_day(edited, day_of(old)))
+    # The undo of a skip posts the window as it was. If that was moved, only its annotation tells its day.
+    day = posted.annotations.get(DAY, "")
+    is_taken_back = posted.starts_at_ns < old.starts_at_ns and "" < day < day_of(old)
+    return _dated(_on_day(edited, day if is_taken_back else day_of(old)))
 
 
 def _placed(posted: Silence, place: Labels) -> Silence:

@@ -177,6 +177,16 @@ def test_an_import_brings_an_ended_series_back_once(nodes: Nodes) -> None:
     assert listed(nodes) == [(series_id, ["15", "16", "17"])]
 
 
+def test_the_undo_of_a_skip_gives_a_moved_window_its_day_again(nodes: Nodes) -> None:
+    series_id = post(nodes, wish("daily 02:00-04:00 UTC"))
+    post(nodes, coming(nodes)[0] | {"startsAt": "2027-01-16T03:00:00Z", "endsAt": "2027-01-16T05:00:00Z"})
+    (moved,) = coming(nodes)
+    nodes.request("POST", "/series/skip", {"id": series_id})
+    nodes.pass_s(2)
+    post(nodes, moved)
+    assert listed(nodes) == [(series_id, ["16", "17", "18"])]
+
+
 def test_an_import_brings_an_ended_series_back_whose_next_window_was_moved(nodes: Nodes) -> None:
     series_id = post(nodes, wish("daily 02:00-04:00 UTC"))
     times = {"startsAt": "2027-01-16T03:00:00.000Z", "endsAt": "2027-01-16T05:00:00.000Z"}
