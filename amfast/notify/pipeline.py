@@ -214,7 +214,11 @@ class Pipeline:
         flush, passed = await self._run_stages(*await flush.group.renew(flush, alerts), is_counted=False)
         if flush.muted != muted_before:
             # A message may list acknowledged alerts, which had not passed the stages before either.
-            self._report_stopped(flush, frozenset(alerts.hashes).difference(muted_before))
+            owed = frozenset(alerts.hashes).difference(muted_before)
+            if self.fallback is None:
+                # An alert that has joined the retries would wait for the next flush in Alertmanager too.
+                owed &= {alerts.hashes[position] for position in alerts.begun_before(flush.first_now_ns + 1)}
+            self._report_stopped(flush, owed)
         return flush, passed
 
     def _report_stopped(self, flush: Flush, owed: frozenset[int]) -> None:
