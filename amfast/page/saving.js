@@ -24,13 +24,12 @@ export async function save(fields, { times, repeats }, known) {
   const annotations = without(known?.annotations, old ? undefined : /^amfast_/);
   // A single silence becomes a series, or a series a single silence.
   const isOtherKind = old?.status?.state === "pending" && Boolean(repeats) !== Boolean(annotations.amfast_repeat);
+  // The node answers with the series that it has already, which may be a colleague's.
+  const others = repeats && (!old || isOtherKind) ? await api.series(1) : [];
   let id;
   if (old && repeats && !isOtherKind) {
     // Without times, the node takes the next window of the repetition.
-    const keepsTimes =
-      repeats.amfast_repeat === annotations.amfast_repeat &&
-      (repeats.amfast_until >= annotations.amfast_until || repeats.amfast_until > old.endsAt.slice(0, 10));
-    const kept = keepsTimes ? old : { id: old.id };
+    const kept = repeats.amfast_repeat === annotations.amfast_repeat ? old : { id: old.id };
     id = await api.setSilence({ ...kept, ...fields, annotations: { ...annotations, ...repeats } });
   } else if (old && !isOtherKind) {
     id = await api.setSilence({ ...old, ...fields, ...times });
@@ -42,7 +41,14 @@ export async function save(fields, { times, repeats }, known) {
       });
     }
   }
-  notice(wordsFor(times), { label: "Undo", act: () => undo(id, old, isOtherKind) });
+  const planned = repeats && (await api.seriesWith(id));
+  if (planned && others.some((series) => series.id === planned.id)) {
+    notice(`This series exists already. It now repeats until ${planned.until}.`);
+  } else {
+    const words =
+      old && repeats && !planned ? "The series has ended: no window is left until that day" : wordsFor(times);
+    notice(words, { label: "Undo", act: () => undo(id, old, isOtherKind) });
+  }
   return id;
 }
 

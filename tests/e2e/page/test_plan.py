@@ -194,6 +194,32 @@ def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(no
     assert coming(node)[0]["annotations"]["amfast_origin"] == first
 
 
+@pytest.mark.parametrize(("last_day", "left"), [(9, []), (12, [12]), (13, [12])])
+def test_an_earlier_last_day_does_not_bring_a_skipped_window_back(
+    node: Node, page: Page, last_day: int, left: list[int]
+) -> None:
+    notes = {"amfast_repeat": f"{day(5):%a} 02:00-04:00 UTC".lower(), "amfast_until": f"{day(40):%Y-%m-%d}"}
+    times = {"startsAt": day(5, 2).isoformat(), "endsAt": day(5, 4).isoformat()}
+    first = node.api.add_silence(silence(matcher("job", f"last{last_day}")) | times | {"annotations": notes})
+    page.goto(f"{node.api.base_url}/#/silences/{first}")
+    page.get_by_role("button", name="Skip next").click()
+    expect(page.locator("#notices")).to_contain_text("Skipped")
+    page.get_by_role("link", name="Edit series").click()
+    page.get_by_label("Last day").fill(f"{day(last_day):%Y-%m-%d}")
+    send(page, "The series is planned" if left else "The series has ended")
+    assert [times_of(window)[0] for window in coming(node)] == [day(ahead, 2) for ahead in left]
+
+
+def test_planning_a_series_that_exists_says_so_and_offers_no_undo(node: Node, visitor: Visitor) -> None:
+    for words in ("The series is planned", "This series exists already"):
+        page = visitor.open(f"{node.api.base_url}/#/silences/new?filter=job%3Dtwice")
+        page.get_by_label("Repeating").check()
+        page.get_by_role("button", name=f"{day(5):%a}", exact=True).click()
+        send(page, words)
+    expect(page.get_by_role("button", name="Undo")).to_have_count(0)
+    assert len(coming(node)) == 1
+
+
 def test_a_change_of_one_window_that_would_change_its_series_is_asked_about(node: Node, page: Page) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     node.api.add_silence(silence(matcher("job", "asked")) | {"annotations": notes})
