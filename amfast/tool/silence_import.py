@@ -37,6 +37,9 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
                 try:
                     if is_forced:
                         _make_new(silence, added_id, api)
+                    elif _runs_in_ended_series(silence, call):
+                        # Under its ID, a prolonged window would count as an edit of the expired one, and not repeat.
+                        del silence["id"]
                     added_id = _add(api, silence)
                     call.write(lines([added_id]))
                 except AmfastError as error:
@@ -61,6 +64,17 @@ def _make_new(silence: dict[str, Any], earlier_id: str, api: Api) -> None:
             # Without any ID, a window with other matchers than the earlier one would begin another series.
             silence["id"] = str(uuid4())
             silence["annotations"][ORIGIN] = series.origin(earlier)
+
+
+def _runs_in_ended_series(window: dict[str, Any], call: Call) -> bool:
+    """Whether a window ran at the export, and somebody has ended it here with its series. Raises AmfastError."""
+    try:
+        if not (series.is_window(window) and window["endsAt"] and window["status"]["state"] == "active"):
+            return False
+        stored = call.api.get(f"/silence/{quote(window['id'], safe='')}")
+        return stored["status"]["state"] == "expired" and not series.planned(call, window["id"])
+    except (ApiError, KeyError, TypeError):
+        return False
 
 
 def _in_turns(silences: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:

@@ -181,3 +181,15 @@ def test_a_window_that_has_passed_since_the_export_does_not_replace_the_next(
     )
     run("import", str(file))
     assert [window["startsAt"] for window in exported(run)] == [pending["startsAt"]]
+
+
+def test_an_import_gives_an_ended_series_its_prolonged_window_back(run: Run, tmp_path: Path) -> None:
+    series_id, file = add(run), tmp_path / "silences.json"
+    run("update", series_id, "--duration=30h")
+    before = exported(run)
+    file.write_text(json.dumps(before))
+    run("expire", series_id)
+    run("import", str(file))
+    assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]
+    run("expire", series_id)
+    assert exported(run) == []
