@@ -59,8 +59,9 @@ class Pipeline:
         deliveries = self.deliveries
         if flush.number == 1:
             self._inherit(flush, alerts)
-        if flush.muted and not flush.only_for:
-            self._report_stopped(flush, self.never_arrived(flush.group_key))
+        if flush.muted:
+            owed = self._on_their_way(flush) if flush.only_for else self.never_arrived(flush.group_key)
+            self._report_stopped(flush, owed)
         if not alerts and flush.is_off_duty:
             return await self._stand_by(flush)
         if not deliveries or not (alerts or any(one.has_muted_news(flush) for one in self._all)):
@@ -220,6 +221,12 @@ class Pipeline:
                 owed &= {alerts.hashes[position] for position in alerts.begun_before(flush.first_now_ns + 1)}
             self._report_stopped(flush, owed)
         return flush, passed
+
+    def _on_their_way(self, flush: Flush) -> frozenset[int]:
+        """The new alerts of the notifications that a flush is about to take over."""
+        outgoing = (delivery.outgoing(delivery.key(flush)) for delivery in self._all)
+        dues = [notification.due for notification in outgoing if notification is not None]
+        return frozenset[int]().union(*[due.newly_firing() | due.reminders for due in dues])
 
     def _report_stopped(self, flush: Flush, owed: frozenset[int]) -> None:
         """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""

@@ -132,6 +132,18 @@ def test_a_new_alert_is_still_watched_after_the_mute_of_a_known_one_has_ended(fi
         assert got(nodes, "pager")[-1][0] == 900
 
 
+def test_a_mute_is_watched_that_begins_just_before_another_ends():
+    with Nodes(CONFIG, 1, "pager sms", "") as nodes:
+        fail_from_the_first_flush(nodes, A, B)
+        nodes.silence("host=a", for_s=64.9)
+        nodes.pass_s(64.8)
+        nodes.silence("host=b", for_s=99)
+        nodes.pass_s(20)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(700)
+        assert got(nodes, "pager")[-1] == (300, 2, 0)
+
+
 def test_the_end_of_a_mute_leaves_a_fallback_its_retries_for_another_alert():
     async def refuse(_node, _body):
         return 403
