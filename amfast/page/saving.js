@@ -28,6 +28,10 @@ export async function save(fields, { times, repeats }, known) {
   const others = repeats && (!old || isOtherKind) ? await api.series(1) : [];
   let id;
   if (old && repeats && !isOtherKind) {
+    // A window that has begun has a successor already, which would not get the change.
+    if (old.status?.state === "pending" && (await api.silence(old.id ?? "")).status?.state !== "pending") {
+      throw new Error("That window has begun or ended meanwhile, so nothing is changed. Open the series again.");
+    }
     // Without times, the node takes the next window of the repetition.
     const kept = repeats.amfast_repeat === annotations.amfast_repeat ? old : { id: old.id };
     id = await api.setSilence({ ...kept, ...fields, annotations: { ...annotations, ...repeats } });

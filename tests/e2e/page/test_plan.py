@@ -210,6 +210,19 @@ def test_an_earlier_last_day_does_not_bring_a_skipped_window_back(
     assert [times_of(window)[0] for window in coming(node)] == [day(ahead, 2) for ahead in left]
 
 
+def test_a_form_whose_window_has_begun_meanwhile_changes_nothing(node: Node, page: Page) -> None:
+    notes = {"amfast_repeat": "daily 02:00-04:00 UTC", "amfast_until": f"{day(40):%Y-%m-%d}"}
+    times = {"startsAt": day(1, 2).isoformat(), "endsAt": day(1, 4).isoformat()}
+    first = node.api.add_silence(silence(matcher("job", "begun")) | times | {"annotations": notes})
+    page.goto(f"{node.api.base_url}/#/silences/{first}")
+    page.get_by_role("link", name="Edit series").click()
+    page.get_by_label("Why").fill("Too late")
+    node.api.add_silence(coming(node)[0] | {"startsAt": datetime.now(UTC).isoformat()})
+    page.locator("form.silence [type=submit]").click()
+    expect(page.locator(".problem:visible")).to_contain_text("has begun or ended meanwhile")
+    assert "Too late" not in [window["comment"] for window in coming(node)]
+
+
 def test_planning_a_series_that_exists_says_so_and_offers_no_undo(node: Node, visitor: Visitor) -> None:
     for words in ("The series is planned", "This series exists already"):
         page = visitor.open(f"{node.api.base_url}/#/silences/new?filter=job%3Dtwice")
