@@ -348,6 +348,8 @@ def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
             return _update_series(windows, name, options, call)
     windows = series.coming(name, call) if series.is_window(silence) else []
     if windows and not _extends_ended(silence, windows[0], options):
+        if _extends_ended(silence, windows[0], options, may_mean_series=False):
+            call.warn("The duration is for the next window. To prolong the one that has ended, give --end.\n")
         return _update_series(windows, name, options, call)
     if options.repeat or options.until:
         raise AmfastError(
@@ -359,7 +361,13 @@ def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
     return [{**silence, "id": post(call.api, silence)}]
 
 
-def _extends_ended(named: dict[str, Any], next_window: dict[str, Any], options: UpdateOptions) -> bool:
+def _extends_ended(
+    named: dict[str, Any],
+    next_window: dict[str, Any],
+    options: UpdateOptions,
+    *,
+    may_mean_series: bool = True,
+) -> bool:
     """Whether a window that has ended is to last longer, up to a time before the next one."""
     if named["status"]["state"] != "expired" or options.start or options.until:
         return False
@@ -367,7 +375,7 @@ def _extends_ended(named: dict[str, Any], next_window: dict[str, Any], options: 
         return False
     ends_ns = times.order(_changes(named, options)["endsAt"])
     # A duration may as well be meant for the next window, which is what the ID of the series stands for.
-    is_for_series = not options.end and named["id"] == series.origin(named)
+    is_for_series = may_mean_series and not options.end and named["id"] == series.origin(named)
     return not is_for_series and times.now().ns < ends_ns <= times.order(next_window["startsAt"])
 
 

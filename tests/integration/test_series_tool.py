@@ -106,7 +106,7 @@ def test_an_update_reaches_the_series_when_its_first_window_is_over(run: Run) ->
     assert [window["annotations"]["amfast_until"] for window in exported(run)] == ["2198-01-01"] * 2
     run("finish", series_id)
     eventually(lambda: len(exported(run)) == 1, "the window has ended")
-    run("update", series_id, "-c", "newer", "--duration=3h")
+    assert "The duration is for the next window" in run("update", series_id, "-c", "newer", "--duration=3h")
     (window,) = exported(run)
     length = datetime.fromisoformat(window["endsAt"]) - datetime.fromisoformat(window["startsAt"])
     assert (window["comment"], length) == ("newer", timedelta(hours=3))
@@ -189,7 +189,8 @@ def test_an_import_gives_an_ended_series_its_prolonged_window_back(run: Run, tmp
     before = exported(run)
     file.write_text(json.dumps(before))
     run("expire", series_id)
-    run("import", str(file))
-    assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]
+    for _ in range(2):
+        run("import", str(file))
+        assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]
     run("expire", series_id)
     assert exported(run) == []
