@@ -347,9 +347,12 @@ def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
                 raise
             return _update_series(windows, name, options, call)
     windows = series.coming(name, call) if series.is_window(silence) else []
-    if windows and not _extends_ended(silence, windows[0], options):
-        if _extends_ended(silence, windows[0], options, may_mean_series=False):
-            call.warn("The duration is for the next window. To prolong the one that has ended, give --end.\n")
+    extends_ended = bool(windows) and _extends_ended(silence, windows[0], options)
+    # A duration may as well be meant for the next window, which is what the ID of the series stands for.
+    if extends_ended and not options.end and silence["id"] == series.origin(silence):
+        call.warn("The duration is for the next window. To prolong the one that has ended, give --end.\n")
+        extends_ended = False
+    if windows and not extends_ended:
         return _update_series(windows, name, options, call)
     if options.repeat or options.until:
         raise AmfastError(
@@ -361,22 +364,14 @@ def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
     return [{**silence, "id": post(call.api, silence)}]
 
 
-def _extends_ended(
-    named: dict[str, Any],
-    next_window: dict[str, Any],
-    options: UpdateOptions,
-    *,
-    may_mean_series: bool = True,
-) -> bool:
+def _extends_ended(named: dict[str, Any], next_window: dict[str, Any], options: UpdateOptions) -> bool:
     """Whether a window that has ended is to last longer, up to a time before the next one."""
     if named["status"]["state"] != "expired" or options.start or options.until:
         return False
     if not (options.end or options.duration):
         return False
     ends_ns = times.order(_changes(named, options)["endsAt"])
-    # A duration may as well be meant for the next window, which is what the ID of the series stands for.
-    is_for_series = may_mean_series and not options.end and named["id"] == series.origin(named)
-    return not is_for_series and times.now().ns < ends_ns <= times.order(next_window["startsAt"])
+    return times.now().ns < ends_ns <= times.order(next_window["startsAt"])
 
 
 def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
