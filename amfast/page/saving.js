@@ -10,6 +10,8 @@ import { formatTime } from "./times.js";
 /** @typedef {import("./api.js").Texts} Texts */
 
 const OF_SERIES = /^amfast_(repeat|until|series|window|origin|day)$/;
+/** In every zone, a day is over so long after it has begun in UTC. */
+const TWO_DAYS_MS = 2 * 86_400_000;
 
 /**
  * Gives the id of the silence.
@@ -31,6 +33,10 @@ export async function save(fields, { times, repeats }, known) {
     // A window that has begun has a successor already, which would not get the change.
     if (old.status?.state === "pending" && (await api.silence(old.id ?? "")).status?.state !== "pending") {
       throw new Error("That window has begun or ended meanwhile, so nothing is changed. Open the series again.");
+    }
+    // A day in the past is a slip, such as the wrong year, and must not end the series.
+    if (Date.parse(repeats.amfast_until) < Date.now() - TWO_DAYS_MS) {
+      throw new Error(`no window is left until ${repeats.amfast_until}`);
     }
     // Without times, the node takes the next window of the repetition.
     const kept = repeats.amfast_repeat === annotations.amfast_repeat ? old : { id: old.id };

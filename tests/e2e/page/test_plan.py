@@ -205,6 +205,9 @@ def test_an_earlier_last_day_does_not_bring_a_skipped_window_back(
     page.get_by_role("button", name="Skip next").click()
     expect(page.locator("#notices")).to_contain_text("Skipped")
     page.get_by_role("link", name="Edit series").click()
+    page.get_by_label("Last day").fill(f"{day(last_day - 365):%Y-%m-%d}")
+    page.locator("form.silence [type=submit]").click()
+    expect(page.locator(".problem:visible")).to_contain_text("no window is left")
     page.get_by_label("Last day").fill(f"{day(last_day):%Y-%m-%d}")
     send(page, "The series is planned" if left else "The series has ended")
     assert [times_of(window)[0] for window in coming(node)] == [day(ahead, 2) for ahead in left]
