@@ -199,9 +199,12 @@ class DryRun:
                 chosen = await self._choose(chosen, self._pipeline.context.nflog)
             self._alerts = self._left = chosen
         alerts, group = scope.alerts() or self._left, DetachedGroup(self.escalation)
-        flush = self._group.flush_at(at_ns, self._clock.monotonic_us(), group)._replace(
-            only_for=scope.only_for
-        )
+        at_us = self._clock.monotonic_us()
+        flush = self._group.flush_at(at_ns, at_us, group)
+        if scope.only_for:
+            # Who is passed over depends on the last regular flush, which is worked out from these two times.
+            regular_us = self._group.timer.due_after(at_us)
+            flush = flush._replace(only_for=scope.only_for, began_us=at_us, next_us=regular_us)
         pipeline = self._pipeline
         if scope.positions is not None:
             pipeline = self._pipeline_for(scope.positions, pipeline.context)
