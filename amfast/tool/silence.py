@@ -347,12 +347,7 @@ def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
                 raise
             return _update_series(windows, name, options, call)
     windows = series.coming(name, call) if series.is_window(silence) else []
-    extends_ended = bool(windows) and _extends_ended(silence, windows[0], options)
-    # A duration may as well be meant for the next window, which is what the ID of the series stands for.
-    if extends_ended and not options.end and silence["id"] == series.origin(silence):
-        call.warn("The duration is for the next window. To prolong the one that has ended, give --end.\n")
-        extends_ended = False
-    if windows and not extends_ended:
+    if windows and not _extends_ended(silence, windows[0], options):
         return _update_series(windows, name, options, call)
     if options.repeat or options.until:
         raise AmfastError(
@@ -371,12 +366,18 @@ def _extends_ended(named: dict[str, Any], next_window: dict[str, Any], options: 
     if not (options.end or options.duration):
         return False
     ends_ns = times.order(_changes(named, options)["endsAt"])
-    return times.now().ns < ends_ns <= times.order(next_window["startsAt"])
+    # A duration may as well be meant for the next window, which is what the ID of the series stands for.
+    is_for_series = not options.end and named["id"] == series.origin(named)
+    return not is_for_series and times.now().ns < ends_ns <= times.order(next_window["startsAt"])
 
 
 def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
     """Times are for the named window, or else the earliest. All else is for the whole series. Raises AmfastError."""
     timed = next((window for window in windows if window["id"] == name), windows[0])
+    if timed["id"] != name and timed["status"]["state"] == "pending" and (options.end or options.duration):
+        # Somebody whose work has overrun its window means the one that has just ended.
+        said = f"The times are for the next window, which begins at {timed['startsAt']}. To mute now, use silence add."
+        call.warn(formats.lines([said]))
     without_times = replace(options, start="", end="", duration="")
     changed = []
     for window in windows:
