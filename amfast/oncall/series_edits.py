@@ -236,7 +236,11 @@ class SeriesEdits:
         series = next((series for series in going_on if _is_of(series, posted, origin, now_ns)), None)
         if series is not None and _supersedes_next(series, posted, now_ns):
             return self._edit(series, series.coming(now_ns)[-1], posted, user)
-        if known is not None and not (is_scheduled(posted) or _is_exported(posted, known, series, now_ns)):
+        # A second import finds the window that the first has restored under another id.
+        is_there = series is not None and posted.ends_at_ns in [
+            window.ends_at_ns for window in series.coming(now_ns)
+        ]
+        if known is not None and not (is_scheduled(posted) or is_there):
             # Whoever takes back the finish of a window posts the end that it had, which a person may have chosen.
             return (
                 self._put_in_front(series, posted, user)
@@ -351,13 +355,6 @@ def _has_id(series: StoredSeries, any_id: str) -> bool:
 
 def _was_finished(window: Silence) -> bool:
     return not was_expired(window) and window.ends_at_ns <= window.updated_at_ns + _SOONEST_END_NS
-
-
-def _is_exported(posted: Silence, known: Silence, series: StoredSeries | None, now_ns: int) -> bool:
-    """Whether a window with times of its own comes from an export, and is no edit of the expired ``known`` one."""
-    if series is None:
-        return was_expired(known) and posted.starts_at_ns > now_ns
-    return any(window.ends_at_ns == posted.ends_at_ns for window in series.coming(now_ns))
 
 
 def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> bool:

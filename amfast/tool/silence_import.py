@@ -37,8 +37,8 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
                 try:
                     if is_forced:
                         _make_new(silence, added_id, api)
-                    elif _runs_in_ended_series(silence, call):
-                        # Under its ID, a prolonged window would count as an edit of the expired one, and not repeat.
+                    elif _is_of_ended_series(silence, call):
+                        # Under its ID, a window with times of its own would count as an edit, and not repeat.
                         del silence["id"]
                     added_id = _add(api, silence)
                     call.write(lines([added_id]))
@@ -66,10 +66,10 @@ def _make_new(silence: dict[str, Any], earlier_id: str, api: Api) -> None:
             silence["annotations"][ORIGIN] = series.origin(earlier)
 
 
-def _runs_in_ended_series(window: dict[str, Any], call: Call) -> bool:
-    """Whether a window ran at the export, and somebody has ended it here with its series. Raises AmfastError."""
+def _is_of_ended_series(window: dict[str, Any], call: Call) -> bool:
+    """Whether somebody has ended a window here with its series, since the export. Raises AmfastError."""
     try:
-        if not (series.is_window(window) and window["endsAt"] and window["status"]["state"] == "active"):
+        if not (series.is_window(window) and window["endsAt"] and window["status"]["state"] != "expired"):
             return False
         stored = call.api.get(f"/silence/{quote(window['id'], safe='')}")
         return stored["status"]["state"] == "expired" and not series.planned(call, window["id"])

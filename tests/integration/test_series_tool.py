@@ -106,7 +106,7 @@ def test_an_update_reaches_the_series_when_its_first_window_is_over(run: Run) ->
     assert [window["annotations"]["amfast_until"] for window in exported(run)] == ["2198-01-01"] * 2
     run("finish", series_id)
     eventually(lambda: len(exported(run)) == 1, "the window has ended")
-    assert "The duration is for the next window" in run("update", series_id, "-c", "newer", "--duration=3h")
+    assert "The times are for the next window" in run("update", series_id, "-c", "newer", "--duration=3h")
     (window,) = exported(run)
     length = datetime.fromisoformat(window["endsAt"]) - datetime.fromisoformat(window["startsAt"])
     assert (window["comment"], length) == ("newer", timedelta(hours=3))
@@ -194,3 +194,23 @@ def test_an_import_gives_an_ended_series_its_prolonged_window_back(run: Run, tmp
         assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]
     run("expire", series_id)
     assert exported(run) == []
+
+
+def test_an_import_restores_an_ended_series_whose_window_was_moved_but_an_update_does_not(
+    run: Run, tmp_path: Path
+) -> None:
+    series_id, file = run(*_WEEKLY).split()[0], tmp_path / "silences.json"
+    start = datetime.fromisoformat(exported(run)[-1]["startsAt"]) + timedelta(hours=3)
+    moved = f"--start={start:%FT%TZ}", f"--end={start + timedelta(hours=2):%FT%TZ}"
+    window_id = exported(run)[-1]["id"]
+    run("update", window_id, *moved)
+    before = exported(run)
+    file.write_text(json.dumps(before))
+    run("expire", series_id)
+    assert "a silence of its own" in run("update", window_id, *moved)
+    assert " repeats " not in run("query")
+    run("expire", exported(run)[0]["id"])
+    for _ in range(2):
+        run("import", str(file))
+        assert f"of the series {series_id} repeats" in run("query")
+        assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]

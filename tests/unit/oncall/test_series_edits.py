@@ -187,19 +187,6 @@ def test_the_undo_of_a_skip_gives_a_moved_window_its_day_again(nodes: Nodes) -> 
     assert listed(nodes) == [(series_id, ["16", "17", "18"])]
 
 
-def test_an_import_brings_an_ended_series_back_whose_next_window_was_moved(nodes: Nodes) -> None:
-    series_id = post(nodes, wish("daily 02:00-04:00 UTC"))
-    times = {"startsAt": "2027-01-16T03:00:00.000Z", "endsAt": "2027-01-16T05:00:00.000Z"}
-    post(nodes, coming(nodes)[0] | times)
-    (exported,) = coming(nodes)
-    nodes.request("DELETE", f"/silence/{series_id}")
-    for _ in range(2):
-        post(nodes, exported)
-    nodes.pass_s(20)
-    assert listed(nodes) == [(series_id, ["16", "17", "18"])]
-    assert [{name: window[name] for name in times} for window in coming(nodes)] == [times]
-
-
 @pytest.mark.parametrize("order", [1, -1])
 def test_an_import_of_an_ended_series_keeps_what_was_skipped(nodes: Nodes, order: int) -> None:
     series_id = post(nodes, wish())
