@@ -288,7 +288,11 @@ class SeriesEdits:
         now_ns = self._clock.now_ns()
         coming = series.coming(now_ns)
         for window in coming:
-            if window.ends_at_ns == posted.ends_at_ns:
+            # An ended window that is prolonged up to the end of the next one has to mute from now on.
+            is_prolonged = posted.starts_at_ns <= now_ns < window.starts_at_ns and posted.id != window.id
+            if window.ends_at_ns == posted.ends_at_ns and not (
+                is_prolonged and self._silences.find(posted.id)
+            ):
                 return self._edit(series, window, replace(posted, starts_at_ns=window.starts_at_ns), user)
         if posted.starts_at_ns > now_ns and is_scheduled(posted):
             if series.current is not None and series.current.has_run_out:

@@ -143,6 +143,14 @@ def test_an_extended_window_that_an_undo_restores_stays_in_its_series(nodes: Nod
     assert coming(nodes) == []
 
 
+def test_extending_a_window_that_has_ended_to_the_end_of_the_next_mutes_now(nodes: Nodes) -> None:
+    post(nodes, wish())
+    first, second = coming(nodes)
+    nodes.pass_s(100)
+    extended_id = post(nodes, first | {"endsAt": second["endsAt"]})
+    assert nodes.request("GET", f"/silence/{extended_id}")[1]["status"]["state"] == "active"
+
+
 def test_extending_a_window_that_has_ended_gives_an_ordinary_silence(nodes: Nodes) -> None:
     series_id = post(nodes, wish())
     first = coming(nodes)[0]
