@@ -146,7 +146,11 @@ def test_a_thousand_groups_of_a_dead_receiver_cost_little_and_delay_no_other(
     assert notified == {f"{kind}{number}" for kind in ("both", "healthy") for number in range(OTHERS)}
     attempts = float(text.split('notification_requests_total{integration="webhook"} ')[1].split()[0])
     breakers = 2
-    assert attempts - 2 * OTHERS <= breakers * FREE * 2 + lasted_s * 1e6 / SPACING_US
+    if how == "hangs":
+        # No attempt has failed yet, so nothing counts as dead, and each group makes one attempt and no retry.
+        assert attempts - 2 * OTHERS <= GROUPS + OTHERS
+    else:
+        assert attempts - 2 * OTHERS <= breakers * FREE * 2 + lasted_s * 1e6 / SPACING_US
     assert dead.connections_max <= UNDER_WAY_MAX
     assert "attempts=0" not in (tmp_path / "log").read_text(), "who only waited in line is worth no warning"
     if how != "refuses":

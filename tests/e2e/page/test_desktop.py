@@ -12,6 +12,7 @@ from playwright.sync_api import Page, expect
 from tests.e2e.api import matcher, silence
 
 from .installation import Installation
+from .layout import BOX, measured
 from .test_access import AXE, faults
 
 CONFIG = """
@@ -72,8 +73,7 @@ def test_a_row_is_one_line_that_names_its_hosts_and_a_label_filters_or_excludes(
     first = laptop.locator(".row").first
     expect(first.locator(".labels")).to_have_text("instance db1db2")
     expect(laptop.locator(".totals")).to_contain_text("1 of severity none")
-    box = first.bounding_box()
-    assert box is not None
+    box = measured(first, BOX)
     assert box["width"] > 1380
     assert box["height"] < 45
     first.get_by_role("link", name="db2", exact=True).click()
@@ -108,7 +108,7 @@ def test_critical_is_the_loudest_colour_in_both_themes_and_the_zone_is_no_tab(
     for scheme in ("light", "dark"):
         laptop.emulate_media(color_scheme=scheme)
         critical, *others = (
-            laptop.locator(f".badge.{name}").first.evaluate(LOUDNESS)
+            measured(laptop.locator(f".badge.{name}").first, LOUDNESS)
             for name in ("critical", "warning", "info")
         )
         assert all(ground == 0 and letters < critical[0] for ground, letters in others), scheme

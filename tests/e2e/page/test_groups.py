@@ -11,6 +11,7 @@ import pytest
 from playwright.sync_api import Page, Route, expect
 
 from .installation import Installation
+from .layout import BOX, measured
 
 CONFIG = """
 route:
@@ -166,30 +167,32 @@ def test_a_long_name_has_a_line_of_its_own_and_is_broken_between_its_words(
     page.set_viewport_size({"width": 320, "height": 600})
     page.goto(f"{nodes.url}/#/alerts?filter=namespace%3D%22db%22")
     name = page.get_by_text("KubeDeploymentReplicasMismatch", exact=True)
-    lines = name.evaluate("""(element) => {
-      const range = document.createRange();
-      range.selectNodeContents(element);
-      return new Set([...range.getClientRects()].map(({ y }) => y)).size;
-    }""")
+    lines = measured(
+        name,
+        """(element) => {
+          const range = document.createRange();
+          range.selectNodeContents(element);
+          return new Set([...range.getClientRects()].map(({ y }) => y)).size;
+        }""",
+    )
     texts = name.evaluate(
         "(element) => [...element.childNodes].filter((one) => one.data).map((one) => one.data)"
     )
     assert texts == ["Kube", "Deployment", "Replicas", "Mismatch"]
     assert lines <= 2
-    badge, strong = page.locator(".badge").bounding_box(), name.bounding_box()
-    assert badge is not None
-    assert strong is not None
+    badge, strong = measured(page.locator(".badge"), BOX), measured(name, BOX)
     assert badge["y"] >= strong["y"] + strong["height"]
 
 
 def test_a_text_from_right_to_left_is_in_its_order(nodes: Installation, page: Page) -> None:
     page.goto(f"{nodes.url}/#/alerts?filter=namespace%3D%22db%22")
-    first, last = page.get_by_text(
-        ARABIC
-    ).evaluate("""(element) => [0, element.firstChild.length - 1].map((at) => {
-      const range = document.createRange();
-      range.setStart(element.firstChild, at);
-      range.setEnd(element.firstChild, at + 1);
-      return range.getBoundingClientRect().x;
-    })""")
+    first, last = measured(
+        page.get_by_text(ARABIC),
+        """(element) => [0, element.firstChild.length - 1].map((at) => {
+          const range = document.createRange();
+          range.setStart(element.firstChild, at);
+          range.setEnd(element.firstChild, at + 1);
+          return range.getBoundingClientRect().x;
+        })""",
+    )
     assert first > last
