@@ -61,15 +61,28 @@ def planned(call: Call, any_id: str = "") -> list[Any]:
         return [series for series in listed if not any_id or any_id in (series["id"], series.get("foundBy"))]
 
 
-def coming(any_id: str, call: Call) -> list[Any]:
-    """The running and the pending windows of the series that an ID names, in order. Raises AmfastError."""
+def stored(any_id: str, call: Call) -> list[Any]:
+    """All windows of the series that an ID names, in order; none unless it goes on. Raises AmfastError."""
     windows = [
         window
         for series in planned(call, any_id)
         for window in call.api.get("/silences")
-        if is_window(window) and origin(window) == series["id"] and window["status"]["state"] != "expired"
+        if is_window(window) and origin(window) == series["id"]
     ]
+    if all(window["status"]["state"] == "expired" for window in windows):
+        return []
     return sorted(windows, key=lambda window: times.order(window["startsAt"]))
+
+
+def has_run(window: dict[str, Any]) -> bool:
+    """Whether a window has begun and ended. One that was expired before its start has no length."""
+    has_length = times.order(window["startsAt"]) < times.order(window["endsAt"])
+    return window["status"]["state"] == "expired" and has_length
+
+
+def was_finished(window: dict[str, Any]) -> bool:
+    """Whether somebody has ended a window before its time, which leaves it two seconds."""
+    return times.order(window["endsAt"]) <= times.order(window["updatedAt"]) + _ARRIVAL_NS
 
 
 def current_id(any_id: str, silences: Sequence[Any], call: Call) -> str:

@@ -343,11 +343,10 @@ def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
         try:
             silence = call.api.get(f"/silence/{quote(name, safe='')}")
         except ApiError as error:
-            if error.status != _NOT_FOUND or not (windows := series.coming(name, call)):
+            if error.status != _NOT_FOUND or not (windows := series.stored(name, call)):
                 raise
             return _update_series(windows, name, options, call)
-    windows = series.coming(name, call) if series.is_window(silence) else []
-    if windows and not _extends_ended(silence, windows[0], options):
+    if series.is_window(silence) and (windows := series.stored(name, call)):
         return _update_series(windows, name, options, call)
     if options.repeat or options.until:
         raise AmfastError(
@@ -359,23 +358,47 @@ def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
     return [{**silence, "id": post(call.api, silence)}]
 
 
-def _extends_ended(named: dict[str, Any], next_window: dict[str, Any], options: UpdateOptions) -> bool:
-    """Whether a window that has ended is to last longer, up to a time before the next one."""
-    if named["status"]["state"] != "expired" or options.start or options.until:
-        return False
-    if not (options.end or options.duration):
-        return False
-    ends_ns = times.order(_changes(named, options)["endsAt"])
-    # A duration may as well be meant for the next window, which is what the ID of the series stands for.
-    is_for_series = not options.end and named["id"] == series.origin(named)
-    return not is_for_series and times.now().ns < ends_ns <= times.order(next_window["startsAt"])
-
-
 def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
+    """Change a series that goes on, given all its stored windows. Raises AmfastError."""
+    coming = [window for window in windows if window["status"]["state"] != "expired"]
+    overrun = _overrun(windows, name, options)
+    if overrun is None:
+        return _update_coming(coming, name, options, call)
+    prolonged = series.update({**overrun, **_changes(overrun, options)}, call)
+    if not series.is_window(prolonged):
+        call.warn(formats.lines([f"To change its next window, name {coming[0]['id']}."]))
+    return [prolonged]
+
+
+def _overrun(windows: list[Any], name: str, options: UpdateOptions) -> dict[str, Any] | None:
+    """The window that has ended and is to last longer; None if the change is for a running or later one.
+
+    Say a window was 02:00-04:00, and the work goes on. At 04:10 both ``--duration=3h`` and ``--end=05:00`` mute until
+    05:00, as they would for an ordinary silence. At noon three hours can only be meant for the next window.
+    """
+    if options.start or options.until or not (options.end or options.duration):
+        return None
+    next_window = next(window for window in windows if window["status"]["state"] != "expired")
+    if next_window["status"]["state"] == "active" or next_window["id"] == name:
+        return None
+    last = max(
+        filter(series.has_run, windows), key=lambda window: times.order(window["endsAt"]), default=None
+    )
+    if last is None:
+        return None
+    ends_ns = times.order(_changes(last, options)["endsAt"])
+    if options.end:
+        is_meant = ends_ns <= times.order(next_window["startsAt"])
+    else:
+        # Who has finished a window early needs no more time for it, unless they name that very window.
+        is_meant = not series.was_finished(last) or name == last["id"] != series.origin(last)
+    return last if is_meant and ends_ns > times.now().ns else None
+
+
+def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
     """Times are for the named window, or else the earliest. All else is for the whole series. Raises AmfastError."""
     timed = next((window for window in windows if window["id"] == name), windows[0])
     if timed["id"] != name and timed["status"]["state"] == "pending" and (options.end or options.duration):
-        # Somebody whose work has overrun its window means the one that has just ended.
         said = f"The times are for the next window, which begins at {timed['startsAt']}. To mute now, use silence add."
         call.warn(formats.lines([said]))
     without_times = replace(options, start="", end="", duration="")

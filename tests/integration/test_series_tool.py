@@ -214,3 +214,22 @@ def test_an_import_restores_an_ended_series_whose_window_was_moved_but_an_update
         run("import", str(file))
         assert f"of the series {series_id} repeats" in run("query")
         assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]
+
+
+def let_a_window_run_out(run: Run, window_id: str) -> None:
+    run("update", window_id, "--start=now", "--duration=4s")
+    eventually(lambda: len(exported(run)) == 2, "the next window is made")
+    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+
+
+@pytest.mark.parametrize("longer", ["--duration=20m", "--duration=8d", "--end=in 20m"])
+def test_the_id_of_a_series_prolongs_a_later_window_that_the_work_has_overrun(run: Run, longer: str) -> None:
+    start = datetime.now(UTC) + timedelta(days=2)
+    series_id = run(*_WEEKLY[:2], f"--repeat={start:%a} 02:00-04:00 UTC", *_WEEKLY[3:]).split()[0]
+    let_a_window_run_out(run, series_id)
+    let_a_window_run_out(run, exported(run)[0]["id"])
+    (next_window,) = exported(run)
+    said = run("update", series_id, longer)
+    assert f"To change its next window, name {next_window['id']}" in said
+    running, pending = exported(run)
+    assert (running["status"]["state"], pending) == ("active", next_window)
