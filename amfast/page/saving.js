@@ -28,12 +28,11 @@ export async function save(fields, { times, repeats }, known) {
   const isOtherKind = old?.status?.state === "pending" && Boolean(repeats) !== Boolean(annotations.amfast_repeat);
   // The node answers with the series that it has already, which may be a colleague's.
   const others = repeats && (!old || isOtherKind) ? await api.series(1) : [];
+  if (old?.annotations?.amfast_repeat) {
+    await refuseIfStale(old, Boolean(repeats));
+  }
   let id;
   if (old && repeats && !isOtherKind) {
-    // A window that has begun has a successor already, which would not get the change.
-    if (old.status?.state === "pending" && (await api.silence(old.id ?? "")).status?.state !== "pending") {
-      throw new Error("That window has begun or ended meanwhile, so nothing is changed. Open the series again.");
-    }
     // A day in the past is a slip, such as the wrong year, and must not end the series.
     if (Date.parse(repeats.amfast_until) < Date.now() - TWO_DAYS_MS) {
       throw new Error(`no window is left until ${repeats.amfast_until}`);
@@ -60,6 +59,22 @@ export async function save(fields, { times, repeats }, known) {
     notice(words, { label: "Undo", act: () => undo(id, old, isOtherKind) });
   }
   return id;
+}
+
+/**
+ * A form posts the whole window as it was when the form was opened. That would take back what a colleague has done
+ * since, such as a skip or the end of the series.
+ *
+ * @param {Silence} shown
+ * @param {boolean} isForSeries
+ */
+async function refuseIfStale(shown, isForSeries) {
+  const stored = await api.silence(shown.id ?? "");
+  // A window that has begun has a successor already, which would not get a change of the series.
+  const hasBegun = isForSeries && shown.status?.state === "pending" && stored.status?.state !== "pending";
+  if (hasBegun || stored.updatedAt !== shown.updatedAt) {
+    throw new Error("That window has begun, ended or changed meanwhile, so nothing is saved. Open the series again.");
+  }
 }
 
 /** @param {{ startsAt: string, endsAt: string }} [times] */

@@ -222,8 +222,28 @@ def test_a_form_whose_window_has_begun_meanwhile_changes_nothing(node: Node, pag
     page.get_by_label("Why").fill("Too late")
     node.api.add_silence(coming(node)[0] | {"startsAt": datetime.now(UTC).isoformat()})
     page.locator("form.silence [type=submit]").click()
-    expect(page.locator(".problem:visible")).to_contain_text("has begun or ended meanwhile")
+    expect(page.locator(".problem:visible")).to_contain_text("changed meanwhile")
     assert "Too late" not in [window["comment"] for window in coming(node)]
+
+
+@pytest.mark.parametrize(("form", "deed"), [("Edit series", "skip"), ("Edit window", "end")])
+def test_a_form_does_not_take_back_what_a_colleague_has_done_meanwhile(
+    node: Node, page: Page, form: str, deed: str
+) -> None:
+    notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(40):%Y-%m-%d}"}
+    first = node.api.add_silence(silence(matcher("job", "stale")) | {"annotations": notes})
+    eventually(lambda: len(coming(node)) == 2, "the next window is made")
+    page.goto(f"{node.api.base_url}/#/silences/{first}")
+    page.get_by_role("link", name=form).click()
+    page.get_by_label("Why").fill("Too late")
+    if deed == "skip":
+        page.request.post(f"{node.api.base_url}/api/v2/series/skip", data={"id": first})
+    else:
+        page.request.delete(f"{node.api.base_url}/api/v2/silence/{first}")
+    left = coming(node)
+    page.locator("form.silence [type=submit]").click()
+    expect(page.locator(".problem:visible")).to_contain_text("changed meanwhile")
+    assert coming(node) == left
 
 
 def test_planning_a_series_that_exists_says_so_and_offers_no_undo(node: Node, visitor: Visitor) -> None:
