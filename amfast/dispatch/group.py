@@ -331,13 +331,19 @@ class Group:
 
         If the saved alerts ``may_have_ended`` during the stop, a new one waits only for ``group_wait``.
         """
-        if not self._shared.pipeline.min_age_ns:
+        clock = self._shared.context.clock
+        flushed_ns = clock.now_ns() + (due_us - self._shared.interval_us - clock.monotonic_us()) * 1000
+        if not self._has_firing(flushed_ns):
+            self._await(
+                _Awaited.NEW_LIFE
+            )  # Nothing has fired at the last flush of the last process, or since.
+        elif not self._shared.pipeline.min_age_ns:
             self._await(_Awaited.ANY if may_have_ended else _Awaited.NONE_YET)
         if self._shared.pipeline.never_arrived(self.key):
             # A mute may have ended the last flush, and only a flush has the node watch for the end of that mute.
             due_us -= self._shared.interval_us
         longest_us = max(self.pager.group_wait_ns, self.route.options.group_interval_ns) // 1000
-        self.timer.set_phase(min(due_us, self._shared.context.clock.monotonic_us() + longest_us))
+        self.timer.set_phase(min(due_us, clock.monotonic_us() + longest_us))
 
     def start(self, now_ns: int, now_us: int) -> None:
         """Set the timer of the first flush. It is due at once if the first alert has fired for ``group_wait``."""
@@ -458,10 +464,10 @@ class Group:
         """Note that nothing fires. After a flush for some integrations only, the others need the phase as it is."""
         self._await(_Awaited.SUCCESSOR if only_for else _Awaited.NEW_LIFE)
 
-    def _has_firing(self) -> bool:
-        """Whether an alert fires now. It may have begun to since the snapshot of a flush."""
-        now_ns = self._shared.context.clock.now_ns()
-        return any(alert.ends_at_ns > now_ns for alert in self.members.stored())
+    def _has_firing(self, since_ns: int = 0) -> bool:
+        """Whether an alert fires now, or has since a time. It may have begun to since the snapshot of a flush."""
+        since_ns = since_ns or self._shared.context.clock.now_ns()
+        return any(alert.ends_at_ns > since_ns for alert in self.members.stored())
 
     def _await(self, awaited: _Awaited) -> None:
         """Have a call for each alert that joins or fires again, but only while that matters: there may be very many."""

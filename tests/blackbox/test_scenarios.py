@@ -21,7 +21,7 @@ def test_no_rule_is_broken(scenario: str, seed: int) -> None:
     ("scenario", "seed"),
     [
         *[("outages", seed) for seed in (16, 87, 134, 155, 163, 228, 303, 340, 414)],
-        *[("hours", seed) for seed in (203, 362, 367, 737, 873, 410028)],
+        *[("hours", seed) for seed in (203, 362, 367, 737, 873, 410028, 481042)],
         *[("restarts", seed) for seed in (5, 47, 156, 195, 354)],
         *[("oncall", seed) for seed in (5, 29, 480, 552, 686, 1423, 1525, 1928, 3247, 937172)],
         *[("oncall", seed) for seed in (6, 13, 14, 43, 117, 118, 211, 251, 507, 522, 532, 539, 638, 1078)],

@@ -1,0 +1,28 @@
+"""A restart while only resolutions wait changes nothing about when the next outage pages."""
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.notify.test_min_age import A, B, got
+from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize(
+    ("next_outage_s", "paged_s"), [(100, 360), (400, 430)], ids=["before the group's flush", "after it"]
+)
+def test_a_group_that_only_waits_for_the_end_of_a_silence_pages_as_a_new_one(
+    next_outage_s, paged_s, is_restarted
+):
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", "") as nodes:
+        nodes.post(A)
+        nodes.until(70)
+        nodes.silence("host=a", for_s=3600)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(next_outage_s - 20)
+        if is_restarted:
+            nodes.restart(0)
+        nodes.until(next_outage_s)
+        nodes.post(B)
+        nodes.until(1000)
+        assert [second for second, _, _ in got(nodes, "pager")] == [60, paged_s]
