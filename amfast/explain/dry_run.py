@@ -31,6 +31,8 @@ from amfast.runtime.tracing import Tracing
 
 NO_LOG: Final = logging.getLogger("amfast.dry_run")
 NO_LOG.disabled = True
+FLUSHES_FOR_ALL: Final = 4
+"""The end of another alert's mute makes a notification that has all alerts. But a group may have thousands of mutes."""
 Choose = Callable[[Alerts, NotificationLog], Awaitable[Alerts]]
 """Gives the alerts on which a dry run works. It may drop the others from the dry run's copy of the log."""
 
@@ -120,8 +122,9 @@ class _DryIntegration:
 class DryRun:
     """Runs one flush of a group after the other. The alerts stay as they are, while silences and intervals change.
 
-    ``alert_hash`` names the alert whose changes matter: flushes that concern only other alerts may be skipped. Without
-    it, those of all alerts matter. ``choose`` may leave out alerts that make no difference to the caller.
+    ``alert_hash`` names the alert whose changes matter: after ``FLUSHES_FOR_ALL``, flushes that concern only other
+    alerts may be skipped. Without it, those of all alerts matter. ``choose`` may leave out alerts that make no
+    difference to the caller.
     """
 
     def __init__(
@@ -135,6 +138,7 @@ class DryRun:
         context = pipeline.context
         self._group = group
         self._alert_hash = alert_hash
+        self._flushes = 0
         self._choose = choose
         self.escalation = group.escalation
         self._context = context
@@ -216,11 +220,11 @@ class DryRun:
             forgotten := frozenset(alerts.resolved).intersection(self._left.resolved) - pending
         ):
             self._left = _without(self._left, forgotten.__contains__)
-        watched = self._alerts
+        watched, self._flushes = self._alerts, self._flushes + 1
         if group.escalation.has_young and not group.escalation.has_begun and group.flush_by_us is not None:
             # The first escalation has asked for its own flush. Until then, others matter only if any mute changes.
             group.escalation = group.escalation._replace(has_young=False)
-        elif self._alert_hash is not None:
+        elif self._alert_hash is not None and self._flushes > FLUSHES_FOR_ALL:
             watched = _without(watched, self._alert_hash.__ne__)
         return DryFlush(
             [integration.notification for integration in self._integrations],

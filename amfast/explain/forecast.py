@@ -5,14 +5,14 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from amfast.dispatch.group import Group, GroupState
-from amfast.explain.dry_run import WHOLE, Choose, DryNotification, DryRun, Scope
+from amfast.explain.dry_run import FLUSHES_FOR_ALL, WHOLE, Choose, DryNotification, DryRun, Scope
 from amfast.explain.explanation import NextNotification
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.runtime.clock import Clock
 
-FLUSHES_MAX: Final = 16
+FLUSHES_MAX: Final = 16 + FLUSHES_FOR_ALL
 """At most this many flushes of a group are run to find the next that notifies an alert.
 
 For two minutes after a start a dozen may notify nothing, because inhibiting alerts may not have been received yet.
