@@ -42,7 +42,6 @@ from amfast.oncall.windows import (
     last_day_covered,
     mute_alike,
     place_of,
-    was_expired,
     window_id,
 )
 from amfast.runtime.clock import Clock
@@ -241,10 +240,10 @@ class SeriesEdits:
             window.ends_at_ns for window in series.coming(now_ns)
         ]
         if known is not None and not (is_scheduled(posted) or is_there):
-            # Whoever takes back the finish of a window posts the end that it had, which a person may have chosen.
+            # A window that runs again belongs to its series, so that a second edit or a finish reaches it.
             return (
                 self._put_in_front(series, posted, user)
-                if series is not None and _was_finished(known)
+                if series is not None and posted.starts_at_ns <= now_ns
                 else self._set_single(posted, user)
             )
         twin = next((other for other in going_on if mute_alike(other.coming(now_ns)[-1], posted)), None)
@@ -355,10 +354,6 @@ def _has_id(series: StoredSeries, any_id: str) -> bool:
         or any(chain.id == any_id for chain in series.chains)
         or any(window.id == any_id for window in series.windows())
     )
-
-
-def _was_finished(window: Silence) -> bool:
-    return not was_expired(window) and window.ends_at_ns <= window.updated_at_ns + _SOONEST_END_NS
 
 
 def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> bool:

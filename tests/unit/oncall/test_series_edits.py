@@ -151,11 +151,30 @@ def test_extending_a_window_that_has_ended_to_the_end_of_the_next_mutes_now(node
     assert nodes.request("GET", f"/silence/{extended_id}")[1]["status"]["state"] == "active"
 
 
-def test_extending_a_window_that_has_ended_gives_an_ordinary_silence(nodes: Nodes) -> None:
+@pytest.mark.parametrize(("is_skipped", "days"), [(False, ["16", "17"]), (True, ["17", "18"])])
+def test_a_window_that_has_ended_and_is_extended_runs_in_its_series_again(
+    nodes: Nodes, is_skipped: bool, days: list[str]
+) -> None:
     series_id = post(nodes, wish())
     first = coming(nodes)[0]
     nodes.pass_s(100)
-    extended_id = post(nodes, first | {"endsAt": "2027-01-15T09:00:00Z"})
+    if is_skipped:
+        nodes.request("POST", "/series/skip", {"id": series_id})
+    post(nodes, first | {"endsAt": "2027-01-15T09:00:00Z"})
+    nodes.pass_s(20)
+    assert listed(nodes) == [(series_id, ["15", *days])]
+    assert nodes.request("POST", "/series/finish", {"id": series_id})[0] == 200
+    nodes.pass_s(20)
+    assert [window["startsAt"][8:10] for window in coming(nodes)] == days[:1]
+
+
+def test_extending_an_ended_window_with_a_client_that_knows_no_annotations_gives_an_ordinary_silence(
+    nodes: Nodes,
+) -> None:
+    series_id = post(nodes, wish())
+    first = coming(nodes)[0]
+    nodes.pass_s(100)
+    extended_id = post(nodes, first | {"endsAt": "2027-01-15T09:00:00Z", "annotations": {}})
     assert "annotations" not in nodes.request("GET", f"/silence/{extended_id}")[1]
     assert listed(nodes) == [(series_id, ["16", "17", "18"])]
 
