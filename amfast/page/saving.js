@@ -28,7 +28,7 @@ export async function save(fields, { times, repeats }, known) {
   const isOtherKind = old?.status?.state === "pending" && Boolean(repeats) !== Boolean(annotations.amfast_repeat);
   // The node answers with the series that it has already, which may be a colleague's.
   const others = repeats && (!old || isOtherKind) ? await api.series(1) : [];
-  if (old?.annotations?.amfast_repeat) {
+  if (old?.annotations?.amfast_repeat || old?.annotations?.amfast_acknowledged) {
     await refuseIfStale(old, Boolean(repeats));
   }
   let id;
@@ -62,8 +62,8 @@ export async function save(fields, { times, repeats }, known) {
 }
 
 /**
- * A form posts the whole window as it was when the form was opened. That would take back what a colleague has done
- * since, such as a skip or the end of the series.
+ * A form posts the whole silence as it was when the form was opened. That would take back what a colleague has done
+ * since, such as a skip, the end of a series, or taking an alert out of an acknowledgement.
  *
  * @param {Silence} shown
  * @param {boolean} isForSeries
@@ -73,7 +73,7 @@ async function refuseIfStale(shown, isForSeries) {
   // A window that has begun has a successor already, which would not get a change of the series.
   const hasBegun = isForSeries && shown.status?.state === "pending" && stored.status?.state !== "pending";
   if (hasBegun || stored.updatedAt !== shown.updatedAt) {
-    throw new Error("That window has begun, ended or changed meanwhile, so nothing is saved. Open the series again.");
+    throw new Error("This has begun, ended or changed meanwhile, so nothing is saved. Open it again from the list.");
   }
 }
 

@@ -128,5 +128,7 @@ async function seriesOf(silence) {
   }
   const [all, listed] = await Promise.all([api.series(WINDOWS), status?.state === "active" ? listedOnce() : undefined]);
   const own = all.find(({ silenceID }) => silenceID === id) ?? all.find((one) => one.id === seriesId(silence));
-  return { windows: own?.windows ?? [], next: listed?.following.get(id) };
+  // A window that still runs may have other matchers than this one.
+  const windows = (own?.windows ?? []).filter(({ endsAt }) => Date.parse(endsAt) > Date.parse(silence.startsAt));
+  return { windows, next: listed?.following.get(id) };
 }

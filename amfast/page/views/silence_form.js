@@ -182,7 +182,10 @@ export async function open(place, address) {
     try {
       const fields = { matchers: all.map(toSilence), createdBy: author.value, comment: comment.value };
       const id = await save(fields, times, known);
-      remember(AUTHOR, author.value);
+      // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
+      if (author.value !== known?.createdBy) {
+        remember(AUTHOR, author.value);
+      }
       if (location.hash === here) {
         // The list of alerts shows nothing of a silence that begins later.
         const isNow = times.times && Date.parse(times.times.startsAt) <= Date.now();

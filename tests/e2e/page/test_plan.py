@@ -308,3 +308,31 @@ def test_a_series_whose_first_window_is_no_longer_stored_is_found_and_ended_by_i
     page.get_by_role("button", name="End series").click()
     expect(page.get_by_role("link", name="Silence again")).to_be_visible()
     assert coming(node) == []
+
+
+def test_an_edit_of_a_colleague_s_series_takes_neither_her_name_nor_the_running_window(
+    node: Node, page: Page
+) -> None:
+    notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(2):%Y-%m-%d}"}
+    first = node.api.add_silence(silence(matcher("job", "hers")) | {"annotations": notes, "createdBy": "ada"})
+    eventually(lambda: len(coming(node)) == 2, "the next window is made")
+    page.goto(f"{node.api.base_url}/#/silences/{first}")
+    page.get_by_role("link", name="Edit series").click()
+    page.get_by_label("Another matcher").fill("instance=db1")
+    send(page, "The series is planned")
+    expect(page.locator(".windows li")).to_have_count(2)
+    assert page.evaluate("localStorage.defaultCreator") == "mara"
+
+
+def test_a_form_does_not_bring_back_an_acknowledgement_that_was_taken_back_meanwhile(
+    node: Node, page: Page
+) -> None:
+    node.api.post_alerts({"labels": {"alertname": "TakenBack"}})
+    acknowledgements = f"{node.api.base_url}/api/v2/acknowledgements?filter=alertname%3DTakenBack"
+    (made,) = page.request.post(acknowledgements, data={"createdBy": "ada"}).json()
+    page.goto(f"{node.api.base_url}/#/silences/{made['silenceID']}/edit")
+    page.get_by_label("Why").fill("Still on it")
+    page.request.delete(acknowledgements)
+    page.locator("form.silence [type=submit]").click()
+    expect(page.locator(".problem:visible")).to_contain_text("changed meanwhile")
+    assert coming(node) == []
