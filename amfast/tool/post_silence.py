@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
-from contextlib import suppress
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
 from typing import Any, Final
 
+from amfast.model.errors import AmfastError
 from amfast.tool import formats
 from amfast.tool.api import Api, ApiError
 from amfast.tool.call import Call
 
+_NOT_FOUND: Final = 404
 _POSTED: Final = ("id", "annotations", "comment", "createdBy", "endsAt", "matchers", "startsAt")
 """The fields of a silence that are posted. The node computes the others."""
 
@@ -38,3 +40,12 @@ def _user() -> str:
         return pwd.getpwuid(os.getuid()).pw_name
     except (ImportError, KeyError):
         return os.environ.get("USER") or os.environ.get("USERNAME", "")
+
+
+@contextmanager
+def naming_missing(name: str) -> Iterator[None]:
+    """Add the ID of the silence to the error if the node does not know it."""
+    try:
+        yield
+    except ApiError as error:
+        raise AmfastError(f"there is no silence {name}") if error.status == _NOT_FOUND else error from None

@@ -125,7 +125,9 @@ def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
     stored = call.api.get(f"/silence/{quote(post(call.api, window), safe='')}")
     if not is_window(stored):
         if window["status"]["state"] == "expired":
-            call.warn("That window has ended, so this is a silence of its own. The series is as it was.\n")
+            call.warn(
+                "That window has ended, so this is a silence of its own, which stays if you end the series.\n"
+            )
         else:
             call.warn("The moved window is a silence of its own now, which stays if you end the series.\n")
     return stored

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from operator import itemgetter
 from typing import Any, Final
@@ -15,19 +15,16 @@ from amfast.cli.values import parse_duration_ns
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.tool import formats, series, silence_import, times
-from amfast.tool.api import ApiError
 from amfast.tool.call import AMTOOL, Call, Common
 from amfast.tool.commands import command, group
-from amfast.tool.post_silence import author, post
+from amfast.tool.post_silence import author, naming_missing, post
+from amfast.tool.silence_update import UpdateOptions, update_named
 from amfast.tool.typed_times import Side, parse_length
 
-_NOT_FOUND: Final = 404
 _PREFIX: Final = re.compile(r"[0-9a-fA-F-]{4,35}")
 """A whole ID has 36 characters. Fewer than four would too easily name a silence by accident."""
 _IDS_SHOWN: Final = 3
 _DURATION: Final = "1h"
-_START: Final = "When it begins, as 22:00, 'sunday 03:00' or 2026-12-18T22:00:00Z."
-_END: Final = "When it ends, in the same way; overrides the duration."
 
 _QUERY: Final = """\
 List silences that have not ended.
@@ -147,8 +144,8 @@ class AddOptions:
         f"How long it lasts, such as 30m or 1d12h; {_DURATION} by default.",
         short="d",
     )
-    start: str = flag("start", "string", None, _START)
-    end: str = flag("end", "string", None, _END)
+    start: str = flag("start", "string", None, times.START_HELP)
+    end: str = flag("end", "string", None, times.END_HELP)
     comment: str = flag("comment", "string", None, "Why.", short="c")
     repeat: str = flag(
         "repeat",
@@ -194,8 +191,12 @@ def add(options: AddOptions, call: Call) -> None:
         return
     series.say_if_known(silence_id, known_series, call)
     if options.start or options.end:
-        call.warn(f"It lasts from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
+        _say_times(start, end, call=call)
     warn_if_uncovered(matchers, call, begins_later=start.ns > times.now().ns)
+
+
+def _say_times(start: Time, end: Time, *, call: Call) -> None:
+    call.warn(f"It lasts from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
 
 
 def _times(options: AddOptions, call: Call) -> tuple[Time, Time, dict[str, str]]:
@@ -210,19 +211,13 @@ def _times(options: AddOptions, call: Call) -> tuple[Time, Time, dict[str, str]]
             call.warn(formats.lines(["--duration has no effect beside --repeat, which gives the times."]))
         return series.first_window(options.repeat, options.until)
     start = times.given(options.start, Side.FUTURE) if options.start else times.now()
-    end = _end(options.end, start) if options.end else times.later(start, options.duration or _DURATION)
-    _check_order(start, end)
+    end = (
+        times.end_after(options.end, start)
+        if options.end
+        else times.later(start, options.duration or _DURATION)
+    )
+    times.check_order(start, end)
     return start, end, {}
-
-
-def _end(text: str, start: Time) -> Time:
-    """An end such as 05:00 is the next one, and for a silence that begins later the next one after its start."""
-    return times.given(text, Side.FUTURE, max(start, times.now()))
-
-
-def _check_order(start: Time, end: Time) -> None:
-    if start.ns > end.ns:
-        raise AmfastError("silence cannot start after it ends")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -237,7 +232,7 @@ def expire(options: ExpireOptions, call: Call) -> None:
     api = call.api
     ended_series = set()
     for name in _given(options.ids, call):
-        with _known(name):
+        with naming_missing(name):
             answer = api.delete(f"/silence/{quote(name, safe='')}")
         series_id = str(answer.get("seriesID", "")) if isinstance(answer, dict) else ""
         if series_id and series_id not in ended_series:
@@ -301,31 +296,6 @@ def _completed(prefix: str, silences: Sequence[Any]) -> str:
     return ids[0] if ids else prefix
 
 
-@contextmanager
-def _known(name: str) -> Iterator[None]:
-    """Add the ID of the silence to the error if the node does not know it."""
-    try:
-        yield
-    except ApiError as error:
-        raise AmfastError(f"there is no silence {name}") if error.status == _NOT_FOUND else error from None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class UpdateOptions:
-    """The flags of ``silence update``."""
-
-    quiet: bool = flag("quiet", "switch", None, "Print IDs only.", short="q")
-    duration: str = flag("duration", "string", None, "How long it lasts from its start on.", short="d")
-    start: str = flag("start", "string", None, _START)
-    end: str = flag("end", "string", None, _END)
-    comment: str = flag("comment", "string", None, "Why.", short="c")
-    repeat: str = flag(
-        "repeat", "string", None, "Other days, times and zone for a series, as in silence add."
-    )
-    until: str = flag("until", "string", None, "Another last day for a series, as 2027-06-30.")
-    ids: tuple[str, ...] = words("id", "Silences to change, by their IDs or the beginnings of those.")
-
-
 def update(options: UpdateOptions, call: Call) -> None:
     """Change silences, in order, and print them. Raises AmfastError."""
     if options.repeat and (options.start or options.end or options.duration):
@@ -333,102 +303,12 @@ def update(options: UpdateOptions, call: Call) -> None:
     updated = []
     for name in _given(options.ids, call):
         with formats.expected():
-            updated += _update(name, options, call)
+            changed = update_named(name, options, call)
+            if (options.start or options.end) and not call.is_for_scripts:
+                timed = next((silence for silence in changed if silence["id"] == name), changed[0])
+                _say_times(parse_rfc3339(timed["startsAt"]), parse_rfc3339(timed["endsAt"]), call=call)
+        updated += changed
     _show(updated, call, quiet=options.quiet)
-
-
-def _update(name: str, options: UpdateOptions, call: Call) -> list[Any]:
-    """Change the silence or the series that an ID names. Raises AmfastError."""
-    with _known(name):
-        try:
-            silence = call.api.get(f"/silence/{quote(name, safe='')}")
-        except ApiError as error:
-            if error.status != _NOT_FOUND or not (windows := series.stored(name, call)):
-                raise
-            return _update_series(windows, name, options, call)
-    if series.is_window(silence) and (windows := series.stored(name, call)):
-        return _update_series(windows, name, options, call)
-    if options.repeat or options.until:
-        raise AmfastError(
-            f"{name} names no series that goes on at this node: plan one with silence add --repeat"
-        )
-    silence.update(_changes(silence, options))
-    if series.is_window(silence):
-        return [series.update(silence, call)]
-    return [{**silence, "id": post(call.api, silence)}]
-
-
-def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
-    """Change a series that goes on, given all its stored windows. Raises AmfastError."""
-    coming = [window for window in windows if window["status"]["state"] != "expired"]
-    overrun = _overrun(windows, name, options)
-    if overrun is None:
-        return _update_coming(coming, name, options, call)
-    prolonged = series.update({**overrun, **_changes(overrun, options)}, call)
-    if not series.is_window(prolonged):
-        call.warn(formats.lines([f"To change its next window, name {coming[0]['id']}."]))
-    return [prolonged]
-
-
-def _overrun(windows: list[Any], name: str, options: UpdateOptions) -> dict[str, Any] | None:
-    """The window that has ended and is to last longer; None if the change is for a running or later one.
-
-    Say a window was 02:00-04:00, and the work goes on. At 04:10 both ``--duration=3h`` and ``--end=05:00`` mute until
-    05:00, as they would for an ordinary silence. At noon three hours can only be meant for the next window.
-    """
-    if options.start or options.until or not (options.end or options.duration):
-        return None
-    next_window = next(window for window in windows if window["status"]["state"] != "expired")
-    if next_window["status"]["state"] == "active" or next_window["id"] == name:
-        return None
-    last = max(
-        filter(series.has_run, windows), key=lambda window: times.order(window["endsAt"]), default=None
-    )
-    if last is None:
-        return None
-    ends_ns = times.order(_changes(last, options)["endsAt"])
-    if options.end:
-        is_meant = ends_ns <= times.order(next_window["startsAt"])
-    else:
-        # Who has finished a window early needs no more time for it, unless they name that very window.
-        is_meant = not series.was_finished(last) or name == last["id"] != series.origin(last)
-    return last if is_meant and ends_ns > times.now().ns else None
-
-
-def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
-    """Times are for the named window, or else the earliest. All else is for the whole series. Raises AmfastError."""
-    timed = next((window for window in windows if window["id"] == name), windows[0])
-    if timed["id"] != name and timed["status"]["state"] == "pending" and (options.end or options.duration):
-        said = f"The times are for the next window, which begins at {timed['startsAt']}. To mute now, use silence add."
-        call.warn(formats.lines([said]))
-    without_times = replace(options, start="", end="", duration="")
-    changed = []
-    for window in windows:
-        wished = {**window, **_changes(window, options if window is timed else without_times)}
-        if options.repeat or options.until:
-            wished = series.rescheduled(wished, options.repeat, options.until, is_last=window is windows[-1])
-        if window is timed or options.comment or options.repeat or options.until:
-            changed.append(wished)
-    # The latest goes first, because another start for the running window gives its successor a new ID.
-    updated = [series.update(window, call) for window in reversed(changed)][::-1]
-    if options.until and updated[-1]["status"]["state"] == "expired":
-        how = "ends with its running window" if updated[0]["status"]["state"] == "active" else "has ended"
-        said = f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."
-        call.warn(formats.lines([said]))
-    return updated
-
-
-def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:
-    start, end = parse_rfc3339(silence["startsAt"]), parse_rfc3339(silence["endsAt"])
-    if options.start:
-        start = times.given(options.start, Side.FUTURE)
-    if options.end:
-        end = _end(options.end, start)
-    elif options.duration:
-        end = times.later(start, options.duration)
-    _check_order(start, end)
-    comment = {"comment": options.comment} if options.comment else {}
-    return {"startsAt": times.written(start), "endsAt": times.written(end), **comment}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

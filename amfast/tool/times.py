@@ -12,6 +12,8 @@ from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc33
 from amfast.tool.typed_times import Side, parse_length, parse_time
 
 DATE_FORMAT: Final = "2006-01-02 15:04:05 MST"
+START_HELP: Final = "When it begins, as 22:00, 'sunday 03:00' or 2026-12-18T22:00:00Z."
+END_HELP: Final = "When it ends, in the same way; overrides the duration."
 
 _UTC: Final = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
 _AGO: Final = re.compile(r"[0-9]+[wdhms]")
@@ -79,3 +81,14 @@ def in_local_zone(moment: Time) -> str:
 def written(moment: Time) -> str:
     """A time in the form of the API."""
     return format_ms(moment)
+
+
+def end_after(text: str, start: Time) -> Time:
+    """An end such as 05:00 is the next one, and for a silence that begins later the next one after its start."""
+    return given(text, Side.FUTURE, max(start, now()))
+
+
+def check_order(start: Time, end: Time) -> None:
+    """Raises AmfastError if a silence would end before it starts."""
+    if start.ns > end.ns:
+        raise AmfastError("silence cannot start after it ends")

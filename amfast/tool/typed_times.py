@@ -95,6 +95,12 @@ def parse_time(
     return found
 
 
+def is_time_of_day(text: str) -> bool:
+    """Whether a text such as ``22:00`` or ``10pm UTC`` leaves its day open. Raises AmfastError."""
+    parts = re.fullmatch(_TIME, _normal(text), _FLAGS)
+    return parts is not None and bool(parts["hour"]) and not parts["day"]
+
+
 def _refusal(text: str, why: str) -> AmfastError:
     return AmfastError(f"{quote(text[:_LENGTH_MAX])} {why}")
 

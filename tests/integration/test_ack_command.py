@@ -83,3 +83,20 @@ def test_a_deadline_that_is_too_far_away_is_refused_in_plain_words(
     said = capsys.readouterr().err
     assert "an acknowledgement must last between 1s and 366d" in said
     assert "parsing" not in said
+
+
+def test_prolonging_an_acknowledgement_by_its_first_id_leaves_out_what_was_taken_back(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with closing(OurAlertmanager(tmp_path, ROUTED)) as node:
+        node.post_alerts(disks(3))
+        url = f"--alertmanager.url={node.url}"
+        assert main([url, "--output=json", "ack", "Disk", "--at-most=10m"]) == 0
+        (made,) = json.loads(capsys.readouterr().out)
+        assert main([url, "unack", "instance=db1"]) == 0
+        assert main([url, "silence", "update", made["silenceID"], "--duration=3h"]) == 0
+        capsys.readouterr()
+        assert main([url, "--output=json", "silence", "query"]) == 0
+        (rest,) = json.loads(capsys.readouterr().out)
+        assert len(rest["annotations"]["amfast_alerts"].split()) == 2
+        assert rest["endsAt"] > made["endsAt"]

@@ -10,6 +10,8 @@ from typing import Any
 
 import pytest
 
+from amfast.model.timestamp import NS, Time
+from amfast.tool import times
 from amfast.tool.__main__ import main
 from tests.e2e.node import Node
 from tests.e2e.polling import eventually
@@ -91,9 +93,9 @@ def test_a_file_restores_one_series_when_forced_and_when_its_windows_have_passed
     running, pending = exported(run)
     pending["matchers"][0]["value"] = "b"
     passed = {"startsAt": "2020-01-01T00:00:00Z", "endsAt": "2020-01-01T01:00:00Z"}
-    for flags, times in (["--force"], {}), ([], passed):
+    for flags, span in (["--force"], {}), ([], passed):
         run("expire", series_id)
-        file.write_text(json.dumps([pending | times, running | times]))
+        file.write_text(json.dumps([pending | span, running | span]))
         run("import", *flags, str(file))
         assert {window["annotations"]["amfast_origin"] for window in exported(run)} == {series_id}
         assert run("query").count(" repeats daily") == 1
@@ -230,6 +232,51 @@ def test_the_id_of_a_series_prolongs_a_later_window_that_the_work_has_overrun(ru
     let_a_window_run_out(run, exported(run)[0]["id"])
     (next_window,) = exported(run)
     said = run("update", series_id, longer)
-    assert f"To change its next window, name {next_window['id']}" in said
     running, pending = exported(run)
-    assert (running["status"]["state"], pending) == ("active", next_window)
+    assert f"To change the next one, name {pending['id']}" in said
+    assert (running["status"]["state"], pending["startsAt"]) == ("active", next_window["startsAt"])
+
+
+def test_a_prolonged_window_can_be_shortened_again_and_finished(run: Run) -> None:
+    series_id = add(run)
+    run("update", series_id, "--end=in 4s")
+    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+    run("update", series_id, "--end=in 2h")
+    run("update", series_id, "--end=in 10m")
+    running, _ = exported(run)
+    assert datetime.fromisoformat(running["endsAt"]) < datetime.now(UTC) + timedelta(minutes=11)
+    assert run("finish", series_id).startswith("Finished")
+
+
+def test_hours_after_a_window_an_end_is_for_the_next_one(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    series_id = add(run)
+    run("update", series_id, "--end=in 4s")
+    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+    hours_later = datetime.now(UTC) + timedelta(hours=4)
+    monkeypatch.setattr(times, "now", lambda: Time(int(hours_later.timestamp()) * NS))
+    said = run("update", series_id, f"--end={hours_later + timedelta(hours=1):%H:%M} UTC")
+    assert "The times are for the next window" in said
+    assert [window["status"]["state"] for window in exported(run)] == ["pending"]
+
+
+@pytest.mark.parametrize(
+    ("flags", "hours"),
+    [(["--start=20:00 UTC"], (20, 23)), (["--start=19:00 UTC", "--end=20:00 UTC"], (19, 20))],
+)
+def test_a_time_without_a_day_is_on_the_day_of_the_window(
+    run: Run, flags: list[str], hours: tuple[int, int]
+) -> None:
+    day = datetime.now(UTC) + timedelta(days=3)
+    series_id = run(*_WEEKLY[:2], f"--repeat={day:%a} 21:00-23:00 UTC", *_WEEKLY[3:]).split()[0]
+    assert "It lasts from" in run("update", series_id, *flags)
+    (window,) = exported(run)
+    assert [window[edge][:13] for edge in ("startsAt", "endsAt")] == [f"{day:%F}T{hour}" for hour in hours]
+
+
+def test_a_time_that_has_just_passed_is_not_taken_for_tomorrow_s(run: Run) -> None:
+    series_id, now = add(run), datetime.now(UTC)
+    passed, later = (f"{now + timedelta(minutes=minutes):%H:%M} UTC" for minutes in (-2, 90))
+    run("update", series_id, f"--start={passed}", f"--end={later}")
+    assert exported(run)[0]["status"]["state"] == "active"
+    run("update", series_id, f"--end={passed}")
+    eventually(lambda: [window["status"]["state"] for window in exported(run)] == ["pending"], "it has ended")

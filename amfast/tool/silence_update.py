@@ -1,0 +1,162 @@
+"""The command ``silence update``: finds the silence, window or series that a person means, and changes it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import Any, Final
+from urllib.parse import quote
+
+from amfast.cli.declare import flag, words
+from amfast.model.errors import AmfastError
+from amfast.model.silence import ACKNOWLEDGED, NAMED
+from amfast.model.timestamp import NS, Time, parse_rfc3339
+from amfast.tool import formats, series, times
+from amfast.tool.api import ApiError
+from amfast.tool.call import Call
+from amfast.tool.post_silence import naming_missing, post
+from amfast.tool.typed_times import Side, is_time_of_day
+
+_NOT_FOUND: Final = 404
+_OVERRUN_NS: Final = 3 * 3600 * NS
+"""For so long after a window, a later end for its series is taken to mean that the work goes on."""
+_JUST_PASSED_NS: Final = 3600 * NS
+"""Who ends a window at 22:00 when it is 22:01 means now, and not tomorrow."""
+_HALF_DAY_NS: Final = 12 * 3600 * NS
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UpdateOptions:
+    """The flags of ``silence update``."""
+
+    quiet: bool = flag("quiet", "switch", None, "Print IDs only.", short="q")
+    duration: str = flag("duration", "string", None, "How long it lasts from its start on.", short="d")
+    start: str = flag("start", "string", None, times.START_HELP)
+    end: str = flag("end", "string", None, times.END_HELP)
+    comment: str = flag("comment", "string", None, "Why.", short="c")
+    repeat: str = flag(
+        "repeat", "string", None, "Other days, times and zone for a series, as in silence add."
+    )
+    until: str = flag("until", "string", None, "Another last day for a series, as 2027-06-30.")
+    ids: tuple[str, ...] = words("id", "Silences to change, by their IDs or the beginnings of those.")
+
+
+def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
+    """Change the silence or the series that an ID names. Raises AmfastError."""
+    with naming_missing(name):
+        try:
+            silence = call.api.get(f"/silence/{quote(name, safe='')}")
+        except ApiError as error:
+            if error.status != _NOT_FOUND or not (windows := series.stored(name, call)):
+                raise
+            return _update_series(windows, name, options, call)
+    if series.is_window(silence) and (windows := series.stored(name, call)):
+        return _update_series(windows, name, options, call)
+    if options.repeat or options.until:
+        raise AmfastError(
+            f"{name} names no series that goes on at this node: plan one with silence add --repeat"
+        )
+    if series.is_window(silence):
+        return [series.update(silence | _changes(silence, options), call)]
+    changed = [part | _changes(part, options) for part in _rests_of(silence, call) or [silence]]
+    return [{**part, "id": post(call.api, part)} for part in changed]
+
+
+def _rests_of(ended: dict[str, Any], call: Call) -> list[Any]:
+    """The silences in which an acknowledgement goes on, after somebody has taken alerts out of it. Raises AmfastError.
+
+    Posting the ended one again would acknowledge those alerts too.
+    """
+    act, alerts = _act_of(ended)
+    if not alerts or ended["status"]["state"] != "expired":
+        return []
+    active = [silence for silence in call.api.get("/silences") if silence["status"]["state"] == "active"]
+    return [rest for rest in active if _act_of(rest)[0] == act and _act_of(rest)[1] <= alerts]
+
+
+def _act_of(silence: dict[str, Any]) -> tuple[tuple[str, str], set[str]]:
+    """Who has acknowledged and when, and the fingerprints of the alerts."""
+    annotations = silence.get("annotations") or {}
+    return (silence["createdBy"], annotations.get(ACKNOWLEDGED, "")), set(annotations.get(NAMED, "").split())
+
+
+def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
+    """Change a series that goes on, given all its stored windows. Raises AmfastError."""
+    coming = [window for window in windows if window["status"]["state"] != "expired"]
+    overrun = _overrun(windows, name, options)
+    if overrun is None:
+        return _update_coming(coming, name, options, call)
+    prolonged = series.update({**overrun, **_changes(overrun, options)}, call)
+    said = f"The window that ended at {overrun['endsAt']} mutes again."
+    if later := [window for window in series.stored(name, call) if window["status"]["state"] == "pending"]:
+        said += f" To change the next one, name {later[0]['id']}."
+    call.warn(formats.lines([said]))
+    return [prolonged]
+
+
+def _overrun(windows: list[dict[str, Any]], name: str, options: UpdateOptions) -> dict[str, Any] | None:
+    """The window that has ended and is to last longer; None if the change is for a running or later one.
+
+    Say a window was 02:00-04:00, and the work goes on. At 04:10 both ``--duration=3h`` and ``--end=05:00`` mute until
+    05:00, as they would for an ordinary silence. At noon both are for the next window.
+    """
+    if options.start or options.until or not (options.end or options.duration):
+        return None
+    next_window = next(window for window in windows if window["status"]["state"] != "expired")
+    if next_window["status"]["state"] == "active" or next_window["id"] == name:
+        return None
+    last = max(
+        filter(series.has_run, windows), key=lambda window: times.order(window["endsAt"]), default=None
+    )
+    if last is None:
+        return None
+    now_ns, ends_ns = times.now().ns, times.order(_changes(last, options)["endsAt"])
+    if ends_ns <= now_ns or (options.end and ends_ns > times.order(next_window["startsAt"])):
+        return None
+    if name == last["id"] != series.origin(last):
+        return last
+    # The ID of the series names no window. Who has finished one early hardly wants a longer duration for it.
+    is_recent = now_ns - times.order(last["endsAt"]) <= _OVERRUN_NS
+    return last if is_recent and (options.end or not series.was_finished(last)) else None
+
+
+def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
+    """Times are for the named window, or else the earliest. All else is for the whole series. Raises AmfastError."""
+    timed = next((window for window in windows if window["id"] == name), windows[0])
+    if timed["id"] != name and timed["status"]["state"] == "pending" and (options.end or options.duration):
+        said = f"The times are for the next window, which begins at {timed['startsAt']}. To mute now, use silence add."
+        call.warn(formats.lines([said]))
+    without_times = replace(options, start="", end="", duration="")
+    changed = []
+    for window in windows:
+        wished = {**window, **_changes(window, options if window is timed else without_times)}
+        if options.repeat or options.until:
+            wished = series.rescheduled(wished, options.repeat, options.until, is_last=window is windows[-1])
+        if window is timed or options.comment or options.repeat or options.until:
+            changed.append(wished)
+    # The latest goes first, because another start for the running window gives its successor a new ID.
+    updated = [series.update(window, call) for window in reversed(changed)][::-1]
+    if options.until and updated[-1]["status"]["state"] == "expired":
+        how = "ends with its running window" if updated[0]["status"]["state"] == "active" else "has ended"
+        said = f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."
+        call.warn(formats.lines([said]))
+    return updated
+
+
+def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:
+    start, end = parse_rfc3339(silence["startsAt"]), parse_rfc3339(silence["endsAt"])
+    is_window = series.is_window(silence)
+    if is_window and is_time_of_day(options.start):
+        # On Wednesday, 20:00 for Saturday's window must not mute from Wednesday evening on.
+        before_ns = _HALF_DAY_NS if silence["status"]["state"] == "pending" else _JUST_PASSED_NS
+        start = times.given(options.start, Side.FUTURE, Time(start.ns - before_ns))
+    elif options.start:
+        start = times.given(options.start, Side.FUTURE)
+    if is_window and start.ns <= times.now().ns and is_time_of_day(options.end):
+        end = max(times.given(options.end, Side.FUTURE, Time(times.now().ns - _JUST_PASSED_NS)), start)
+    elif options.end:
+        end = times.end_after(options.end, start)
+    elif options.duration:
+        end = times.later(start, options.duration)
+    times.check_order(start, end)
+    comment = {"comment": options.comment} if options.comment else {}
+    return {"startsAt": times.written(start), "endsAt": times.written(end), **comment}
