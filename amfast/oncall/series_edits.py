@@ -242,7 +242,7 @@ class SeriesEdits:
         if known is not None and not (is_scheduled(posted) or is_there):
             # A window that runs again belongs to its series, so that a second edit or a finish reaches it.
             return (
-                self._put_in_front(series, posted, user)
+                self._put_in_front(series, _with_last_day_of(series.coming(now_ns)[-1], posted), user)
                 if series is not None and posted.starts_at_ns <= now_ns
                 else self._set_single(posted, user)
             )
@@ -394,6 +394,12 @@ def _on_day(window: Silence, day: str) -> Silence:
     if day:
         annotations[DAY] = day
     return replace(window, annotations=make_labels(annotations))
+
+
+def _with_last_day_of(latest: Silence, ended: Silence) -> Silence:
+    """A window that has ended has missed any later change of its series' last day."""
+    last_day = {name: text for name, text in latest.annotations.items() if name == UNTIL}
+    return replace(ended, annotations=make_labels({**ended.annotations, **last_day}))
 
 
 def _dated(window: Silence) -> Silence:

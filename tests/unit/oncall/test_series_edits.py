@@ -160,6 +160,7 @@ def test_a_window_that_has_ended_and_is_extended_runs_in_its_series_again(
     nodes.pass_s(100)
     if is_skipped:
         nodes.request("POST", "/series/skip", {"id": series_id})
+        post(nodes, coming(nodes)[0] | {"annotations": {UNTIL: "2027-12-31"}})
     post(nodes, first | {"endsAt": "2027-01-15T09:00:00Z"})
     nodes.pass_s(20)
     assert listed(nodes) == [(series_id, ["15", *days])]
