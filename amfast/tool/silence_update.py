@@ -9,19 +9,16 @@ from urllib.parse import quote
 from amfast.cli.declare import flag, words
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ACKNOWLEDGED, NAMED
-from amfast.model.timestamp import NS, Time, parse_rfc3339
+from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.tool import formats, series, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
+from amfast.tool.moved_times import TypedTimes, moved
 from amfast.tool.post_silence import naming_missing, post
-from amfast.tool.typed_times import Side, is_time_of_day
 
 _NOT_FOUND: Final = 404
 _OVERRUN_NS: Final = 3 * 3600 * NS
 """For so long after a window, a later end for its series is taken to mean that the work goes on."""
-_JUST_PASSED_NS: Final = 3600 * NS
-"""Who ends a window at 22:00 when it is 22:01 means now, and not tomorrow."""
-_HALF_DAY_NS: Final = 12 * 3600 * NS
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -109,14 +106,15 @@ def _overrun(windows: list[dict[str, Any]], name: str, options: UpdateOptions) -
     )
     if last is None:
         return None
-    now_ns, ends_ns = times.now().ns, times.order(_changes(last, options)["endsAt"])
-    if ends_ns <= now_ns or (options.end and ends_ns > times.order(next_window["startsAt"])):
-        return None
-    if name == last["id"] != series.origin(last):
-        return last
-    # The ID of the series names no window. Who has finished one early hardly wants a longer duration for it.
+    now_ns = times.now().ns
+    is_named = name == last["id"] != series.origin(last)
     is_recent = now_ns - times.order(last["endsAt"]) <= _OVERRUN_NS
-    return last if is_recent and (options.end or not series.was_finished(last)) else None
+    # The ID of the series names no window. Who has finished one early hardly wants a longer duration for it.
+    if not (is_named or (is_recent and (options.end or not series.was_finished(last)))):
+        return None
+    ends_ns = times.order(_changes(last, options)["endsAt"])
+    is_for_next = options.end and ends_ns > times.order(next_window["startsAt"])
+    return None if ends_ns <= now_ns or is_for_next else last
 
 
 def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
@@ -144,19 +142,8 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
 
 def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:
     start, end = parse_rfc3339(silence["startsAt"]), parse_rfc3339(silence["endsAt"])
-    is_window = series.is_window(silence)
-    if is_window and is_time_of_day(options.start):
-        # On Wednesday, 20:00 for Saturday's window must not mute from Wednesday evening on.
-        before_ns = _HALF_DAY_NS if silence["status"]["state"] == "pending" else _JUST_PASSED_NS
-        start = times.given(options.start, Side.FUTURE, Time(start.ns - before_ns))
-    elif options.start:
-        start = times.given(options.start, Side.FUTURE)
-    if is_window and start.ns <= times.now().ns and is_time_of_day(options.end):
-        end = max(times.given(options.end, Side.FUTURE, Time(times.now().ns - _JUST_PASSED_NS)), start)
-    elif options.end:
-        end = times.end_after(options.end, start)
-    elif options.duration:
-        end = times.later(start, options.duration)
+    typed = TypedTimes(options.start, options.end, options.duration)
+    start, end = moved(start, end, typed, is_window=series.is_window(silence))
     times.check_order(start, end)
     comment = {"comment": options.comment} if options.comment else {}
     return {"startsAt": times.written(start), "endsAt": times.written(end), **comment}

@@ -95,10 +95,14 @@ def parse_time(
     return found
 
 
-def is_time_of_day(text: str) -> bool:
-    """Whether a text such as ``22:00`` or ``10pm UTC`` leaves its day open. Raises AmfastError."""
+def days_between_occurrences(text: str) -> int:
+    """1 for a time such as ``22:00``, 7 for ``tue 22:00``, and 0 for any other. Raises AmfastError."""
     parts = re.fullmatch(_TIME, _normal(text), _FLAGS)
-    return parts is not None and bool(parts["hour"]) and not parts["day"]
+    if parts is None or not parts["hour"]:
+        return 0
+    if not parts["day"]:
+        return 1
+    return len(_WEEKDAYS) if any(day.startswith(parts["day"].lower()) for day in _WEEKDAYS) else 0
 
 
 def _refusal(text: str, why: str) -> AmfastError:

@@ -254,7 +254,7 @@ def test_hours_after_a_window_an_end_is_for_the_next_one(run: Run, monkeypatch: 
     eventually(lambda: len(exported(run)) == 1, "the window has ended")
     hours_later = datetime.now(UTC) + timedelta(hours=4)
     monkeypatch.setattr(times, "now", lambda: Time(int(hours_later.timestamp()) * NS))
-    said = run("update", series_id, f"--end={hours_later + timedelta(hours=1):%H:%M} UTC")
+    said = run("update", series_id, f"--end={hours_later - timedelta(hours=1):%H:%M} UTC")
     assert "The times are for the next window" in said
     assert [window["status"]["state"] for window in exported(run)] == ["pending"]
 

@@ -1,0 +1,87 @@
+"""Reads the new start and end of a silence that is planned already.
+
+A time such as ``20:00`` or ``tue 01:00`` leaves its date open. For a new silence it is the next such time. But who
+gives Saturday's window of 21:00-23:00 the start ``20:00`` on Wednesday means Saturday, and not a mute of three days. So
+an open start is the one nearest to the old start, and an open end is the first after the start.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from amfast.model.errors import AmfastError
+from amfast.model.timestamp import DAY_S, NS, Time
+from amfast.tool import times
+from amfast.tool.typed_times import Side, days_between_occurrences
+
+_DAY_NS: Final = DAY_S * NS
+_HALF_DAY_NS: Final = _DAY_NS // 2
+_HOUR_NS: Final = 3600 * NS
+_ONE_DAY_MAX_NS: Final = _DAY_NS + _HOUR_NS
+"""A day has 25 hours when the clocks are put back."""
+_SAME_NIGHT_NS: Final = 4 * _HOUR_NS
+_GIVE_THE_DAY: Final = "give the day too, as in 'monday 08:00' or 'monday 08:00 Europe/Berlin'"
+
+
+class TypedTimes(NamedTuple):
+    """The flags as they were typed; each may be empty."""
+
+    start: str
+    end: str
+    duration: str
+
+
+def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tuple[Time, Time]:
+    """The new start and end of a silence. Raises AmfastError."""
+    now_ns = times.now().ns
+    # Who gives an ordinary silence both a start and an end plans it anew.
+    keeps_end = start.ns > now_ns and not (typed.end or typed.duration)
+    if is_window or keeps_end:
+        new_start = _nearest_start(typed.start, start) if typed.start else start
+        new_end = _window_end(typed, new_start, end, length_ns=end.ns - start.ns)
+        if new_end.ns > now_ns or not (typed.start and (typed.end or typed.duration)):
+            return new_start, new_end
+    # A whole span that has passed near the window is its next occurrence, as when work is put off until the morning.
+    new_start = times.given(typed.start, Side.FUTURE) if typed.start else start
+    if typed.end:
+        return new_start, times.end_after(typed.end, new_start)
+    return new_start, times.later(new_start, typed.duration) if typed.duration else end
+
+
+def _nearest_start(text: str, old: Time) -> Time:
+    period_ns, now_ns = days_between_occurrences(text) * _DAY_NS, times.now().ns
+    is_this_week = period_ns > _DAY_NS and 0 < old.ns - now_ns < period_ns
+    if not period_ns or is_this_week:
+        return times.given(text, Side.FUTURE)
+    start = times.given(text, Side.FUTURE, Time(old.ns - period_ns // 2))
+    # For Tuesday 02:00, 23:00 is Monday night. But 18:00 may as well be Tuesday evening.
+    offset_ns = start.offset_s * NS
+    days_apart = (old.ns + offset_ns) // _DAY_NS - (start.ns + offset_ns) // _DAY_NS
+    is_far = period_ns == _DAY_NS and abs(start.ns - old.ns) > _SAME_NIGHT_NS
+    if days_apart and is_far and start.ns + days_apart * _DAY_NS > now_ns:
+        raise AmfastError(
+            f"--start={text} is ambiguous for a silence that begins on {times.in_local_zone(old)}: {_GIVE_THE_DAY}"
+        )
+    return start
+
+
+def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) -> Time:
+    if not typed.end:
+        return times.later(start, typed.duration) if typed.duration else old
+    days, now_ns = days_between_occurrences(typed.end), times.now().ns
+    if not days or start.ns > now_ns:
+        end = times.end_after(typed.end, start)
+    else:
+        # An end that has just passed means now. In a long window, a time of its first hours means tomorrow's.
+        from_ns = now_ns - _HOUR_NS
+        if length_ns <= _HALF_DAY_NS:
+            from_ns = min(from_ns, start.ns)
+        end = max(times.given(typed.end, Side.FUTURE, Time(from_ns)), start)
+    # A time that was meant in another zone, or lies just before the start, would mute for most of a day.
+    is_far_longer = end.ns - start.ns > length_ns + _HALF_DAY_NS
+    if days == 1 and (length_ns > _ONE_DAY_MAX_NS or is_far_longer):
+        raise AmfastError(
+            f"--end={typed.end} is ambiguous for a window from {times.in_local_zone(start)} to "
+            f"{times.in_local_zone(old)}: {_GIVE_THE_DAY}"
+        )
+    return end
