@@ -20,7 +20,7 @@ from typing import NamedTuple
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels, make_labels
 from amfast.model.schedule import ScheduleError, schedule_of
-from amfast.model.silence import OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
+from amfast.model.silence import DAY, OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
 from amfast.mute.silences import Silences
 from amfast.oncall.windows import (
     Chain,
@@ -126,6 +126,7 @@ class Series:
         if any(self._silences.find(window.id) != window for window in series.windows()):
             return  # It has changed since it was read, so the next check looks at it again.
         for chain in series.chains:
+            self._pass_on_missed_edits(chain)
             self._continue(chain)
             latest = chain.windows[-1]
             if chain is series.current:
@@ -177,6 +178,31 @@ class Series:
                 if starts_at_ns > now_ns:
                     return
 
+    def _pass_on_missed_edits(self, chain: Chain) -> None:
+        windows = chain.windows
+        for position in range(1, len(windows)):
+            if _has_missed_edit(windows[position], windows[position - 1]):
+                windows[position] = self._make_again(windows[position], windows[position - 1])
+
+    def _make_again(self, outdated: Silence, edited: Silence) -> Silence:
+        """Turn a window into the successor of the edited one before it. It keeps its id, so the copies merge."""
+        chain_id, own_day = place_of(outdated)
+        later = next((window for window in following(edited) if window.day.isoformat() >= own_day), None)
+        if later is None:
+            self._silences.expire(outdated.id, is_automatic=True)
+            return self._silences.find(outdated.id) or outdated
+        place = {SERIES: chain_id, WINDOW: own_day, DAY: later.day.isoformat()}
+        successor = replace(
+            edited,
+            id=outdated.id,
+            starts_at_ns=later.starts_at_ns,
+            ends_at_ns=later.ends_at_ns,
+            updated_at_ns=edited.updated_at_ns + 1,
+            annotations=make_labels({**edited.annotations, **place}),
+        )
+        self._silences.add(successor, successor.updated_at_ns)
+        return successor
+
     def _restore_annotations(self, silence_id: str, annotations: Labels) -> None:
         """Give a window back its series if it was edited by a client that knows no annotations."""
         silence = self._silences.find(silence_id)
@@ -202,3 +228,12 @@ class Series:
                 self._unreadable.add(window.id)
                 attrs = {"silence_id": window.id, "err": str(error)}
                 self._log.warning("A maintenance window does not repeat", extra={"attrs": attrs})
+
+
+def _has_missed_edit(successor: Silence, window: Silence) -> bool:
+    """Whether a node has made a successor without knowing what somebody did to the window before its start.
+
+    A successor is made when its window begins, with a time of update just after the window's. So it can only be older
+    than an edit of the pending window if its maker was cut off or down at that time.
+    """
+    return successor.updated_at_ns < window.updated_at_ns < window.starts_at_ns and not was_expired(successor)

@@ -651,3 +651,29 @@ def test_an_import_of_an_older_export_does_not_bring_the_old_schedule_back(nodes
         post(nodes, window)
     nodes.pass_s(20)
     assert future(nodes) == expected
+
+
+@pytest.mark.parametrize(
+    ("deed", "days"), [("skip", ["18", "19", "20"]), ("last day", ["15"]), ("move", ["15", "16", "17"])]
+)
+def test_an_edit_holds_although_a_node_that_has_missed_it_has_gone_on_alone(
+    deed: str, days: list[str]
+) -> None:
+    with Nodes(CONFIG, 2) as nodes:
+        series_id = post(nodes, wish("daily 08:05-09:00 UTC"))
+        nodes.pass_s(30)
+        nodes.crash(1)
+        for _ in range(3 if deed == "skip" else 0):
+            nodes.request("POST", "/series/skip", {"id": series_id})
+        if deed == "last day":
+            post(nodes, coming(nodes)[0] | {"annotations": {UNTIL: "2027-01-15"}})
+        if deed == "move":
+            post(nodes, coming(nodes)[0] | {"startsAt": "2027-01-15T08:40:00Z"})
+        nodes.pass_s(30)
+        nodes.crash(0)
+        nodes.start(1)
+        nodes.until(400)
+        nodes.start(0)
+        nodes.pass_s(120)
+        assert {window["startsAt"][8:10] for window in coming(nodes)} <= set(days)
+        assert listed(nodes) == ([] if deed == "last day" else [(series_id, days)])
