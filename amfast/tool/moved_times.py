@@ -39,6 +39,14 @@ def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tupl
     if is_window or keeps_end:
         new_start = _nearest_start(typed.start, start) if typed.start else start
         new_end = _window_end(typed, new_start, end, length_ns=end.ns - start.ns)
+        is_stretched = (
+            not (typed.end or typed.duration) and end.ns - start.ns <= _HALF_DAY_NS < start.ns - new_start.ns
+        )
+        if is_window and is_stretched and days_between_occurrences(typed.start):
+            raise AmfastError(
+                f"--start={typed.start} would mute from {times.in_local_zone(new_start)} to "
+                f"{times.in_local_zone(end)}: give --end or --duration too"
+            )
         if new_end.ns > now_ns or not (typed.start and (typed.end or typed.duration)):
             return new_start, new_end
     # A whole span that has passed near the window is its next occurrence, as when work is put off until the morning.
@@ -50,14 +58,20 @@ def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tupl
 
 def _nearest_start(text: str, old: Time) -> Time:
     period_ns, now_ns = days_between_occurrences(text) * _DAY_NS, times.now().ns
-    is_this_week = period_ns > _DAY_NS and 0 < old.ns - now_ns < period_ns
-    if not period_ns or is_this_week:
+    if not period_ns:
         return times.given(text, Side.FUTURE)
-    start = times.given(text, Side.FUTURE, Time(old.ns - period_ns // 2))
-    # For Tuesday 02:00, 23:00 is Monday night. But 18:00 may as well be Tuesday evening.
+    if period_ns > _DAY_NS:
+        # In the week before the silence a weekday is the next one, unless it has just passed or is the silence's own.
+        is_this_week = old.ns - now_ns < period_ns
+        from_ns = min(now_ns, old.ns) - _HALF_DAY_NS if is_this_week else old.ns - period_ns // 2
+        return times.given(text, Side.FUTURE, Time(max(from_ns, old.ns - period_ns + _DAY_NS)))
+    start = times.given(text, Side.FUTURE, Time(old.ns - _HALF_DAY_NS))
     offset_ns = start.offset_s * NS
     days_apart = (old.ns + offset_ns) // _DAY_NS - (start.ns + offset_ns) // _DAY_NS
-    is_far = period_ns == _DAY_NS and abs(start.ns - old.ns) > _SAME_NIGHT_NS
+    if days_apart > 0 and old.ns <= now_ns:
+        return times.given(text, Side.FUTURE)  # Nobody moves what has begun to the evening before.
+    # For Tuesday 02:00, 23:00 is Monday night. But 18:00 may as well be Tuesday evening.
+    is_far = abs(start.ns - old.ns) > _SAME_NIGHT_NS
     if days_apart and is_far and start.ns + days_apart * _DAY_NS > now_ns:
         raise AmfastError(
             f"--start={text} is ambiguous for a silence that begins on {times.in_local_zone(old)}: {_GIVE_THE_DAY}"
@@ -74,7 +88,7 @@ def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) ->
     else:
         # An end that has just passed means now. In a long window, a time of its first hours means tomorrow's.
         from_ns = now_ns - _HOUR_NS
-        if length_ns <= _HALF_DAY_NS:
+        if length_ns <= _HALF_DAY_NS or days > 1:
             from_ns = min(from_ns, start.ns)
         end = max(times.given(typed.end, Side.FUTURE, Time(from_ns)), start)
     # A time that was meant in another zone, or lies just before the start, would mute for most of a day.

@@ -190,6 +190,8 @@ def add(options: AddOptions, call: Call) -> None:
     if call.is_for_scripts:
         return
     series.say_if_known(silence_id, known_series, call)
+    if options.repeat and all(known["id"] != silence_id for known in known_series):
+        call.warn(f"Its first window is from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
     if options.start or options.end:
         _say_times(start, end, call=call)
     warn_if_uncovered(matchers, call, begins_later=start.ns > times.now().ns)

@@ -80,6 +80,11 @@ def test_the_default_duration_still_passes_beside_a_repetition_but_not_without_a
     assert "--duration has no effect" in run(*_WEEKLY, "-d", "1h")
 
 
+def test_a_new_series_says_its_first_window_so_that_swapped_times_show(run: Run) -> None:
+    assert "Its first window is from" in run(*_WEEKLY)
+    assert "Its first window is from" not in run(*_WEEKLY)
+
+
 def test_an_update_to_end_now_keeps_the_series(run: Run) -> None:
     series_id = add(run)
     run("update", series_id, "--end=now")

@@ -94,3 +94,28 @@ def test_a_start_that_may_be_on_either_of_two_days_needs_its_day(move, span, sta
 
 def test_tonight_s_window_can_be_put_off_until_the_morning(move):
     assert move("01-15T20:00", TONIGHT, "06:00", "08:00") == "01-16T06:00 01-16T08:00"
+
+
+@pytest.mark.parametrize(
+    ("now", "span", "start", "end", "expected"),
+    [
+        ("01-19T02:10", TUESDAY, "22:00", "04:00", "01-19T22:00 01-20T04:00"),
+        ("01-15T20:05", TONIGHT, "fri 20:00", "sat 02:00", "01-15T20:00 01-16T02:00"),
+        ("01-16T12:05", WEEKEND, "", "sat 10:00", "01-15T18:00 01-16T10:00"),
+        ("01-12T04:30", TUESDAY, "tue 01:00", "", "01-19T01:00 01-19T04:00"),
+    ],
+)
+def test_a_time_that_has_passed_today_goes_neither_to_yesterday_nor_to_next_week(
+    move, now, span, start, end, expected
+):
+    assert move(now, span, start, end) == expected
+
+
+def test_the_weekday_of_next_week_s_window_is_not_today(move):
+    assert move("01-12T04:30", TUESDAY, "tue 22:00", "23:00") == "01-19T22:00 01-19T23:00"
+
+
+def test_an_earlier_weekday_alone_does_not_stretch_a_short_window_over_days(move):
+    with pytest.raises(AmfastError, match="give --end or --duration too"):
+        move("01-15T10:00", TUESDAY, "sun 02:00")
+    assert move("01-13T10:00", WEEKEND, "thu 18:00") == "01-14T18:00 01-18T06:00"
