@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.matching.matcher import Matcher
@@ -20,6 +20,8 @@ from amfast.model.own_alerts import HEARTBEAT_MISSING, SILENCE_ENDS_SOON
 from amfast.oncall.own_alerts import alerts_having
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
+
+_ENDED_MAX: Final = 10_000
 
 
 class Beat(NamedTuple):
@@ -49,6 +51,8 @@ class HeartbeatListener:
         self._matchers: Mapping[str, Sequence[Matcher]] = {}
         self._index: MatcherIndex[str] = MatcherIndex()
         self._posted: list[StoredAlert] = []
+        self._ended: dict[int, int] = {}
+        """By the key of each heartbeat whose last report has arrived as ended, the start of that report."""
         self._has_posted = asyncio.Event()
         self._lock = asyncio.Lock()
         self._has_dismissed = False
@@ -106,12 +110,28 @@ class HeartbeatListener:
         ends_us = now_us + (stored.ends_at_ns - self._clock.now_ns()) // 1000
         at_us = min(now_us, ends_us)
         *_, is_timeout = stored.fields()
+        if ends_us > now_us:
+            self._ended.pop(stored.key, None)
+        elif self._has_ended_before(stored):
+            names = []
         for name in names:
             self._on_beat(Beat(name, at_us, at_us if is_timeout or self._assumes_repeats else ends_us))
         if self._assumes_repeats and ends_us > now_us:
             self._posted.append(stored)
         else:
             stored.hear_again()
+
+    def _has_ended_before(self, stored: StoredAlert) -> bool:
+        """Note a report that arrives as ended, and say whether the last one did so too, with the same start.
+
+        All alerts of a Prometheus whose clock is minutes behind arrive as ended, each time with a later end. Nobody is
+        paged for them, so its heartbeat must not count. A job that reports each run as ended gives it a new start.
+        """
+        is_same_firing = self._ended.pop(stored.key, None) == stored.starts_at_ns
+        self._ended[stored.key] = stored.starts_at_ns
+        if len(self._ended) > _ENDED_MAX:
+            del self._ended[next(iter(self._ended))]
+        return is_same_firing
 
     async def _heartbeats_of(self, stored: StoredAlert) -> list[str]:
         """The node's own alerts never count, or ``HeartbeatMissing`` could resolve itself."""

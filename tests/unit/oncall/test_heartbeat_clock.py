@@ -261,3 +261,20 @@ def test_nodes_that_wait_side_by_side_count_that_time_once():
         nodes.restart(1)
         nodes.until(1200)
         assert got(nodes) == [("firing", 1000 + 120 + GROUP_WAIT_S)]
+
+
+def test_a_sender_whose_clock_is_so_far_behind_that_its_alerts_arrive_as_ended_is_missed():
+    with Nodes(CONFIG, extra=EXTRA) as nodes:
+        nodes.post(WATCHDOG, began_s=3600, ends_in_s=240)
+        for minute in range(1, 10):
+            nodes.until(30 + 60 * minute)
+            nodes.post(WATCHDOG, began_s=3600 + 60 * minute, ends_in_s=-60)
+        assert states(nodes) == ["firing"]
+
+
+def test_a_job_that_reports_each_run_as_ended_is_not_missed():
+    with Nodes(CONFIG, extra=EXTRA) as nodes:
+        for _ in range(10):
+            nodes.post(WATCHDOG, began_s=20, ends_in_s=0)
+            nodes.pass_s(200)
+        assert states(nodes) == []
