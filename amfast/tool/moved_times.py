@@ -15,6 +15,7 @@ from amfast.tool import times
 from amfast.tool.typed_times import Side, days_between_occurrences
 
 _DAY_NS: Final = DAY_S * NS
+_WEEK_NS: Final = 7 * _DAY_NS
 _HALF_DAY_NS: Final = _DAY_NS // 2
 _HOUR_NS: Final = 3600 * NS
 _ONE_DAY_MAX_NS: Final = _DAY_NS + _HOUR_NS
@@ -39,14 +40,8 @@ def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tupl
     if is_window or keeps_end:
         new_start = _nearest_start(typed.start, start) if typed.start else start
         new_end = _window_end(typed, new_start, end, length_ns=end.ns - start.ns)
-        is_stretched = (
-            not (typed.end or typed.duration) and end.ns - start.ns <= _HALF_DAY_NS < start.ns - new_start.ns
-        )
-        if is_window and is_stretched and days_between_occurrences(typed.start):
-            raise AmfastError(
-                f"--start={typed.start} would mute from {times.in_local_zone(new_start)} to "
-                f"{times.in_local_zone(end)}: give --end or --duration too"
-            )
+        if is_window:
+            _refuse_stretching(typed, new_start, new_end, length_ns=end.ns - start.ns)
         if new_end.ns > now_ns or not (typed.start and (typed.end or typed.duration)):
             return new_start, new_end
     # A whole span that has passed near the window is its next occurrence, as when work is put off until the morning.
@@ -56,15 +51,23 @@ def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tupl
     return new_start, times.later(new_start, typed.duration) if typed.duration else end
 
 
+def _refuse_stretching(typed: TypedTimes, start: Time, end: Time, *, length_ns: int) -> None:
+    """A wrong weekday, or a time in another zone, would mute for days. Raises AmfastError."""
+    is_length_given = typed.duration and not typed.end
+    has_open_date = days_between_occurrences(typed.start) or days_between_occurrences(typed.end)
+    if end.ns - start.ns > length_ns + _HALF_DAY_NS and has_open_date and not is_length_given:
+        raise AmfastError(
+            f"that would mute from {times.in_local_zone(start)} to {times.in_local_zone(end)}, which is far longer "
+            "than the window: if you mean it, give dates, as in '2027-01-18 08:00'"
+        )
+
+
 def _nearest_start(text: str, old: Time) -> Time:
     period_ns, now_ns = days_between_occurrences(text) * _DAY_NS, times.now().ns
     if not period_ns:
         return times.given(text, Side.FUTURE)
     if period_ns > _DAY_NS:
-        # In the week before the silence a weekday is the next one, unless it has just passed or is the silence's own.
-        is_this_week = old.ns - now_ns < period_ns
-        from_ns = min(now_ns, old.ns) - _HALF_DAY_NS if is_this_week else old.ns - period_ns // 2
-        return times.given(text, Side.FUTURE, Time(max(from_ns, old.ns - period_ns + _DAY_NS)))
+        return times.given(text, Side.FUTURE, Time(_weekdays_from_ns(old.ns, now_ns)))
     start = times.given(text, Side.FUTURE, Time(old.ns - _HALF_DAY_NS))
     offset_ns = start.offset_s * NS
     days_apart = (old.ns + offset_ns) // _DAY_NS - (start.ns + offset_ns) // _DAY_NS
@@ -79,6 +82,19 @@ def _nearest_start(text: str, old: Time) -> Time:
     return start
 
 
+def _weekdays_from_ns(old_ns: int, now_ns: int) -> int:
+    """The time from which the weekday of a new start is the next one."""
+    if old_ns - now_ns >= _WEEK_NS:
+        return old_ns - _WEEK_NS // 2
+    if old_ns - now_ns < _HALF_DAY_NS:
+        return (
+            min(now_ns, old_ns) - _HALF_DAY_NS
+        )  # On Friday at 20:05, "fri 20:00" begins tonight's work now.
+    return max(
+        now_ns, old_ns - _WEEK_NS + _DAY_NS
+    )  # The silence's own weekday is never the one a week before.
+
+
 def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) -> Time:
     if not typed.end:
         return times.later(start, typed.duration) if typed.duration else old
@@ -91,9 +107,7 @@ def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) ->
         if length_ns <= _HALF_DAY_NS or days > 1:
             from_ns = min(from_ns, start.ns)
         end = max(times.given(typed.end, Side.FUTURE, Time(from_ns)), start)
-    # A time that was meant in another zone, or lies just before the start, would mute for most of a day.
-    is_far_longer = end.ns - start.ns > length_ns + _HALF_DAY_NS
-    if days == 1 and (length_ns > _ONE_DAY_MAX_NS or is_far_longer):
+    if days == 1 and length_ns > _ONE_DAY_MAX_NS:
         raise AmfastError(
             f"--end={typed.end} is ambiguous for a window from {times.in_local_zone(start)} to "
             f"{times.in_local_zone(old)}: {_GIVE_THE_DAY}"

@@ -191,7 +191,7 @@ def add(options: AddOptions, call: Call) -> None:
         return
     series.say_if_known(silence_id, known_series, call)
     if options.repeat and all(known["id"] != silence_id for known in known_series):
-        call.warn(f"Its first window is from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
+        _say_first_window(start, end, call)
     if options.start or options.end:
         _say_times(start, end, call=call)
     warn_if_uncovered(matchers, call, begins_later=start.ns > times.now().ns)
@@ -199,6 +199,10 @@ def add(options: AddOptions, call: Call) -> None:
 
 def _say_times(start: Time, end: Time, *, call: Call) -> None:
     call.warn(f"It lasts from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
+
+
+def _say_first_window(start: Time, end: Time, call: Call) -> None:
+    call.warn(f"Its first window is from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
 
 
 def _times(options: AddOptions, call: Call) -> tuple[Time, Time, dict[str, str]]:
@@ -309,6 +313,10 @@ def update(options: UpdateOptions, call: Call) -> None:
             if (options.start or options.end) and not call.is_for_scripts:
                 timed = next((silence for silence in changed if silence["id"] == name), changed[0])
                 _say_times(parse_rfc3339(timed["startsAt"]), parse_rfc3339(timed["endsAt"]), call=call)
+            elif options.repeat and not call.is_for_scripts:
+                _say_first_window(
+                    parse_rfc3339(changed[-1]["startsAt"]), parse_rfc3339(changed[-1]["endsAt"]), call
+                )
         updated += changed
     _show(updated, call, quiet=options.quiet)
 

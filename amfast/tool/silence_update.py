@@ -133,6 +133,14 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
             changed.append(wished)
     # The latest goes first, because another start for the running window gives its successor a new ID.
     updated = [series.update(window, call) for window in reversed(changed)][::-1]
+    if not call.is_for_scripts and times.order(_changes(timed, options)["startsAt"]) >= times.order(
+        timed["endsAt"]
+    ):
+        # Who gives the times of a later day may not know that they are for the next window.
+        begins = times.in_local_zone(parse_rfc3339(timed["startsAt"]))
+        call.warn(
+            f"The window of {begins} has moved. To keep it as well, silence its old times with silence add.\n"
+        )
     if options.until and updated[-1]["status"]["state"] == "expired":
         how = "ends with its running window" if updated[0]["status"]["state"] == "active" else "has ended"
         said = f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."

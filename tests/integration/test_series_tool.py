@@ -285,3 +285,12 @@ def test_a_time_that_has_just_passed_is_not_taken_for_tomorrow_s(run: Run) -> No
     assert exported(run)[0]["status"]["state"] == "active"
     run("update", series_id, f"--end={passed}")
     eventually(lambda: [window["status"]["state"] for window in exported(run)] == ["pending"], "it has ended")
+
+
+def test_the_times_of_a_later_day_name_the_window_that_they_move(run: Run) -> None:
+    series_id = run(*_WEEKLY).split()[0]
+    run("skip", series_id)
+    start = datetime.fromisoformat(exported(run)[0]["startsAt"])
+    said = run("update", series_id, f"--start={start + timedelta(days=9):%FT%TZ}", "--duration=1h")
+    assert f"The window of {start.astimezone():%A %F %H:%M}" in said
+    assert "Its first window is from" in run("update", series_id, "--repeat=tue 04:00-02:00 UTC")

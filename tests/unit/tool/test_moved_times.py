@@ -80,10 +80,28 @@ def test_an_ordinary_silence_keeps_its_date_unless_it_is_planned_anew(move):
     assert move("01-15T10:00", TUESDAY, "20:00", duration="1h", is_window=False) == "01-15T20:00 01-15T21:00"
 
 
-def test_an_end_that_would_make_a_short_window_last_most_of_a_day_needs_its_day(move):
-    with pytest.raises(AmfastError, match="give the day too"):
-        move("01-15T10:00", TUESDAY, end="01:00")
-    assert move("01-15T10:00", TUESDAY, end="wed 01:00") == "01-19T02:00 01-20T01:00"
+@pytest.mark.parametrize(
+    ("span", "start", "end"),
+    [
+        (TUESDAY, "", "01:00"),
+        (TUESDAY, "", "fri 05:00"),
+        (TUESDAY, "sun 02:00", ""),
+        ("01-15T22:00 01-16T02:00", "fri 23:00", "fri 04:00"),
+        (WEEKEND, "", "wed 06:00"),
+    ],
+)
+def test_an_open_date_does_not_make_a_window_far_longer(move, span, start, end):
+    with pytest.raises(AmfastError, match="far longer than the window"):
+        move("01-15T10:00", span, start, end)
+
+
+def test_a_date_or_a_duration_makes_a_window_as_long_as_they_say(move):
+    assert move("01-15T10:00", WEEKEND, end="2027-01-20 06:00") == "01-15T18:00 01-20T06:00"
+    assert move("01-15T10:00", TUESDAY, "01:00", duration="2d") == "01-19T01:00 01-21T01:00"
+
+
+def test_yesterday_s_weekday_is_the_coming_one_for_a_window_that_is_days_away(move):
+    assert move("01-11T07:00", WEEKEND, "sun 20:00") == "01-17T20:00 01-18T06:00"
 
 
 @pytest.mark.parametrize(("span", "start"), [(TUESDAY, "20:00"), ("01-19T22:00 01-19T23:00", "08:00")])
@@ -113,9 +131,3 @@ def test_a_time_that_has_passed_today_goes_neither_to_yesterday_nor_to_next_week
 
 def test_the_weekday_of_next_week_s_window_is_not_today(move):
     assert move("01-12T04:30", TUESDAY, "tue 22:00", "23:00") == "01-19T22:00 01-19T23:00"
-
-
-def test_an_earlier_weekday_alone_does_not_stretch_a_short_window_over_days(move):
-    with pytest.raises(AmfastError, match="give --end or --duration too"):
-        move("01-15T10:00", TUESDAY, "sun 02:00")
-    assert move("01-13T10:00", WEEKEND, "thu 18:00") == "01-14T18:00 01-18T06:00"
