@@ -1,8 +1,8 @@
-"""Reads the new start and end of a silence that is planned already.
+"""Reads the new start and end of a silence or a maintenance window.
 
-A time such as ``20:00`` or ``tue 01:00`` leaves its date open. For a new silence it is the next such time. But who
+A time such as ``20:00`` or ``tue 01:00`` leaves its date open. For a silence it is the next such time. But who
 gives Saturday's window of 21:00-23:00 the start ``20:00`` on Wednesday means Saturday, and not a mute of three days. So
-an open start is the one nearest to the old start, and an open end is the first after the start.
+a window's open start is the one nearest to the old start, and its open end is the first after the start.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _HOUR_NS: Final = 3600 * NS
 _ONE_DAY_MAX_NS: Final = _DAY_NS + _HOUR_NS
 """A day has 25 hours when the clocks are put back."""
 _SAME_NIGHT_NS: Final = 4 * _HOUR_NS
-_GIVE_THE_DAY: Final = "give the day too, as in 'monday 08:00' or 'monday 08:00 Europe/Berlin'"
+_GIVE_THE_DAY: Final = "give the day or the date, as in 'monday 08:00' or '2027-01-18 08:00'"
 
 
 class TypedTimes(NamedTuple):
@@ -34,15 +34,10 @@ class TypedTimes(NamedTuple):
 
 def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tuple[Time, Time]:
     """The new start and end of a silence. Raises AmfastError."""
-    now_ns = times.now().ns
-    # Who gives an ordinary silence both a start and an end plans it anew.
-    keeps_end = start.ns > now_ns and not (typed.end or typed.duration)
-    if is_window or keeps_end:
+    if is_window:
         new_start = _nearest_start(typed.start, start) if typed.start else start
         new_end = _window_end(typed, new_start, end, length_ns=end.ns - start.ns)
-        if is_window:
-            _refuse_stretching(typed, new_start, new_end, length_ns=end.ns - start.ns)
-        if new_end.ns > now_ns or not (typed.start and (typed.end or typed.duration)):
+        if new_end.ns > times.now().ns or not (typed.start and (typed.end or typed.duration)):
             return new_start, new_end
     # A whole span that has passed near the window is its next occurrence, as when work is put off until the morning.
     new_start = times.given(typed.start, Side.FUTURE) if typed.start else start
@@ -51,15 +46,11 @@ def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tupl
     return new_start, times.later(new_start, typed.duration) if typed.duration else end
 
 
-def _refuse_stretching(typed: TypedTimes, start: Time, end: Time, *, length_ns: int) -> None:
-    """A wrong weekday, or a time in another zone, would mute for days. Raises AmfastError."""
+def is_stretched(typed: TypedTimes, old_length_ns: int, new_length_ns: int) -> bool:
+    """Whether an open date has made a window far longer, as a wrong weekday or a time in another zone does."""
     is_length_given = typed.duration and not typed.end
     has_open_date = days_between_occurrences(typed.start) or days_between_occurrences(typed.end)
-    if end.ns - start.ns > length_ns + _HALF_DAY_NS and has_open_date and not is_length_given:
-        raise AmfastError(
-            f"that would mute from {times.in_local_zone(start)} to {times.in_local_zone(end)}, which is far longer "
-            "than the window: if you mean it, give dates, as in '2027-01-18 08:00'"
-        )
+    return bool(new_length_ns > old_length_ns + _HALF_DAY_NS and has_open_date and not is_length_given)
 
 
 def _nearest_start(text: str, old: Time) -> Time:
@@ -71,15 +62,17 @@ def _nearest_start(text: str, old: Time) -> Time:
     start = times.given(text, Side.FUTURE, Time(old.ns - _HALF_DAY_NS))
     offset_ns = start.offset_s * NS
     days_apart = (old.ns + offset_ns) // _DAY_NS - (start.ns + offset_ns) // _DAY_NS
+    next_start = times.given(text, Side.FUTURE)
     if days_apart > 0 and old.ns <= now_ns:
-        return times.given(text, Side.FUTURE)  # Nobody moves what has begun to the evening before.
-    # For Tuesday 02:00, 23:00 is Monday night. But 18:00 may as well be Tuesday evening.
-    is_far = abs(start.ns - old.ns) > _SAME_NIGHT_NS
-    if days_apart and is_far and start.ns + days_apart * _DAY_NS > now_ns:
-        raise AmfastError(
-            f"--start={text} is ambiguous for a silence that begins on {times.in_local_zone(old)}: {_GIVE_THE_DAY}"
-        )
-    return start
+        return next_start  # Nobody moves what has begun to the evening before.
+    if not days_apart or abs(start.ns - old.ns) <= _SAME_NIGHT_NS:
+        return start
+    # For Tuesday 02:00, 23:00 is Monday night, but 18:00 may be on either day. From Monday on it is the next one.
+    if next_start.ns > min(start.ns, start.ns + days_apart * _DAY_NS) - _HALF_DAY_NS:
+        return next_start
+    raise AmfastError(
+        f"--start={text} is ambiguous for a window that begins on {times.in_local_zone(old)}: {_GIVE_THE_DAY}"
+    )
 
 
 def _weekdays_from_ns(old_ns: int, now_ns: int) -> int:
@@ -107,7 +100,9 @@ def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) ->
         if length_ns <= _HALF_DAY_NS or days > 1:
             from_ns = min(from_ns, start.ns)
         end = max(times.given(typed.end, Side.FUTURE, Time(from_ns)), start)
-    if days == 1 and length_ns > _ONE_DAY_MAX_NS:
+    # "fri 04:00" for the night from Friday to Saturday would come round to the next Friday.
+    has_come_round = days > 1 and end.ns - start.ns > max(length_ns + _HALF_DAY_NS, _WEEK_NS - _DAY_NS)
+    if has_come_round or (days == 1 and length_ns > _ONE_DAY_MAX_NS):
         raise AmfastError(
             f"--end={typed.end} is ambiguous for a window from {times.in_local_zone(start)} to "
             f"{times.in_local_zone(old)}: {_GIVE_THE_DAY}"

@@ -9,11 +9,11 @@ from urllib.parse import quote
 from amfast.cli.declare import flag, words
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ACKNOWLEDGED, NAMED
-from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.model.timestamp import NS, Time, parse_rfc3339
 from amfast.tool import formats, series, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
-from amfast.tool.moved_times import TypedTimes, moved
+from amfast.tool.moved_times import TypedTimes, is_stretched, moved
 from amfast.tool.post_silence import naming_missing, post
 
 _NOT_FOUND: Final = 404
@@ -83,6 +83,7 @@ def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: 
     if overrun is None:
         return _update_coming(coming, name, options, call)
     prolonged = series.update({**overrun, **_changes(overrun, options)}, call)
+    _warn_of_slips(overrun, options, call)
     said = f"The window that ended at {overrun['endsAt']} mutes again."
     if later := [window for window in series.stored(name, call) if window["status"]["state"] == "pending"]:
         said += f" To change the next one, name {later[0]['id']}."
@@ -133,19 +134,28 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
             changed.append(wished)
     # The latest goes first, because another start for the running window gives its successor a new ID.
     updated = [series.update(window, call) for window in reversed(changed)][::-1]
-    if not call.is_for_scripts and times.order(_changes(timed, options)["startsAt"]) >= times.order(
-        timed["endsAt"]
-    ):
-        # Who gives the times of a later day may not know that they are for the next window.
-        begins = times.in_local_zone(parse_rfc3339(timed["startsAt"]))
-        call.warn(
-            f"The window of {begins} has moved. To keep it as well, silence its old times with silence add.\n"
-        )
+    _warn_of_slips(timed, options, call)
     if options.until and updated[-1]["status"]["state"] == "expired":
         how = "ends with its running window" if updated[0]["status"]["state"] == "active" else "has ended"
         said = f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."
         call.warn(formats.lines([said]))
     return updated
+
+
+def _warn_of_slips(window: dict[str, Any], options: UpdateOptions, call: Call) -> None:
+    """Say what new times do that the person may not have meant. They are no error, as scripts may mean them."""
+    start_ns, end_ns = (times.order(window[edge]) for edge in ("startsAt", "endsAt"))
+    changes = _changes(window, options)
+    new_start_ns, new_end_ns = (times.order(changes[edge]) for edge in ("startsAt", "endsAt"))
+    if new_start_ns >= end_ns:
+        begins = times.in_local_zone(Time(start_ns))
+        call.warn(f"The window of {begins} has moved. To keep it too, use silence add for its old times.\n")
+    typed = TypedTimes(options.start, options.end, options.duration)
+    if is_stretched(typed, end_ns - start_ns, new_end_ns - new_start_ns):
+        hours = round((new_end_ns - new_start_ns) / (3600 * NS))
+        call.warn(
+            f"Warning: the window now mutes for {hours} hours. If you meant less, update it with dates.\n"
+        )
 
 
 def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:

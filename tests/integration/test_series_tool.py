@@ -294,3 +294,9 @@ def test_the_times_of_a_later_day_name_the_window_that_they_move(run: Run) -> No
     said = run("update", series_id, f"--start={start + timedelta(days=9):%FT%TZ}", "--duration=1h")
     assert f"The window of {start.astimezone():%A %F %H:%M}" in said
     assert "Its first window is from" in run("update", series_id, "--repeat=tue 04:00-02:00 UTC")
+
+
+def test_a_weekday_that_makes_a_window_last_for_days_is_taken_with_a_warning(run: Run) -> None:
+    series_id = run(*_WEEKLY).split()[0]
+    run("skip", series_id)
+    assert "Warning: the window now mutes for 75 hours" in run("update", series_id, "--end=fri 05:00 UTC")

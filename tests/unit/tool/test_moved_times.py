@@ -3,9 +3,9 @@
 import pytest
 
 from amfast.model.errors import AmfastError
-from amfast.model.timestamp import format_ms, parse_rfc3339
+from amfast.model.timestamp import NS, format_ms, parse_rfc3339
 from amfast.tool import times
-from amfast.tool.moved_times import TypedTimes, moved
+from amfast.tool.moved_times import TypedTimes, is_stretched, moved
 
 
 @pytest.fixture
@@ -70,29 +70,38 @@ def test_a_window_of_a_whole_day_ends_at_the_next_such_time(move, end, expected)
 
 @pytest.mark.parametrize("now", ["01-15T10:00", "01-16T08:30"])
 def test_the_end_of_a_window_of_several_days_needs_its_day(move, now):
-    with pytest.raises(AmfastError, match="give the day too"):
+    with pytest.raises(AmfastError, match="give the day or the date"):
         move(now, WEEKEND, end="08:00")
     assert move(now, WEEKEND, end="mon 08:00").endswith("01-18T08:00")
 
 
-def test_an_ordinary_silence_keeps_its_date_unless_it_is_planned_anew(move):
-    assert move("01-15T10:00", TUESDAY, "01:00", is_window=False) == "01-19T01:00 01-19T04:00"
-    assert move("01-15T10:00", TUESDAY, "20:00", duration="1h", is_window=False) == "01-15T20:00 01-15T21:00"
+def test_a_start_for_an_ordinary_silence_is_the_next_such_time_as_in_earlier_releases(move):
+    assert move("01-15T10:00", TUESDAY, "01:00", is_window=False) == "01-16T01:00 01-19T04:00"
+
+
+def test_on_the_day_before_a_window_an_evening_is_that_of_today_as_in_earlier_releases(move):
+    assert move("01-18T10:00", TUESDAY, "20:00", duration="1h") == "01-18T20:00 01-18T21:00"
+
+
+@pytest.mark.parametrize("start", ["", "fri 23:00"])
+def test_the_weekday_of_the_evening_does_not_make_a_night_last_for_a_week(move, start):
+    with pytest.raises(AmfastError, match="give the day or the date"):
+        move("01-15T10:00", "01-15T22:00 01-16T02:00", start, "fri 04:00")
 
 
 @pytest.mark.parametrize(
-    ("span", "start", "end"),
+    ("typed", "is_warned"),
     [
-        (TUESDAY, "", "01:00"),
-        (TUESDAY, "", "fri 05:00"),
-        (TUESDAY, "sun 02:00", ""),
-        ("01-15T22:00 01-16T02:00", "fri 23:00", "fri 04:00"),
-        (WEEKEND, "", "wed 06:00"),
+        (("", "01:00", ""), True),
+        (("", "fri 05:00", ""), True),
+        (("sun 02:00", "", ""), True),
+        (("", "2027-01-20 06:00", ""), False),
+        (("01:00", "", "2d"), False),
     ],
 )
-def test_an_open_date_does_not_make_a_window_far_longer(move, span, start, end):
-    with pytest.raises(AmfastError, match="far longer than the window"):
-        move("01-15T10:00", span, start, end)
+def test_a_window_that_an_open_date_makes_far_longer_is_worth_a_warning(typed, is_warned):
+    assert is_stretched(TypedTimes(*typed), 7200 * NS, 23 * 3600 * NS) == is_warned
+    assert not is_stretched(TypedTimes(*typed), 7200 * NS, 14 * 3600 * NS)
 
 
 def test_a_date_or_a_duration_makes_a_window_as_long_as_they_say(move):
@@ -106,7 +115,7 @@ def test_yesterday_s_weekday_is_the_coming_one_for_a_window_that_is_days_away(mo
 
 @pytest.mark.parametrize(("span", "start"), [(TUESDAY, "20:00"), ("01-19T22:00 01-19T23:00", "08:00")])
 def test_a_start_that_may_be_on_either_of_two_days_needs_its_day(move, span, start):
-    with pytest.raises(AmfastError, match="give the day too"):
+    with pytest.raises(AmfastError, match="give the day or the date"):
         move("01-15T10:00", span, start, duration="2h")
 
 
@@ -131,3 +140,7 @@ def test_a_time_that_has_passed_today_goes_neither_to_yesterday_nor_to_next_week
 
 def test_the_weekday_of_next_week_s_window_is_not_today(move):
     assert move("01-12T04:30", TUESDAY, "tue 22:00", "23:00") == "01-19T22:00 01-19T23:00"
+
+
+def test_in_the_night_of_a_window_an_evening_is_the_coming_one(move):
+    assert move("01-19T01:00", TUESDAY, "20:00", duration="1h") == "01-19T20:00 01-19T21:00"
