@@ -47,10 +47,12 @@ def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tupl
 
 
 def is_stretched(typed: TypedTimes, old_length_ns: int, new_length_ns: int) -> bool:
-    """Whether an open date has made a window far longer, as a wrong weekday or a time in another zone does."""
-    is_length_given = typed.duration and not typed.end
-    has_open_date = days_between_occurrences(typed.start) or days_between_occurrences(typed.end)
-    return bool(new_length_ns > old_length_ns + _HALF_DAY_NS and has_open_date and not is_length_given)
+    """Whether a window has become far longer by an open date, or by an earlier start that has left the end behind."""
+    if new_length_ns <= old_length_ns + _HALF_DAY_NS:
+        return False
+    if not typed.end:
+        return not typed.duration
+    return bool(days_between_occurrences(typed.start) or days_between_occurrences(typed.end))
 
 
 def _nearest_start(text: str, old: Time) -> Time:
@@ -79,13 +81,11 @@ def _weekdays_from_ns(old_ns: int, now_ns: int) -> int:
     """The time from which the weekday of a new start is the next one."""
     if old_ns - now_ns >= _WEEK_NS:
         return old_ns - _WEEK_NS // 2
+    # On Friday at 20:05, "fri 20:00" begins the work now. On the day of the window that holds for some hours.
     if old_ns - now_ns < _HALF_DAY_NS:
-        return (
-            min(now_ns, old_ns) - _HALF_DAY_NS
-        )  # On Friday at 20:05, "fri 20:00" begins tonight's work now.
-    return max(
-        now_ns, old_ns - _WEEK_NS + _DAY_NS
-    )  # The silence's own weekday is never the one a week before.
+        return min(now_ns, old_ns) - _HALF_DAY_NS
+    # The window's own weekday is never the one a week before it.
+    return max(now_ns - _HOUR_NS, old_ns - _WEEK_NS + _DAY_NS)
 
 
 def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) -> Time:

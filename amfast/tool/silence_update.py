@@ -153,9 +153,7 @@ def _warn_of_slips(window: dict[str, Any], options: UpdateOptions, call: Call) -
     typed = TypedTimes(options.start, options.end, options.duration)
     if is_stretched(typed, end_ns - start_ns, new_end_ns - new_start_ns):
         hours = round((new_end_ns - new_start_ns) / (3600 * NS))
-        call.warn(
-            f"Warning: the window now mutes for {hours} hours. If you meant less, update it with dates.\n"
-        )
+        call.warn(f"Warning: the window now mutes for {hours} hours. If you meant less, update its end.\n")
 
 
 def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:
