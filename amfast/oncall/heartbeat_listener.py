@@ -22,6 +22,8 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
 _ENDED_MAX: Final = 10_000
+_REPEAT_MAX_US: Final = 900_000_000
+"""Prometheus repeats an alert within this time, also behind a balancer. A later report is another run of a job."""
 
 
 class Beat(NamedTuple):
@@ -51,8 +53,8 @@ class HeartbeatListener:
         self._matchers: Mapping[str, Sequence[Matcher]] = {}
         self._index: MatcherIndex[str] = MatcherIndex()
         self._posted: list[StoredAlert] = []
-        self._ended: dict[int, int] = {}
-        """By the key of each heartbeat whose last report has arrived as ended, the start of that report."""
+        self._ended: dict[int, tuple[int, int]] = {}
+        """By the key of each heartbeat whose last report has arrived as ended, that report's start and arrival."""
         self._has_posted = asyncio.Event()
         self._lock = asyncio.Lock()
         self._has_dismissed = False
@@ -125,10 +127,13 @@ class HeartbeatListener:
         """Note a report that arrives as ended, and say whether the last one did so too, with the same start.
 
         All alerts of a Prometheus whose clock is minutes behind arrive as ended, each time with a later end. Nobody is
-        paged for them, so its heartbeat must not count. A job that reports each run as ended gives it a new start.
+        paged for them, so its heartbeat must not count. A job that reports each run as ended has a new start, or
+        comes later than any repeat.
         """
-        is_same_firing = self._ended.pop(stored.key, None) == stored.starts_at_ns
-        self._ended[stored.key] = stored.starts_at_ns
+        now_us = self._clock.monotonic_us()
+        starts_at_ns, arrived_us = self._ended.pop(stored.key, (None, now_us))
+        is_same_firing = starts_at_ns == stored.starts_at_ns and now_us - arrived_us < _REPEAT_MAX_US
+        self._ended[stored.key] = stored.starts_at_ns, now_us
         if len(self._ended) > _ENDED_MAX:
             del self._ended[next(iter(self._ended))]
         return is_same_firing

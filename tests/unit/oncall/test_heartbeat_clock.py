@@ -278,3 +278,11 @@ def test_a_job_that_reports_each_run_as_ended_is_not_missed():
             nodes.post(WATCHDOG, began_s=20, ends_in_s=0)
             nodes.pass_s(200)
         assert states(nodes) == []
+
+
+def test_an_hourly_job_that_reports_as_ended_with_one_start_for_all_runs_is_not_missed():
+    with Nodes(CONFIG, extra=EXTRA.replace("5m", "90m")) as nodes:
+        for hour in range(4):
+            nodes.until(30 + 3600 * hour)
+            nodes.post(WATCHDOG, began_s=86_400 + 3600 * hour, ends_in_s=0)
+        assert states(nodes) == []
