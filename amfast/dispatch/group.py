@@ -334,9 +334,8 @@ class Group:
         clock = self._shared.context.clock
         flushed_ns = clock.now_ns() + (due_us - self._shared.interval_us - clock.monotonic_us()) * 1000
         if not self._has_firing(flushed_ns):
-            self._await(
-                _Awaited.NEW_LIFE
-            )  # Nothing has fired at the last flush of the last process, or since.
+            # Nothing has fired at the last flush of the last process, or since.
+            self._await(_Awaited.NEW_LIFE)
         elif not self._shared.pipeline.min_age_ns:
             self._await(_Awaited.ANY if may_have_ended else _Awaited.NONE_YET)
         if self._shared.pipeline.never_arrived(self.key):
