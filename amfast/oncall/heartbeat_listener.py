@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.matching.matcher import Matcher
@@ -21,15 +21,12 @@ from amfast.oncall.own_alerts import alerts_having
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
-_ENDED_MAX: Final = 10_000
-_REPEAT_MAX_US: Final = 900_000_000
-"""Prometheus repeats an alert within this time, also behind a balancer. A later report is another run of a job."""
-
 
 class Beat(NamedTuple):
     """A report of a heartbeat, in monotonic time."""
 
     name: str
+    starts_us: int
     at_us: int
     """When it was posted; for a resolved alert, when that ended."""
     ends_us: int
@@ -53,8 +50,6 @@ class HeartbeatListener:
         self._matchers: Mapping[str, Sequence[Matcher]] = {}
         self._index: MatcherIndex[str] = MatcherIndex()
         self._posted: list[StoredAlert] = []
-        self._ended: dict[int, tuple[int, int]] = {}
-        """By the key of each heartbeat whose last report has arrived as ended, that report's start and arrival."""
         self._has_posted = asyncio.Event()
         self._lock = asyncio.Lock()
         self._has_dismissed = False
@@ -112,31 +107,14 @@ class HeartbeatListener:
         ends_us = now_us + (stored.ends_at_ns - self._clock.now_ns()) // 1000
         at_us = min(now_us, ends_us)
         *_, is_timeout = stored.fields()
-        if ends_us > now_us:
-            self._ended.pop(stored.key, None)
-        elif self._has_ended_before(stored):
-            names = []
+        starts_us = ends_us - (stored.ends_at_ns - stored.starts_at_ns) // 1000
+        given_end_us = at_us if is_timeout or self._assumes_repeats else ends_us
         for name in names:
-            self._on_beat(Beat(name, at_us, at_us if is_timeout or self._assumes_repeats else ends_us))
+            self._on_beat(Beat(name, starts_us, at_us, given_end_us))
         if self._assumes_repeats and ends_us > now_us:
             self._posted.append(stored)
         else:
             stored.hear_again()
-
-    def _has_ended_before(self, stored: StoredAlert) -> bool:
-        """Note a report that arrives as ended, and say whether the last one did so too, with the same start.
-
-        All alerts of a Prometheus whose clock is minutes behind arrive as ended, each time with a later end. Nobody is
-        paged for them, so its heartbeat must not count. A job that reports each run as ended has a new start, or
-        comes later than any repeat.
-        """
-        now_us = self._clock.monotonic_us()
-        starts_at_ns, arrived_us = self._ended.pop(stored.key, (None, now_us))
-        is_same_firing = starts_at_ns == stored.starts_at_ns and now_us - arrived_us < _REPEAT_MAX_US
-        self._ended[stored.key] = stored.starts_at_ns, now_us
-        if len(self._ended) > _ENDED_MAX:
-            del self._ended[next(iter(self._ended))]
-        return is_same_firing
 
     async def _heartbeats_of(self, stored: StoredAlert) -> list[str]:
         """The node's own alerts never count, or ``HeartbeatMissing`` could resolve itself."""

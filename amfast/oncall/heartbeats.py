@@ -30,6 +30,8 @@ PATIENCE_US: Final = 30_000_000
 """The alert waits this long for a live member that does not answer. A dead one has left the cluster by then."""
 _LATE_REPEAT_US: Final = 30_000_000
 """A repeat may be this late before a ``within`` that is shorter than the sender's interval takes effect."""
+_IN_TRANSIT_US: Final = 10_000_000
+"""A job that reports the present time as its end is heard within this time."""
 
 
 class Sighting(NamedTuple):
@@ -74,6 +76,8 @@ class _Watch:
     doubted_us: int | None = None
     """Since when only the answer of a member is lacking."""
     has_asked: bool = False
+    passed_end_us: int = NEVER_US
+    """The end of the latest report, if that had passed on arrival and belongs to a firing that was reported before."""
 
     @property
     def within_us(self) -> int:
@@ -81,6 +85,19 @@ class _Watch:
 
     def is_alive(self, now_us: int) -> bool:
         return now_us < max(self.report.known_us + self.within_us, self.repeat_due_us)
+
+    def accept(self, beat: Beat, now_us: int) -> bool:
+        """Note how late a report is, and return whether it counts.
+
+        All alerts of a Prometheus whose clock is minutes behind arrive as ended, so nobody is paged for them. Its
+        heartbeat is one firing that ends again and again, and only the first such end can be a true resolution. A job
+        that reports long after each run is different, because it has begun anew since its last report.
+        """
+        if beat.starts_us >= self.report.known_us or now_us - beat.at_us <= _IN_TRANSIT_US:
+            self.passed_end_us = NEVER_US
+            return True
+        is_first, self.passed_end_us = self.passed_end_us == NEVER_US, beat.at_us
+        return is_first and self.is_alive(now_us)
 
 
 class Heartbeats:
@@ -143,7 +160,7 @@ class Heartbeats:
             _learn(watch, answers.of(name), asked_us)
             watch.report.write_log(watch.expectation.within_ns)
             if self._is_missing(watch, answers, asked_us):
-                wanted[name] = self._alert(watch.expectation, answers.unasked)
+                wanted[name] = self._alert(watch, answers.unasked)
         await self.alerts.set(wanted)
 
     def _watch_of(self, expectation: Expectation) -> _Watch:
@@ -157,7 +174,7 @@ class Heartbeats:
 
     def _note(self, beat: Beat) -> None:
         watch = self._watches.get(beat.name)
-        if watch is None:
+        if watch is None or not watch.accept(beat, self._clock.monotonic_us()):
             return
         # Prometheus repeats a resolved alert for a while. One that ended before the watch began starts no clock.
         if watch.report.known_us != NEVER_US or beat.at_us >= watch.report.awaited_since_us:
@@ -188,11 +205,14 @@ class Heartbeats:
             watch.doubted_us = now_us
         return not answers.may_answer_later or now_us - watch.doubted_us >= PATIENCE_US
 
-    def _alert(self, expectation: Expectation, unasked: Sequence[str]) -> OwnAlert:
+    def _alert(self, watch: _Watch, unasked: Sequence[str]) -> OwnAlert:
+        expectation = watch.expectation
         description = (
             f"No alert that matches {format_matchers(expectation.matchers)} has been reported for "
             f"{format_duration(expectation.within_ns)}. Its sender may be down, and other alerts may be missing too."
         )
+        if watch.passed_end_us > watch.report.known_us + _IN_TRANSIT_US:
+            description += " Reports have arrived whose end had passed already, so check the sender's clock."
         if unasked:
             description += f" These members could not be asked whether they have one: {', '.join(unasked)}."
         annotations = {"description": description, "summary": f"The heartbeat {expectation.name} is missing"}

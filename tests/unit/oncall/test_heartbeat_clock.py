@@ -263,13 +263,45 @@ def test_nodes_that_wait_side_by_side_count_that_time_once():
         assert got(nodes) == [("firing", 1000 + 120 + GROUP_WAIT_S)]
 
 
-def test_a_sender_whose_clock_is_so_far_behind_that_its_alerts_arrive_as_ended_is_missed():
+@pytest.mark.parametrize(
+    ("count", "disturb"), [(1, lambda _nodes: None), (1, crash_all), (2, restart_all), (2, replace_in_turn)]
+)
+def test_a_sender_whose_clock_is_so_far_behind_that_its_alerts_arrive_as_ended_is_missed(count, disturb):
+    with Nodes(CONFIG, count, extra=EXTRA) as nodes:
+        nodes.post(WATCHDOG, began_s=3600, ends_in_s=240)
+        for minute in range(1, 20):
+            nodes.until(30 + 60 * minute)
+            nodes.post(WATCHDOG, began_s=3600 + 60 * minute, ends_in_s=-60)
+            if minute == 10:
+                disturb(nodes)
+        assert states(nodes) == ["firing"]
+        assert "the sender's clock" in missing(nodes)[0]["annotations"]["description"]
+
+
+def test_the_clock_of_a_sender_is_not_blamed_for_repeating_a_resolution():
     with Nodes(CONFIG, extra=EXTRA) as nodes:
         nodes.post(WATCHDOG, began_s=3600, ends_in_s=240)
         for minute in range(1, 10):
             nodes.until(30 + 60 * minute)
-            nodes.post(WATCHDOG, began_s=3600 + 60 * minute, ends_in_s=-60)
-        assert states(nodes) == ["firing"]
+            nodes.post(WATCHDOG, began_s=3600 + 60 * minute, ends_in_s=60 - 60 * minute)
+        assert "clock" not in missing(nodes)[0]["annotations"]["description"]
+
+
+@pytest.mark.parametrize("has_one_start", [True, False], ids=["one start", "overlapping spans"])
+def test_a_job_that_reports_as_ended_every_minute_is_not_missed(has_one_start):
+    with Nodes(CONFIG, extra=EXTRA) as nodes:
+        for minute in range(20):
+            nodes.until(30 + 60 * minute)
+            nodes.post(WATCHDOG, began_s=120 + 60 * minute * has_one_start, ends_in_s=-2)
+        assert states(nodes) == []
+
+
+def test_a_job_that_reports_each_run_minutes_after_its_end_is_not_missed():
+    with Nodes(CONFIG, extra=JOB) as nodes:
+        for _ in range(10):
+            nodes.pass_s(300)
+            nodes.post(WATCHDOG, began_s=200, ends_in_s=-120)
+        assert states(nodes) == []
 
 
 def test_a_job_that_reports_each_run_as_ended_is_not_missed():
