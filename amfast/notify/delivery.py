@@ -51,7 +51,7 @@ from amfast.notify.relapses import (
     recovered_ns,
     relapsed,
     to_correct,
-    unsent_ends,
+    unlogged_ends,
 )
 from amfast.notify.urgency import News, news_of
 
@@ -441,14 +441,15 @@ class Delivery:
     def _fired_again(
         self, flush: Flush, firing: Collection[int], entry: EntryFields | None
     ) -> frozenset[int]:
-        """Without ``send_resolved``, the alerts that are news although the entry has them as firing.
+        """The alerts that have ended and are news again, although the entry has them as firing.
 
         They stay so while they wait, even if the fallback gets them meanwhile. They would else count as never arrived.
         """
-        if entry is None or self.integration.send_resolved:
+        if entry is None:
             return _NOTHING
         nflog = self._context.nflog
-        hashes = flush.fired_again if self.logged_as else unsent_ends(nflog, entry)
+        is_told_by_first = self.logged_as and not self.integration.send_resolved
+        hashes = flush.fired_again if is_told_by_first else unlogged_ends(nflog, entry)
         if self.corrects:
             hashes = hashes.union(self._to_correct(flush, firing), nflog.unannounced.of(self.key(flush)))
         return hashes.intersection(firing, entry.firing) if hashes else _NOTHING

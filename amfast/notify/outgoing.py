@@ -18,6 +18,7 @@ from amfast.notify.line import Ticket
 from amfast.notify.missed import note_too_large
 from amfast.notify.outbox import DeferredError, Retrying, Waiting
 from amfast.notify.partial import last_partial, record_partial
+from amfast.notify.relapses import note_unconfirmed_ends
 from amfast.notify.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, place_in_line, ranking
 from amfast.runtime.slices import in_steps
 
@@ -249,6 +250,8 @@ class Outgoing:
                 self._context.outbox.note(self.flush, self.due).failures += 1
             if error.may_have_arrived:
                 self._note_unconfirmed()
+            if error.may_have_arrived or error.reason == "serverError":
+                self._note_unconfirmed_ends()
             if not error.retry:
                 self._context.outbox.note(self.flush, self.due).outage = error
                 self._keep_partial()
@@ -476,6 +479,7 @@ class Outgoing:
         if report.is_unanswered:
             waiting.failures += 1
             self._note_unconfirmed()
+            self._note_unconfirmed_ends()
             if self.failed_attempt_us and self._has_had_no_chance():
                 waiting.outage = NotifyError("no answer", retry=True)
         # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
@@ -492,6 +496,11 @@ class Outgoing:
             integration.kind == "webhook" or integration.kind in WITH_ONE_INCIDENT
         ):
             self._context.outbox.note(self.flush, self.due).unconfirmed |= self.due.newly_firing()
+
+    def _note_unconfirmed_ends(self) -> None:
+        """Even a server's error counts here, because a copy does less harm than "resolved" as the last word."""
+        if self._integration.send_resolved:
+            note_unconfirmed_ends(self._context.nflog, self.due, self._context.clock.now_ns())
 
     def _recall_partial(self) -> None:
         """Leave out the recipients who have got all that the notification has to say, and note who has had a mail."""

@@ -10,6 +10,9 @@ entry, which Alertmanager carries along.
 An integration without ``send_resolved`` has no relapses of its own. But its fallback may have got an alert as firing
 during an outage, and later as resolved. That is then the latest word that people have, so the integration gets the
 next relapse, once. If the fallback got it instead, it would be owed the next resolution, and so on without end.
+
+A resolution may also arrive although its attempt fails, as when a gateway gives up waiting for the answer. The group's
+entry then still has the alert as firing. So the second entry notes the end, and a relapse is notified all the same.
 """
 
 from __future__ import annotations
@@ -65,12 +68,14 @@ def ends_among_sent(alerts: Alerts, sent_ns: Mapping[int, int]) -> frozenset[int
 def relapsed(
     nflog: NotificationLog, key: Key, acknowledged: Acknowledged, *, is_first: bool
 ) -> frozenset[int]:
-    """The acknowledged alerts that fire, although the integration's last message had them as resolved.
+    """The acknowledged alerts that fire, although the integration's last message may have had them as resolved.
 
     Only a receiver that ``is_first`` to be notified gets every incident. A lead and a fallback are owed no relapse of
     an earlier one.
     """
     owed = owed_to_fallback(nflog, key, acknowledged) | overlooked(nflog, key, acknowledged)
+    if (entry := nflog.peek(key)) is not None:
+        owed |= acknowledged.firing & unlogged_ends(nflog, entry)
     sent_ns = recovered_ns(nflog, key, acknowledged.firing)
     return owed.union(sent_ns if is_first else of_present_incidents(acknowledged, sent_ns))
 
@@ -132,15 +137,27 @@ def note_unsent_ends(nflog: NotificationLog, entry: EntryFields, flush: Flush, f
     To Alertmanager those are silenced. It clears the entry then, and so it notifies the next outage of the others.
     """
     if flush.acknowledged is not None and flush.acknowledged.hashes.issuperset(firing):
-        ended = frozenset(entry.firing) - flush.acknowledged.hashes - unsent_ends(nflog, entry)
+        ended = frozenset(entry.firing) - flush.acknowledged.hashes - unlogged_ends(nflog, entry)
         reading = Reading(max(flush.now_ns, entry.timestamp_ns) + _READING_STEP_NS)
         _add_readings(nflog, key_of_recoveries(entry[:4]), dict.fromkeys(ended, reading), flush.now_ns)
 
 
-def unsent_ends(nflog: NotificationLog, entry: EntryFields) -> frozenset[int]:
-    """The alerts that :func:`note_unsent_ends` has noted since an entry."""
+def note_unconfirmed_ends(nflog: NotificationLog, due: Due, now_ns: int) -> None:
+    """After a failed attempt that may have arrived: remember which alerts of the entry it has called resolved."""
+    if (entry := due.entry) is None or not due.resolved:
+        return
+    noted = unlogged_ends(nflog, entry)
+    if (ended := noted | frozenset(entry.firing).intersection(due.resolved)) != noted:
+        # The time is that of the entry, so that the next one is later whichever node's clock it has.
+        reading = Reading(entry.timestamp_ns + _READING_STEP_NS)
+        _add_readings(nflog, key_of_recoveries(due.key), dict.fromkeys(ended, reading), now_ns)
+
+
+def unlogged_ends(nflog: NotificationLog, entry: EntryFields) -> frozenset[int]:
+    """The alerts that an entry has as firing, although an unsent or unconfirmed end has been noted since."""
     readings = read_readings(nflog, key_of_recoveries(entry[:4]))
-    return frozenset(one for one, reading in readings.items() if reading.at_ns > entry.timestamp_ns)
+    later = frozenset(hashed for hashed, reading in readings.items() if reading.at_ns > entry.timestamp_ns)
+    return later and later.intersection(entry.firing)
 
 
 def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged, now_ns: int) -> None:
