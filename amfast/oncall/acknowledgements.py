@@ -119,9 +119,11 @@ class Acknowledgements:
         Those are stored first, so that no flush finds their alerts unacknowledged. If a limit refuses one, its alerts
         page, because nothing may keep a person from taking an acknowledgement back.
         """
-        authors = set()
+        authors, ending_acts = set(), {_act_of(silence) for silence, _ in ending}
         for silence, alerts in ending:
             for replaced, its_alerts in await self._replaced_by(silence, alerts):
+                if _act_of(replaced) in ending_acts:
+                    continue  # The same request takes back what was left of it.
                 with suppress(SilenceRefused):
                     await self._store([], await self._covering(_going_on(replaced), its_alerts, ()), user)
                     authors.add(replaced.created_by)

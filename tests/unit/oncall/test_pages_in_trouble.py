@@ -514,3 +514,42 @@ def test_each_new_alert_must_be_noticed_at_a_fallback(noticed):
         nodes.post(B, ends_in_s=600)
         nodes.pass_s(1200)
         assert noticed == {"sms": [True, True, False]}
+
+
+@pytest.mark.parametrize("mode", ["swallows", "denies"])
+@pytest.mark.parametrize("event", ["none", "acknowledged", "replaced"])
+def test_a_relapse_is_notified_after_a_resolution_that_has_arrived_unconfirmed(mode, event):
+    with firing(ONLY_PAGER, 2, "") as nodes:
+        nodes.until(250)
+        if event == "acknowledged":
+            assert nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})[0] == 200
+        nodes.until(300)
+        nodes.receivers["pager"].mode = mode
+        nodes.post(A, ends_in_s=0)
+        nodes.until(580)
+        nodes.post(A)
+        if event == "replaced":
+            nodes.replace(0)
+            nodes.pass_s(20)
+            nodes.replace(1)
+        nodes.until(700)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(1000)
+        messages = [(fires, resolved) for _, fires, resolved in got(nodes, "pager")]
+        assert (0, 1) in messages
+        assert messages[-1] == (1, 0)
+        nodes.until(3000)
+        assert len(got(nodes, "pager")) == len(messages)
+
+
+def test_taking_back_all_does_not_restore_a_part_of_what_it_ends():
+    with firing(ONLY_PAGER, 1, "") as nodes:
+        nodes.post(B)
+        nodes.until(300)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "mara"})
+        nodes.until(400)
+        nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "bob"})
+        nodes.pass_s(10)
+        assert len(nodes.request("DELETE", "/acknowledgements?filter=alertname%3DDown")[1]) == 2
+        nodes.pass_s(1)
+        assert [alert["status"]["state"] for alert in nodes.request("GET", "/alerts")[1]] == ["active"] * 2
