@@ -20,6 +20,8 @@ _HALF_DAY_NS: Final = _DAY_NS // 2
 _HOUR_NS: Final = 3600 * NS
 _ONE_DAY_MAX_NS: Final = _DAY_NS + _HOUR_NS
 """A day has 25 hours when the clocks are put back."""
+_JUST_NOW_NS: Final = _HOUR_NS
+"""A time that has passed so recently means now, and not its next occurrence."""
 _SAME_NIGHT_NS: Final = 4 * _HOUR_NS
 _GIVE_THE_DAY: Final = "give the day or the date, as in 'monday 08:00' or '2027-01-18 08:00'"
 
@@ -64,12 +66,12 @@ def _nearest_start(text: str, old: Time) -> Time:
     start = times.given(text, Side.FUTURE, Time(old.ns - _HALF_DAY_NS))
     offset_ns = start.offset_s * NS
     days_apart = (old.ns + offset_ns) // _DAY_NS - (start.ns + offset_ns) // _DAY_NS
-    next_start = times.given(text, Side.FUTURE)
     if days_apart > 0 and old.ns <= now_ns:
-        return next_start  # Nobody moves what has begun to the evening before.
+        return times.given(text, Side.FUTURE)  # Nobody moves what has begun to the evening before.
     if not days_apart or abs(start.ns - old.ns) <= _SAME_NIGHT_NS:
         return start
     # For Tuesday 02:00, 23:00 is Monday night, but 18:00 may be on either day. From Monday on it is the next one.
+    next_start = times.given(text, Side.FUTURE, Time(now_ns - _JUST_NOW_NS))
     if next_start.ns > min(start.ns, start.ns + days_apart * _DAY_NS) - _HALF_DAY_NS:
         return next_start
     raise AmfastError(
@@ -85,7 +87,7 @@ def _weekdays_from_ns(old_ns: int, now_ns: int) -> int:
     if old_ns - now_ns < _HALF_DAY_NS:
         return min(now_ns, old_ns) - _HALF_DAY_NS
     # The window's own weekday is never the one a week before it.
-    return max(now_ns - _HOUR_NS, old_ns - _WEEK_NS + _DAY_NS)
+    return max(now_ns - _JUST_NOW_NS, old_ns - _WEEK_NS + _DAY_NS)
 
 
 def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) -> Time:
@@ -96,7 +98,7 @@ def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) ->
         end = times.end_after(typed.end, start)
     else:
         # An end that has just passed means now. In a long window, a time of its first hours means tomorrow's.
-        from_ns = now_ns - _HOUR_NS
+        from_ns = now_ns - _JUST_NOW_NS
         if length_ns <= _HALF_DAY_NS or days > 1:
             from_ns = min(from_ns, start.ns)
         end = max(times.given(typed.end, Side.FUTURE, Time(from_ns)), start)

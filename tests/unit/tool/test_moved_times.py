@@ -146,3 +146,7 @@ def test_the_weekday_of_next_week_s_window_is_not_today(move):
 
 def test_in_the_night_of_a_window_an_evening_is_the_coming_one(move):
     assert move("01-19T01:00", TUESDAY, "20:00", duration="1h") == "01-19T20:00 01-19T21:00"
+
+
+def test_a_start_of_some_minutes_ago_on_the_evening_before_a_window_begins_the_work_now(move):
+    assert move("01-18T18:05", TUESDAY, "18:00", "20:00") == "01-18T18:00 01-18T20:00"
