@@ -250,7 +250,7 @@ class Outgoing:
                 self._context.outbox.note(self.flush, self.due).failures += 1
             if error.may_have_arrived:
                 self._note_unconfirmed()
-            if error.may_have_arrived or error.reason == "serverError":
+            if error.may_have_arrived or error.is_ambiguous:
                 self._note_unconfirmed_ends()
             if not error.retry:
                 self._context.outbox.note(self.flush, self.due).outage = error
@@ -498,7 +498,7 @@ class Outgoing:
             self._context.outbox.note(self.flush, self.due).unconfirmed |= self.due.newly_firing()
 
     def _note_unconfirmed_ends(self) -> None:
-        """Even a server's error counts here, because a copy does less harm than "resolved" as the last word."""
+        """Even a 500 or 502 counts here, because a copy does less harm than "resolved" as the last word."""
         if self._integration.send_resolved:
             note_unconfirmed_ends(self._context.nflog, self.due, self._context.clock.now_ns())
 
