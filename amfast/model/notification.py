@@ -115,8 +115,6 @@ class NotifyError(Exception):
         self.reason = reason
         self.after_s = after_s
         self.is_unanswered = self.may_have_arrived = is_unanswered
-        self.is_ambiguous = False
-        """Whether a server has failed in a way that leaves open what it has done with the message."""
         self.is_too_large = False
         self.is_partial = False
         """Whether other recipients have the message, so that the service works."""

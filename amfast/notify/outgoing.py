@@ -250,8 +250,6 @@ class Outgoing:
                 self._context.outbox.note(self.flush, self.due).failures += 1
             if error.may_have_arrived:
                 self._note_unconfirmed()
-            if error.may_have_arrived or error.is_ambiguous:
-                self._note_unconfirmed_ends()
             if not error.retry:
                 self._context.outbox.note(self.flush, self.due).outage = error
                 self._keep_partial()
@@ -479,7 +477,6 @@ class Outgoing:
         if report.is_unanswered:
             waiting.failures += 1
             self._note_unconfirmed()
-            self._note_unconfirmed_ends()
             if self.failed_attempt_us and self._has_had_no_chance():
                 waiting.outage = NotifyError("no answer", retry=True)
         # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
@@ -490,17 +487,16 @@ class Outgoing:
             report.cut_off(self.due, self._error, is_dead=self.queue.is_dead)
 
     def _note_unconfirmed(self) -> None:
-        """See :attr:`amfast.notify.outbox.Waiting.unconfirmed`. People in a chat want no backlog of resolutions."""
-        integration = self._integration
-        if integration.send_resolved and (
-            integration.kind == "webhook" or integration.kind in WITH_ONE_INCIDENT
-        ):
-            self._context.outbox.note(self.flush, self.due).unconfirmed |= self.due.newly_firing()
+        """Remember what an attempt has said that may have arrived, so that the receiver hears of the next change.
 
-    def _note_unconfirmed_ends(self) -> None:
-        """Even a 500 or 502 counts here, because a copy does less harm than "resolved" as the last word."""
-        if self._integration.send_resolved:
-            note_unconfirmed_ends(self._context.nflog, self.due, self._context.clock.now_ns())
+        People in a chat want no backlog of resolutions, so their firing alerts are left out.
+        """
+        integration = self._integration
+        if not integration.send_resolved:
+            return
+        note_unconfirmed_ends(self._context.nflog, self.due, self._context.clock.now_ns())
+        if integration.kind == "webhook" or integration.kind in WITH_ONE_INCIDENT:
+            self._context.outbox.note(self.flush, self.due).unconfirmed |= self.due.newly_firing()
 
     def _recall_partial(self) -> None:
         """Leave out the recipients who have got all that the notification has to say, and note who has had a mail."""

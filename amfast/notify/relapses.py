@@ -28,6 +28,7 @@ from amfast.model.news import only
 from amfast.notify.ages import KEPT_NS, READINGS_MAX, Reading, read_readings, write_readings
 from amfast.notify.dedup import Due
 from amfast.notify.nflog import NotificationLog
+from amfast.notify.partial import last_partial
 from amfast.notify.pending_resolved import Key
 
 RECOVERED: Final = " (recovered)"
@@ -76,6 +77,8 @@ def relapsed(
     owed = owed_to_fallback(nflog, key, acknowledged) | overlooked(nflog, key, acknowledged)
     if (entry := nflog.peek(key)) is not None:
         owed |= acknowledged.firing & unlogged_ends(nflog, entry)
+    if (partial := last_partial(nflog, key)) is not None:
+        owed |= acknowledged.firing.intersection(partial.sent.resolved)
     sent_ns = recovered_ns(nflog, key, acknowledged.firing)
     return owed.union(sent_ns if is_first else of_present_incidents(acknowledged, sent_ns))
 

@@ -68,6 +68,10 @@ _NAME_MISMATCHES: Final = (62, 63, 64)
 class UnconfirmedError(NotifyError):
     """The server may have the mail although it has not confirmed it, so sending it again can make a duplicate."""
 
+    def __init__(self, text: str, *, retry: bool) -> None:
+        super().__init__(text, retry=retry)
+        self.may_have_arrived = True
+
 
 class CrowdedError(NotifyError):
     """The server refuses a connection that it may accept when this host has fewer of them."""

@@ -15,7 +15,7 @@ from amfast.model.notification import NotifyError
 from amfast.notify.nflog import LogKey
 from amfast.notify.partial import last_partial
 from amfast.receivers.mail.client import Format, Mail
-from amfast.receivers.mail.errors import refusal
+from amfast.receivers.mail.errors import UnconfirmedError, refusal
 from tests.support.nodes import Nodes
 
 ANN, BOB = "ann@x.example", "bob@x.example"
@@ -208,3 +208,37 @@ def test_a_mail_that_only_some_have_got_counts_against_a_pace(boxes: Mailboxes) 
         assert len(boxes.subjects[BOB]) == 4
         nodes.pass_s(FLUSHES_S)
         assert len(boxes.subjects[BOB]) == 20
+
+
+def test_a_recipient_who_got_the_resolution_hears_of_the_relapse_of_an_acknowledged_alert(
+    boxes: Mailboxes,
+) -> None:
+    with Nodes(CONFIG) as nodes:
+        boxes.full.clear()
+        nodes.post(ONE)
+        nodes.until(100)
+        assert nodes.request("POST", "/acknowledgements?filter=n%3D1", {"createdBy": "bob"})[0] == 200
+        boxes.full.add(ANN)
+        nodes.until(300)
+        nodes.post(ONE, ends_in_s=0)
+        nodes.until(400)
+        fire(nodes, ONE)
+        resolve(nodes, ONE)
+        assert boxes.subjects[BOB] == ["1 firing", "1 resolved", "1 firing", "1 resolved"]
+
+
+def test_a_relapse_is_mailed_after_a_resolution_that_the_server_has_not_confirmed(boxes: Mailboxes) -> None:
+    async def send_unconfirmed(config: EmailConfig, mail: Mail) -> None:
+        await Mailboxes.send(boxes, config, mail)
+        raise UnconfirmedError("the server closed the connection", retry=True)
+
+    with Nodes(CONFIG) as nodes:
+        boxes.full.clear()
+        nodes.post(ONE)
+        nodes.until(300)
+        boxes.send = send_unconfirmed
+        nodes.post(ONE, ends_in_s=0)
+        nodes.until(400)
+        del boxes.send
+        fire(nodes, ONE)
+        assert boxes.subjects[BOB][-2:] == ["1 resolved", "1 firing"]
