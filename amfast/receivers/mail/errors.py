@@ -68,8 +68,8 @@ _NAME_MISMATCHES: Final = (62, 63, 64)
 class UnconfirmedError(NotifyError):
     """The server may have the mail although it has not confirmed it, so sending it again can make a duplicate."""
 
-    def __init__(self, text: str, *, retry: bool) -> None:
-        super().__init__(text, retry=retry)
+    def __init__(self, text: str, *, retry: bool, reason: FailureReason = "other") -> None:
+        super().__init__(text, retry=retry, reason=reason)
         self.may_have_arrived = True
 
 
