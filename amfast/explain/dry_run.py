@@ -22,6 +22,7 @@ from amfast.notify.ages import key_of_readings
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import LogKey, NotificationLog
+from amfast.notify.partial import key_of_partial
 from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.relapses import key_of_corrections, key_of_recoveries
@@ -159,7 +160,7 @@ class DryRun:
         keys: list[Key] = [key_of(group.key, group.members.receiver, one) for one in self._integrations]
         if pipeline.fallback is not None:
             keys += [one.key_of(group.key, group.members.receiver) for one in pipeline.fallback.deliveries]
-        keys += [*map(key_of_recoveries, keys), *map(key_of_corrections, keys)]
+        keys += [*map(key_of_recoveries, keys), *map(key_of_corrections, keys), *map(key_of_partial, keys)]
         dry_context = replace(
             context,
             clock=self._clock,

@@ -35,6 +35,9 @@ class Partial(NamedTuple):
         sent = self.sent
         if alerts.firing and abs(flush.now_ns - sent.timestamp_ns) > flush.repeat_interval_ns:
             return False
+        firing = alerts.still_firing()
+        if max(firing.incidents_ns(0, len(firing)), default=0) > sent.timestamp_ns:
+            return False  # Without send_resolved, no mail has shown the end of the alert's last incident.
         return set(sent.firing).issuperset(alerts.firing) and set(sent.resolved).issuperset(alerts.resolved)
 
 

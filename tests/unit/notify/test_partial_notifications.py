@@ -242,3 +242,11 @@ def test_a_relapse_is_mailed_after_a_resolution_that_the_server_has_not_confirme
         del boxes.send
         fire(nodes, ONE)
         assert boxes.subjects[BOB][-2:] == ["1 resolved", "1 firing"]
+
+
+def test_without_send_resolved_the_others_hear_of_the_next_incident_of_an_alert(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG.replace("send_resolved: true", "send_resolved: false")) as nodes:
+        fire(nodes, ONE, TWO)
+        resolve(nodes, ONE)
+        fire(nodes, ONE)
+        assert boxes.subjects[BOB] == ["1 firing;2 firing"] * 2
