@@ -189,6 +189,11 @@ class Delivery:
         ``alerts`` are the other alerts of the group.
         """
         nflog, key = self._context.nflog, self.key(flush)
+        waiting = self._context.outbox.waiting.get(key) if flush.muted else None
+        if waiting is not None and waiting.unconfirmed:
+            # The mute ends the attempts, one of which may have opened an incident. Those of a relapse go on.
+            maybe_open = waiting.unconfirmed.intersection(flush.muted) - self.relapsed(flush)
+            nflog.pending_resolved.keep(key, nflog.pending_resolved.of(key) | maybe_open, flush.next_us)
         if not alerts:
             self._settle(flush, key)
         self._inherit_acknowledged(flush)

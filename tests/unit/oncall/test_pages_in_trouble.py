@@ -554,3 +554,33 @@ def test_taking_back_all_does_not_restore_a_part_of_what_it_ends():
         assert len(nodes.request("DELETE", "/acknowledgements?filter=alertname%3DDown")[1]) == 2
         nodes.pass_s(1)
         assert [alert["status"]["state"] for alert in nodes.request("GET", "/alerts")[1]] == ["active"] * 2
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_a_page_that_is_acknowledged_before_its_service_has_confirmed_it_is_resolved(count):
+    with firing(ONLY_PAGER, count, "") as nodes:
+        nodes.receivers["pager"].mode = "swallows"
+        nodes.until(280)
+        assert nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})[0] == 200
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(1000)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(1500)
+        assert [message[1:] for message in got(nodes, "pager") if message[0] > 280] == [(0, 1)]
+
+
+def test_an_acknowledged_relapse_that_ends_before_its_service_has_confirmed_it_is_resolved():
+    with firing(ONLY_PAGER, 1, "") as nodes:
+        nodes.until(280)
+        assert nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})[0] == 200
+        nodes.until(500)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(600)
+        nodes.receivers["pager"].mode = "swallows"
+        nodes.post(A)
+        nodes.until(900)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(30)
+        nodes.receivers["pager"].mode = "well"
+        nodes.until(1500)
+        assert [message[1:] for message in got(nodes, "pager")][-2:] == [(1, 0), (0, 1)]
