@@ -20,6 +20,8 @@ _BACKOFF_MAX_S: Final = 90.0
 _PAUSE_MAX_S: Final = 60.0
 """The manual promises an attempt after this time, whatever ``Retry-After`` on a 503 says."""
 _WINDOW_MARGIN_S: Final = 2.0
+_ANSWER_MAX_S: Final = 300.0
+"""No attempt of the scenarios waits longer for its answer."""
 
 
 class Destination:
@@ -62,13 +64,25 @@ class Destination:
 
     def told_firing(self, alert: Alert) -> list[Span]:
         """Return the times in which the last message that names the alert says that it fires."""
-        messages = self.naming(alert)
+        messages = sorted(
+            [*self.naming(alert), *self.unconfirmed_ends(alert)], key=lambda message: message.at_s
+        )
         times_s = [*(message.at_s for message in messages), inf]
         return joined(
             Span(message.at_s, next_s)
             for message, next_s in zip(messages, times_s[1:], strict=True)
             if alert in message.firing
         )
+
+    def unconfirmed_ends(self, alert: Alert) -> list[Request]:
+        """Return the resolutions that got no answer. Their node must take each for the last word, unless it dies."""
+        return [
+            request
+            for request in self.requests
+            if request.outcome == "unanswered"
+            and alert in request.resolved
+            and not touches(self.facts.absences[request.node], request.at_s, request.at_s + _ANSWER_MAX_S)
+        ]
 
     def outdated_by_spare(self, alert: Alert) -> list[Span]:
         """Return the times in which the fallback's resolution is the latest word, as this outlet gets none."""
@@ -99,10 +113,11 @@ class Destination:
 
     def relapses(self, alert: Alert) -> list[Span]:
         """Return the times in which the alert fires again within an incident whose end was announced."""
+        told = self.told_firing(alert)
         return [
             span
             for span in self.facts.audible(alert)
-            if not self.believes_firing(alert, span.begin_s + NEWS_S)
+            if not touches(told, span.begin_s + NEWS_S, span.begin_s + NEWS_S)
             and self.was_told_within(
                 alert, around(self.incidents[alert].sure, span.begin_s).begin_s, span.begin_s
             )

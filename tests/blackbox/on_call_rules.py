@@ -73,6 +73,12 @@ def _is_settled(destination: Destination, alert: Alert, message: Request) -> boo
     # One relapse follows the fallback's resolution, and ``heard`` demands it.
     if any(span.end_s == at_s for span in destination.outdated_by_spare(alert)):
         return False
+    # A resolution that got no answer may have arrived, which makes this a relapse.
+    if any(
+        request.outcome == "unanswered" and alert in request.resolved and last_word.at_s < request.at_s < at_s
+        for request in destination.requests
+    ):
+        return False
     # A node that has not heard of the last message sends a copy of it.
     return alert in last_word.firing and not touches(
         destination.facts.unsteady, last_word.at_s, last_word.ended_s + NEWS_S

@@ -172,3 +172,16 @@ def test_an_alert_that_flaps_at_a_dead_pager_has_to_reach_the_fallback() -> None
     story.gets(311, alert, spare=True)
     story.gets(430, alert, "resolved", spare=True)
     assert story.broken() == set()
+
+
+@pytest.mark.parametrize(
+    ("outcome", "if_quiet", "if_paged"), [("unanswered", UNHEARD, set()), ("down", set(), {"acknowledged"})]
+)
+def test_a_relapse_is_owed_after_a_resolution_that_may_have_arrived(outcome, if_quiet, if_paged) -> None:
+    story, alert = paged_and_acknowledged(end_s=200)
+    story.is_down(220, 240)
+    story.gets(230, alert, "resolved", outcome)
+    story.fires_again(alert, 235)
+    assert story.broken() == if_quiet
+    story.gets(260, alert)
+    assert story.broken() == if_paged
