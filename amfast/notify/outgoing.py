@@ -505,6 +505,9 @@ class Outgoing:
             return
         if earlier.covers(self.flush, self.notification.alerts):
             self.notification.done.update(earlier.recipients)
+        elif self._served is not None:
+            # The same alerts can become news between two retries of a mail, as at the end of an acknowledgement.
+            self.notification.done.difference_update(earlier.recipients)
         flushed_ago_us = context.clock.monotonic_us() - self.flush.began_us
         sent_ago_us = (context.clock.now_ns() - earlier.sent.timestamp_ns) // 1000
         if self._served is not None and sent_ago_us <= flushed_ago_us + _IN_STEP_US:

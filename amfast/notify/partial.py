@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.notify.acknowledged import reminders
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
@@ -34,6 +35,8 @@ class Partial(NamedTuple):
         """Whether these alerts are neither a change nor a repeat to its recipients."""
         sent = self.sent
         if alerts.firing and abs(flush.now_ns - sent.timestamp_ns) > flush.repeat_interval_ns:
+            return False
+        if not reminders(flush, sent.timestamp_ns).isdisjoint(alerts.firing):
             return False
         firing = alerts.still_firing()
         if max(firing.incidents_ns(0, len(firing)), default=0) > sent.timestamp_ns:

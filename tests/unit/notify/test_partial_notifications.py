@@ -250,3 +250,11 @@ def test_without_send_resolved_the_others_hear_of_the_next_incident_of_an_alert(
         resolve(nodes, ONE)
         fire(nodes, ONE)
         assert boxes.subjects[BOB] == ["1 firing;2 firing"] * 2
+
+
+def test_the_others_are_paged_at_the_deadline_of_one_of_two_alerts(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG) as nodes:
+        fire(nodes, ONE, TWO)
+        nodes.request("POST", "/acknowledgements?filter=n%3D1", {"createdBy": "bob", "atMost": "10m"})
+        nodes.pass_s(2 * FLUSHES_S)
+        assert boxes.subjects[BOB] == ["1 firing;2 firing"] * 2
