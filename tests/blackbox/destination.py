@@ -75,11 +75,11 @@ class Destination:
         )
 
     def unconfirmed_ends(self, alert: Alert) -> list[Request]:
-        """Return the resolutions that got no answer. Their node must take each for the last word, unless it dies."""
+        """Return the resolutions that may have arrived. Their node must take each for the last word, unless it dies."""
         return [
             request
             for request in self.requests
-            if request.outcome == "unanswered"
+            if request.is_in_doubt
             and alert in request.resolved
             and not touches(self.facts.absences[request.node], request.at_s, request.at_s + _ANSWER_MAX_S)
         ]

@@ -73,9 +73,9 @@ def _is_settled(destination: Destination, alert: Alert, message: Request) -> boo
     # One relapse follows the fallback's resolution, and ``heard`` demands it.
     if any(span.end_s == at_s for span in destination.outdated_by_spare(alert)):
         return False
-    # A resolution that got no answer may have arrived, which makes this a relapse.
+    # A resolution that got no answer or a 502 may have arrived, which makes this a relapse.
     if any(
-        request.outcome == "unanswered" and alert in request.resolved and last_word.at_s < request.at_s < at_s
+        request.is_in_doubt and alert in request.resolved and last_word.at_s < request.at_s < at_s
         for request in destination.requests
     ):
         return False

@@ -50,6 +50,12 @@ class Request:
     ended_s: float = inf
     is_escalation: bool | None = None
     """This is known only of a webhook."""
+    got_bad_gateway: bool = False
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """Whether the sender cannot know what the service has done with the message."""
+        return self.outcome == "unanswered" or self.got_bad_gateway
 
     @property
     def group(self) -> str:

@@ -78,6 +78,7 @@ class Outside:
                     raise HttpError("cannot connect: Connection refused")
                 if outage.trouble == "maintenance":
                     return as_text(503, "Maintenance", {"Retry-After": str(outage.retry_after_s)})
+                request.got_bad_gateway = True
                 return as_text(502, "Bad Gateway")
             # A request for a token or a search has no alerts, and is never slow.
             answer_s = server.answer_s if request.firing or request.resolved else _DIAL_S

@@ -519,7 +519,7 @@ def test_each_new_alert_must_be_noticed_at_a_fallback(noticed):
 @pytest.mark.parametrize("mode", ["swallows", "denies"])
 @pytest.mark.parametrize("event", ["none", "acknowledged", "replaced"])
 def test_a_relapse_is_notified_after_a_resolution_that_has_arrived_unconfirmed(mode, event, monkeypatch):
-    monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 504)
+    monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 502)
     with firing(ONLY_PAGER, 2, "") as nodes:
         nodes.until(250)
         if event == "acknowledged":
