@@ -258,3 +258,10 @@ def test_the_others_are_paged_at_the_deadline_of_one_of_two_alerts(boxes: Mailbo
         nodes.request("POST", "/acknowledgements?filter=n%3D1", {"createdBy": "bob", "atMost": "10m"})
         nodes.pass_s(2 * FLUSHES_S)
         assert boxes.subjects[BOB] == ["1 firing;2 firing"] * 2
+
+
+def test_the_others_get_their_repeats(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG.replace("repeat_interval: 4h", "repeat_interval: 12m")) as nodes:
+        nodes.post(ONE)
+        nodes.pass_s(2000)
+        assert boxes.subjects[BOB] == ["1 firing"] * 3
