@@ -34,7 +34,9 @@ class Partial(NamedTuple):
     def covers(self, flush: Flush, alerts: Alerts) -> bool:
         """Whether these alerts are neither a change nor a repeat to its recipients."""
         sent = self.sent
-        if alerts.firing and abs(flush.now_ns - sent.timestamp_ns) > flush.repeat_interval_ns:
+        acknowledged = frozenset[int]() if flush.acknowledged is None else flush.acknowledged.hashes
+        may_repeat = not acknowledged.issuperset(alerts.firing)
+        if may_repeat and abs(flush.now_ns - sent.timestamp_ns) > flush.repeat_interval_ns:
             return False
         if not reminders(flush, sent.timestamp_ns).isdisjoint(alerts.firing):
             return False

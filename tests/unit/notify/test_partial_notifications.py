@@ -265,3 +265,15 @@ def test_the_others_get_their_repeats(boxes: Mailboxes) -> None:
         nodes.post(ONE)
         nodes.pass_s(2000)
         assert boxes.subjects[BOB] == ["1 firing"] * 3
+
+
+def test_an_acknowledged_alert_is_not_repeated_beside_a_resolution_that_one_recipient_lacks(
+    boxes: Mailboxes,
+) -> None:
+    with Nodes(CONFIG.replace("repeat_interval: 4h", "repeat_interval: 12m")) as nodes:
+        nodes.post(ONE, TWO)
+        nodes.until(100)
+        nodes.request("POST", "/acknowledgements?filter=n%3D1", {"createdBy": "bob"})
+        nodes.post(TWO, ends_in_s=0)
+        nodes.until(2000)
+        assert boxes.subjects[BOB] == ["1 firing;2 firing", "1 firing;2 resolved"]
