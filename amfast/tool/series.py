@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any, Final
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
 
 from amfast.model.errors import AmfastError
@@ -14,6 +15,9 @@ from amfast.tool.api import ApiError
 from amfast.tool.call import Call
 from amfast.tool.post_silence import post
 
+if TYPE_CHECKING:
+    from amfast.model.schedule import Schedule
+
 _NOT_FOUND: Final = 404
 _ARRIVAL_NS: Final = 2 * NS
 """A node refuses an end that has passed when the request arrives."""
@@ -21,6 +25,13 @@ _ARRIVAL_NS: Final = 2 * NS
 
 def first_window(repeat: str, until: str) -> tuple[Time, Time, dict[str, str]]:
     """The start, the end and the annotations of the silence that begins a series. Raises AmfastError."""
+    window = next(_schedule(repeat, until).windows(times.now().ns), None)
+    if window is None:
+        raise AmfastError(f"no window of {repeat!r} is left until {until}")
+    return Time(window.starts_at_ns), Time(window.ends_at_ns), {REPEAT: repeat, UNTIL: until}
+
+
+def _schedule(repeat: str, until: str) -> Schedule:
     from amfast.model.schedule import ScheduleError, parse_schedule  # noqa: PLC0415 - slow to load
 
     if not (repeat and until):
@@ -28,12 +39,9 @@ def first_window(repeat: str, until: str) -> tuple[Time, Time, dict[str, str]]:
             "--repeat and --until go together: a series always has a last day, such as 2027-06-30"
         )
     try:
-        window = next(parse_schedule(repeat, until).windows(times.now().ns), None)
+        return parse_schedule(repeat, until)
     except ScheduleError as error:
         raise AmfastError(str(error)) from None
-    if window is None:
-        raise AmfastError(f"no window of {repeat!r} is left until {until}")
-    return Time(window.starts_at_ns), Time(window.ends_at_ns), {REPEAT: repeat, UNTIL: until}
 
 
 def is_window(silence: dict[str, Any]) -> bool:
@@ -100,6 +108,10 @@ def current_id(any_id: str, silences: Sequence[Any], call: Call) -> str:
 def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: bool) -> dict[str, Any]:
     """A window with another repetition or last day. Only the last one passes a repetition on. Raises AmfastError."""
     old = window["annotations"]
+    today = datetime.fromtimestamp(times.now().ns // NS, UTC).astimezone().date()
+    # A last day may leave no window, and so end the series. One in the past is more likely a slip in the year.
+    if until and not repeat and _schedule(old[REPEAT], until).until >= today:
+        return {**window, "annotations": {**old, UNTIL: until}}
     start, end, schedule = first_window(repeat or old[REPEAT], until or old.get(UNTIL, ""))
     if not is_last:
         schedule[REPEAT] = old[REPEAT]

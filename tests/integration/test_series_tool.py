@@ -300,3 +300,12 @@ def test_a_weekday_that_makes_a_window_last_for_days_is_taken_with_a_warning(run
     series_id = run(*_WEEKLY).split()[0]
     run("skip", series_id)
     assert "Warning: the window now mutes for 75 hours" in run("update", series_id, "--end=fri 05:00 UTC")
+
+
+def test_a_last_day_before_any_window_ends_the_series_unless_it_is_long_past(run: Run) -> None:
+    today = datetime.now(UTC)
+    repeat = f"--repeat={today + timedelta(days=4):%a} 02:00-04:00 UTC"
+    series_id = run("add", "job=a", repeat, "--until=2199-01-01", "-c", "x").split()[0]
+    with pytest.raises(AssertionError, match="no window"):
+        run("update", series_id, "--until=2020-01-01")
+    assert "has ended" in run("update", series_id, f"--until={today + timedelta(days=1):%Y-%m-%d}")
