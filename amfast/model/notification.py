@@ -115,7 +115,7 @@ class NotifyError(Exception):
         self.reason = reason
         self.after_s = after_s
         self.is_unanswered = self.may_have_arrived = is_unanswered
-        self.is_ambiguous = False
+        self.is_ambiguous = reason == "serverError"
         """Whether a server has failed, as with 500 or 502, without saying that it has done nothing with the message."""
         self.is_too_large = False
         self.is_partial = False

@@ -250,8 +250,8 @@ class Outgoing:
                 self._context.outbox.note(self.flush, self.due).failures += 1
             if error.may_have_arrived:
                 self._note_unconfirmed()
-            elif error.is_ambiguous and self._integration.send_resolved:
-                # The message has probably not arrived, but a copy does less harm than "resolved" as the last word.
+            elif error.is_ambiguous and self._integration.send_resolved and self._integration.kind != "email":
+                # A copy does less harm than "resolved" as the last word. A mail server's refusal leaves no doubt.
                 note_unconfirmed_ends(self._context.nflog, self.due, self._context.clock.now_ns())
             if not error.retry:
                 self._context.outbox.note(self.flush, self.due).outage = error

@@ -57,7 +57,7 @@ def check_status(
         after_s=retry_after_s(answer),
     )
     error.may_have_arrived = status == HTTPStatus.GATEWAY_TIMEOUT
-    error.is_ambiguous = reason == "serverError" and status != HTTPStatus.SERVICE_UNAVAILABLE
+    error.is_ambiguous &= status != HTTPStatus.SERVICE_UNAVAILABLE
     error.is_too_large = status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
     raise error
 

@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import cache
+from http import HTTPStatus
 from typing import Any, Final
 
 from amfast.client.answers import Answer
@@ -141,7 +142,9 @@ def refusal(answer: Answer) -> NotifyError:
         why = f"{why} (is the bot's token right?)"
     reason = reason_of(code) if isinstance(code, int) else "other"
     after_s = _parameter(reply, "retry_after") or retry_after_s(answer)
-    return NotifyError(f"Telegram refused the message: {why}", retry=True, reason=reason, after_s=after_s)
+    error = NotifyError(f"Telegram refused the message: {why}", retry=True, reason=reason, after_s=after_s)
+    error.is_ambiguous &= code != HTTPStatus.SERVICE_UNAVAILABLE
+    return error
 
 
 def _parameter(refused: Mapping[str, Any], name: str) -> int:

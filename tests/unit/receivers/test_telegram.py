@@ -15,7 +15,7 @@ from amfast.config.receivers.telegram import TelegramConfig
 from amfast.config.url import Url
 from amfast.model.notification import NotifyError
 from amfast.receivers.limits import cut_html
-from amfast.receivers.telegram import Telegram
+from amfast.receivers.telegram import Telegram, refusal
 from tests.support.alerts import alert
 from tests.support.http import GivenHttp, at_once, notify
 from tests.support.templates import renderer
@@ -211,3 +211,8 @@ def test_html_is_cut_between_tags_and_entities_and_open_tags_are_closed(
 
 def test_a_tag_without_an_end_does_not_swallow_what_follows() -> None:
     assert cut_html("<a" * 100_000 + ">", 4096) == "<a" * 2047 + "<…"
+
+
+@pytest.mark.parametrize(("status", "is_ambiguous"), [(400, False), (500, True), (502, True), (503, False)])
+def test_a_failure_of_the_server_leaves_open_whether_the_message_has_arrived(status, is_ambiguous) -> None:
+    assert refusal(refused(status, "no")).is_ambiguous == is_ambiguous
