@@ -25,6 +25,12 @@ class Standing(NamedTuple):
     is_firing: bool
     urgency: int
     """See :func:`amfast.model.severity.urgency_of`."""
+    is_acknowledged: bool = False
+
+    @property
+    def rank(self) -> tuple[bool, int]:
+        """Lower is worse. An alert on which nobody works is why the message pages, whatever its severity."""
+        return self.is_acknowledged, self.urgency
 
 
 class Listing(NamedTuple):
@@ -44,13 +50,14 @@ def news_in(notification: Notification) -> set[int]:
 def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
     """The positions of at most so many alerts: the new ones, the recoveries, what still fires, and old recoveries.
 
-    Within each of these the worst is first. Two rules keep the message from looking milder than the group is:
+    Within each of these the worst is first, and acknowledged ones are last.
+    Two rules keep the message from looking milder than the group is:
 
     - The worst alert that still fires comes before the recoveries, unless a new one is as bad. If the new alerts do not
       all fit anyway, it comes right after the first of them.
     - Recoveries that do not all fit leave up to half of their room to the alerts that still fire.
     """
-    worst_first = sorted(range(len(standings)), key=lambda position: standings[position].urgency)
+    worst_first = sorted(range(len(standings)), key=lambda position: standings[position].rank)
     new: list[int] = []
     recovered: list[int] = []
     still_firing: list[int] = []
@@ -61,7 +68,7 @@ def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
         else:
             (recovered if standings[position].is_news else long_over).append(position)
     leading = new
-    if still_firing and (not new or standings[still_firing[0]].urgency < standings[new[0]].urgency):
+    if still_firing and (not new or standings[still_firing[0]].rank < standings[new[0]].rank):
         leading.insert(1 if len(new) > most else len(new), still_firing.pop(0))
     room = max(0, most - len(leading))
     if len(recovered) > room:

@@ -610,6 +610,7 @@ class Delivery:
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,
             _must_be_noticed(flush, due),
+            _NOTHING if flush.acknowledged is None else flush.acknowledged.firing,
         )
 
     def _key_suffix_of(self, due: Due) -> str:

@@ -84,7 +84,8 @@ class Texts:
     @cached_property
     def _standings(self) -> list[Standing]:
         return [
-            Standing(alert.is_news, alert.status == "firing", alert.urgency) for alert in self.data.alerts
+            Standing(alert.is_news, alert.status == "firing", alert.urgency, alert.is_acknowledged)
+            for alert in self.data.alerts
         ]
 
     def as_listed(self) -> Texts:

@@ -104,6 +104,8 @@ class Alert:
     fingerprint: str
     is_news: bool = True
     """See :mod:`amfast.model.news`. Templates get it from a method, so that alerts print and encode as in Go."""
+    is_acknowledged: bool = False
+    """Templates do not see this. It decides what a message keeps that is cut."""
 
     @property
     def urgency(self) -> int:
@@ -235,7 +237,8 @@ def data_in_steps(
     """
     listed, common_of = listing or uncut(notification)
     news = news_in(notification)
-    seen = listed.made(partial(_alert, (alert_hash in news for alert_hash in listed.hashes)))
+    marks = ((alert_hash in news, alert_hash in notification.acknowledged) for alert_hash in listed.hashes)
+    seen = listed.made(partial(_alert, marks))
     while not seen.go_on(STEP_ITEMS):
         yield
     labels: Labels = seen.common_labels
@@ -260,7 +263,7 @@ def data_in_steps(
 
 
 def _worst_firing(group: FlushAlerts) -> Generator[None, None, Alert]:
-    firing = group.still_firing().made(partial(_alert, repeat(False)))
+    firing = group.still_firing().made(partial(_alert, repeat((False, False))))
     while not firing.go_on(STEP_ITEMS):
         yield
     return min(firing.made, key=lambda alert: alert.urgency)
@@ -300,7 +303,7 @@ class Outline(Data):
 
 
 def _alert(
-    are_news: Iterator[bool],
+    marks: Iterator[tuple[bool, bool]],
     labels: dict[str, str],
     annotations: dict[str, str],
     starts_at: Moment,
@@ -316,5 +319,5 @@ def _alert(
         gotime.Time.of(*ends_at) if ends_at else gotime.ZERO,
         generator_url,
         f"{fingerprint:016x}",
-        next(are_news),
+        *next(marks),
     )

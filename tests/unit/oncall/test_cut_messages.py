@@ -1,0 +1,44 @@
+"""A message that has no room for all alerts lists those that nobody has acknowledged."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from amfast.client.answers import Answer
+from amfast.sim.contract.receiver import Client
+from tests.support.nodes import Nodes
+
+WEBHOOK = "webhook_configs: [{url: 'http://pager/', max_alerts: 3}]"
+DISCORD = "discord_configs: [{webhook_url: 'http://pager/'}]"
+DATABASES = [{"alertname": "Down", "host": f"db{number}", "rack": "r" * 300} for number in range(30)]
+WEB = {"alertname": "Down", "host": "web1", "rack": "r" * 300}
+
+
+@pytest.fixture
+def bodies(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    sent: list[str] = []
+
+    async def request(_client: object, *_arguments: object, body: bytes, **_keywords: object) -> Answer:
+        sent.append(json.dumps(json.loads(body)))
+        return Answer(200, b"", {})
+
+    monkeypatch.setattr(Client, "request", request)
+    return sent
+
+
+@pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
+@pytest.mark.parametrize("acknowledged_s", [5, 100], ids=["before their page", "after their page"])
+def test_a_new_alert_and_its_repeat_are_not_crowded_out(bodies, integration, acknowledged_s) -> None:
+    config = "route: {receiver: pager, group_by: [alertname], repeat_interval: 12m}\n"
+    with Nodes(f"{config}receivers: [{{name: pager, {integration}}}]") as nodes:
+        nodes.post(*DATABASES)
+        nodes.pass_s(acknowledged_s)
+        assert (
+            nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})[0] == 200
+        )
+        bodies.clear()
+        nodes.post(WEB)
+        nodes.until(1500)
+        assert ["web1" in body for body in bodies] == [True, True]
