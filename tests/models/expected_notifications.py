@@ -52,6 +52,10 @@ class Accounts:
         """Note a notification that may not be delivered. If its alerts end, the receiver may be told so."""
         self._accounts[group].tried |= frozenset(firing)
 
+    def note_unconfirmed(self, group: Group, resolved: Collection[str]) -> None:
+        """Note resolutions that may have arrived although their attempt fails. A relapse is news then."""
+        self._accounts[group].firing -= frozenset(resolved)
+
     def record(self, group: Group, firing: Collection[str], resolved: Collection[str]) -> None:
         """Note a notification that was delivered."""
         account = self._accounts[group]

@@ -124,6 +124,8 @@ class Receivers(People):
         if group not in self.twins and not self.accounts.has_reason(group, firing, resolved):
             self.wrong.append(f"{what} without a reason")
         self.accounts.note_attempt(group, firing)
+        if self.moods[receiver] in ("hangs", "fails"):
+            self.accounts.note_unconfirmed(group, resolved)
         match self.moods[receiver]:
             case "hangs":
                 await self._clock.sleep(10**6)
