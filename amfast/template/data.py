@@ -237,8 +237,8 @@ def data_in_steps(
     """
     listed, common_of = listing or uncut(notification)
     news = news_in(notification)
-    marks = ((alert_hash in news, alert_hash in notification.acknowledged) for alert_hash in listed.hashes)
-    seen = listed.made(partial(_alert, marks))
+    flags = ((alert_hash in news, alert_hash in notification.acknowledged) for alert_hash in listed.hashes)
+    seen = listed.made(partial(_alert, flags))
     while not seen.go_on(STEP_ITEMS):
         yield
     labels: Labels = seen.common_labels
@@ -303,7 +303,7 @@ class Outline(Data):
 
 
 def _alert(
-    marks: Iterator[tuple[bool, bool]],
+    news_and_acknowledged: Iterator[tuple[bool, bool]],
     labels: dict[str, str],
     annotations: dict[str, str],
     starts_at: Moment,
@@ -319,5 +319,5 @@ def _alert(
         gotime.Time.of(*ends_at) if ends_at else gotime.ZERO,
         generator_url,
         f"{fingerprint:016x}",
-        *next(marks),
+        *next(news_and_acknowledged),
     )
