@@ -6,6 +6,7 @@ from collections.abc import Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import repeat
+from operator import attrgetter
 from typing import Any, ClassVar, Final
 
 from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sorted_values, with_status
@@ -105,7 +106,7 @@ class Alert:
     is_news: bool = True
     """See :mod:`amfast.model.news`. Templates get it from a method, so that alerts print and encode as in Go."""
     is_acknowledged: bool = False
-    """Templates do not see this. It decides what a message keeps that is cut."""
+    """Templates do not see this. It decides the order of default texts, and what a message keeps that is cut."""
 
     @property
     def urgency(self) -> int:
@@ -167,14 +168,15 @@ def firing_of(alerts: Alerts) -> PlainAlerts:
     return PlainAlerts(with_status(alerts, "firing"))
 
 
-def _with_status(status: str) -> Callable[[Iterable[Alert]], PlainAlerts]:
-    return lambda alerts: PlainAlerts(with_status(alerts, status))
+def _listed_firing(alerts: Alerts) -> PlainAlerts:
+    """Acknowledged alerts come last, because a headline and a phone's preview show only the first alert."""
+    return PlainAlerts(sorted(with_status(alerts, "firing"), key=attrgetter("is_acknowledged")))
 
 
 ALERTS.methods.update(
     Firing=_method("Firing", PLAIN_ALERTS, firing_of),
-    ListedFiring=_method("ListedFiring", PLAIN_ALERTS, _with_status("firing")),
-    Resolved=_method("Resolved", PLAIN_ALERTS, _with_status("resolved")),
+    ListedFiring=_method("ListedFiring", PLAIN_ALERTS, _listed_firing),
+    Resolved=_method("Resolved", PLAIN_ALERTS, lambda alerts: PlainAlerts(with_status(alerts, "resolved"))),
 )
 
 

@@ -42,3 +42,14 @@ def test_a_new_alert_and_its_repeat_are_not_crowded_out(bodies, integration, ack
         nodes.post(WEB)
         nodes.until(1500)
         assert ["web1" in body for body in bodies] == [True, True]
+
+
+def test_default_texts_begin_with_the_alert_that_nobody_has_acknowledged(bodies) -> None:
+    config = "route: {receiver: pager, group_by: [alertname], repeat_interval: 12m}\n"
+    with Nodes(f"{config}receivers: [{{name: pager, {DISCORD}}}]") as nodes:
+        nodes.post(DATABASES[0])
+        nodes.pass_s(100)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.post(WEB)
+        nodes.until(1500)
+        assert [body.rindex("web1") < body.rindex("db0") for body in bodies[1:]] == [True, True]
