@@ -37,7 +37,7 @@ from amfast.runtime.slices import batches
 
 
 class Planned(NamedTuple):
-    """A series that goes on. ``silence`` is its running window, or else its next one."""
+    """A series that still mutes. ``silence`` is its running window, or else its next one."""
 
     id: str
     silence: Silence
@@ -45,6 +45,8 @@ class Planned(NamedTuple):
     """The start and the end of that window, and of some that follow."""
     latest: Silence
     """The last stored window, whose schedule the later ones follow."""
+    has_ended: bool = False
+    """Whether somebody has ended the series after its running window."""
 
 
 class Series:
@@ -80,15 +82,11 @@ class Series:
         self._checked_changes, self._next_start_ns = changes, next_start_ns
 
     def planned(self, count: int) -> Generator[None, None, list[Planned]]:
-        """List each series that goes on, with up to ``count`` of its next times, in steps."""
-        planned, now_ns = [], self._clock.now_ns()
+        """List each series that still mutes, with up to ``count`` of its next times, in steps."""
+        planned: list[Planned] = []
+        now_ns = self._clock.now_ns()
         for batch in batches((yield from self.stored())):
-            for series in batch:
-                if series.current is not None and (coming := series.coming(now_ns)):
-                    latest = series.current.windows[-1]
-                    times = sorted({(window.starts_at_ns, window.ends_at_ns) for window in coming})
-                    times += [window[1:] for window in islice(following(latest), count)]
-                    planned.append(Planned(series.id, coming[0], times[:count], latest))
+            planned += filter(None, (_planned(series, count, now_ns) for series in batch))
             yield
         return planned
 
@@ -228,6 +226,20 @@ class Series:
                 self._unreadable.add(window.id)
                 attrs = {"silence_id": window.id, "err": str(error)}
                 self._log.warning("A maintenance window does not repeat", extra={"attrs": attrs})
+
+
+def _planned(series: StoredSeries, count: int, now_ns: int) -> Planned | None:
+    if series.current is None:
+        last = next((window for window in series.windows() if window.state(now_ns) == "active"), None)
+        if last is None:
+            return None
+        return Planned(series.id, last, [(last.starts_at_ns, last.ends_at_ns)], last, has_ended=True)
+    if not (coming := series.coming(now_ns)):
+        return None
+    latest = series.current.windows[-1]
+    times = sorted({(window.starts_at_ns, window.ends_at_ns) for window in coming})
+    times += [window[1:] for window in islice(following(latest), count)]
+    return Planned(series.id, coming[0], times[:count], latest)
 
 
 def _has_missed_edit(successor: Silence, window: Silence) -> bool:

@@ -361,6 +361,7 @@ export function expire(id) {
  * @property {string} id
  * @property {string} silenceID of its running or next window
  * @property {string} [foundBy] the id that was asked for
+ * @property {boolean} [hasEnded] it was ended after its running window
  * @property {string[]} matchers
  * @property {string} createdBy
  * @property {string} comment
@@ -378,7 +379,7 @@ export function series(windows) {
 }
 
 /**
- * The series that has or had a window with this id, if it goes on.
+ * The series that has or had a window with this id, if it still mutes.
  *
  * @param {string} id
  */

@@ -50,7 +50,8 @@ export async function save(fields, { times, repeats }, known) {
       });
     }
   }
-  const planned = repeats && (await api.seriesWith(id));
+  const found = repeats && (await api.seriesWith(id));
+  const planned = found && !found.hasEnded && found;
   if (planned && others.some((series) => series.id === planned.id)) {
     notice(`This series exists already. It now repeats until ${planned.until}.`);
   } else {

@@ -69,8 +69,13 @@ def planned(call: Call, any_id: str = "") -> list[Any]:
         return [series for series in listed if not any_id or any_id in (series["id"], series.get("foundBy"))]
 
 
+def goes_on(any_id: str, call: Call) -> bool:
+    """Whether an ID names a series that nobody has ended. Raises AmfastError."""
+    return any(not series.get("hasEnded") for series in planned(call, any_id))
+
+
 def stored(any_id: str, call: Call) -> list[Any]:
-    """All windows of the series that an ID names, in order; none unless it goes on. Raises AmfastError."""
+    """All windows of the series that an ID names, in order; none unless it still mutes. Raises AmfastError."""
     windows = [
         window
         for series in planned(call, any_id)

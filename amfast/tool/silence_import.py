@@ -72,7 +72,7 @@ def _is_of_ended_series(window: dict[str, Any], call: Call) -> bool:
         if not (series.is_window(window) and window["endsAt"] and window["status"]["state"] != "expired"):
             return False
         stored = call.api.get(f"/silence/{quote(window['id'], safe='')}")
-        return stored["status"]["state"] == "expired" and not series.planned(call, window["id"])
+        return stored["status"]["state"] == "expired" and not series.goes_on(window["id"], call)
     except (ApiError, KeyError, TypeError):
         return False
 

@@ -49,13 +49,17 @@ def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
     if series.is_window(silence) and (windows := series.stored(name, call)):
         return _update_series(windows, name, options, call)
     if options.repeat or options.until:
-        raise AmfastError(
-            f"{name} names no series that goes on at this node: plan one with silence add --repeat"
-        )
+        raise _no_series(name)
     if series.is_window(silence):
         return [series.update(silence | _changes(silence, options), call)]
     changed = [part | _changes(part, options) for part in _rests_of(silence, call) or [silence]]
     return [{**part, "id": post(call.api, part)} for part in changed]
+
+
+def _no_series(name: str) -> AmfastError:
+    return AmfastError(
+        f"{name} names no series that goes on at this node: plan one with silence add --repeat"
+    )
 
 
 def _rests_of(ended: dict[str, Any], call: Call) -> list[Any]:
@@ -77,7 +81,9 @@ def _act_of(silence: dict[str, Any]) -> tuple[tuple[str, str], set[str]]:
 
 
 def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
-    """Change a series that goes on, given all its stored windows. Raises AmfastError."""
+    """Change a series that still mutes, given all its stored windows. Raises AmfastError."""
+    if (options.repeat or options.until) and not series.goes_on(name, call):
+        raise _no_series(name)
     coming = [window for window in windows if window["status"]["state"] != "expired"]
     overrun = _overrun(windows, name, options)
     if overrun is None:

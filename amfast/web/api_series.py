@@ -45,12 +45,15 @@ class SeriesApi:
     async def _series(self, any_id: str, windows: int) -> Response:
         planned = await self._decisions.planned(windows)
         if not any_id:
-            return json_in_portions(_portions(planned))
+            return json_in_portions(_portions([series for series in planned if not series.has_ended]))
         series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
         # Earlier versions ignore the parameter and list all series, so a client needs to see that it was used.
-        return json_response(
-            200, [_planned(series) | {"foundBy": any_id} for series in planned if series.id == series_id]
-        )
+        found = [
+            _planned(series) | {"foundBy": any_id, "hasEnded": series.has_ended}
+            for series in planned
+            if series.id == series_id
+        ]
+        return json_response(200, found)
 
     def finish(self, request: Request) -> Awaitable[Response]:
         """End the running window of a series. Raises RequestRefused."""

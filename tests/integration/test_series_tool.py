@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from tempfile import NamedTemporaryFile
 from typing import Any
 
 import pytest
@@ -309,3 +310,24 @@ def test_a_last_day_before_any_window_ends_the_series_unless_it_is_long_past(run
     with pytest.raises(AssertionError, match="no window"):
         run("update", series_id, "--until=2020-01-01")
     assert "has ended" in run("update", series_id, f"--until={today + timedelta(days=1):%Y-%m-%d}")
+
+
+def test_the_id_of_an_ended_series_names_the_window_that_still_runs(run: Run) -> None:
+    series_id = add(run)
+    # With other matchers the running window has an ID of its own, as every window but the first has.
+    running = exported(run)[0] | {"matchers": [{"name": "job", "value": "b", "isRegex": False}]}
+    with NamedTemporaryFile("w") as file:
+        json.dump([running], file)
+        file.flush()
+        run("import", file.name)
+    run("update", series_id, f"--until={datetime.now(UTC):%F}")
+    if len(exported(run)) > 1:  # Just after midnight the next window begins on the same day.
+        run("skip", series_id)
+    (running,) = exported(run)
+    assert running["id"] != series_id
+    assert running["id"] in run("query", f"--id={series_id}")
+    end = f"{datetime.now(UTC) + timedelta(minutes=10):%FT%T}"
+    run("update", series_id, f"--end={end}Z")
+    assert [(window["id"], window["endsAt"][:19]) for window in exported(run)] == [(running["id"], end)]
+    with pytest.raises(AssertionError, match="names no series that goes on"):
+        run("update", series_id, "--until=2199-01-01")

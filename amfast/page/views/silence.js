@@ -112,7 +112,10 @@ async function silenceFor(id, shownId) {
   }
   const silence = await api.silence(series.silenceID);
   const which = silence.status?.state === "pending" ? "next" : "running";
-  const note = `The window of this link ${named ? leftOf(named) : "is over"}. The series goes on, and this is its ${which} window.`;
+  const rest = series.hasEnded
+    ? "The series ends with this window"
+    : `The series goes on, and this is its ${which} window`;
+  const note = `The window of this link ${named ? leftOf(named) : "is over"}. ${rest}.`;
   return { silence, note };
 }
 
