@@ -3,7 +3,8 @@
 An alert is news if the receiver's last message did not have it with its present status. If that message had ``a`` and
 ``b`` as firing, and now ``a`` fires, ``b`` has resolved and ``c`` has begun, then ``b`` and ``c`` are news. They are
 why the message is sent, so whatever leaves alerts out keeps them longest. In a first message every alert is news, and
-in a repeat none is.
+in a repeat none is. An acknowledged alert is news only by its recovery or its relapse. Otherwise it comes last in a
+message, because many templates and servers show only the first alert.
 
 News alone can mislead: if 45 of 60 hosts recover and only those are listed, the outage seems to be over. So a message
 of a group that fires always keeps a firing alert, see :func:`positions_to_keep`.
@@ -43,7 +44,7 @@ class Listing(NamedTuple):
 def news_in(notification: Notification) -> set[int]:
     """The hashes of the alerts that are news."""
     alerts = notification.alerts
-    newly_firing = set(alerts.firing).difference(notification.known_firing)
+    newly_firing = set(alerts.firing).difference(notification.known_firing, notification.acknowledged)
     return newly_firing | set(alerts.resolved).difference(notification.known_resolved)
 
 

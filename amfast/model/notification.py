@@ -60,7 +60,7 @@ class Notification:
     must_be_noticed: bool = False
     """Whether it pages somebody on call, so that it must not be the silent edit of an earlier message."""
     acknowledged: frozenset[int] = frozenset()
-    """The hashes of the group's firing alerts that somebody has acknowledged."""
+    """The hashes of the group's firing alerts that somebody has acknowledged, except those that have relapsed."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)

@@ -610,7 +610,7 @@ class Delivery:
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,
             _must_be_noticed(flush, due),
-            _NOTHING if flush.acknowledged is None else flush.acknowledged.firing,
+            _NOTHING if flush.acknowledged is None else flush.acknowledged.firing - self.relapsed(flush),
         )
 
     def _key_suffix_of(self, due: Due) -> str:

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from amfast._ext.messages.webhook import webhook_message
 from amfast.model.flush_alerts import Alerts, AlertsJson
-from amfast.model.news import Listing
+from amfast.model.news import Listing, only
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
@@ -23,11 +23,20 @@ class _Pieces(NamedTuple):
 async def message(notification: Notification, listing: Listing, version: str, pause: Pause) -> bytes:
     """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
     written: AlertsJson | _Pieces = await _json_of(listing.alerts, pause)
+    if notification.acknowledged:
+        in_order = await _with_last(notification.acknowledged, listing.alerts, pause)
+        written = _Pieces(in_order, written.common_labels, written.common_annotations)
     if listing.common_of is not listing.alerts:
         common = await _json_of(listing.common_of, pause)
         written = _Pieces(written.alerts, common.common_labels, common.common_annotations)
     receiver, is_firing = receiver_seen(notification.receiver), bool(notification.group_alerts.firing)
     return webhook_message(written, notification, receiver, len(listing.alerts), is_firing, version)
+
+
+async def _with_last(hashes: frozenset[int], alerts: Alerts, pause: Pause) -> bytes:
+    """The JSON of the alerts, in which those with one of the hashes come last."""
+    parts = only(alerts, frozenset(alerts.hashes) - hashes), only(alerts, hashes)
+    return b",".join([(await _json_of(part, pause)).alerts for part in parts if part])
 
 
 async def _json_of(alerts: Alerts, pause: Pause) -> AlertsJson:

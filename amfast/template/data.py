@@ -106,7 +106,7 @@ class Alert:
     is_news: bool = True
     """See :mod:`amfast.model.news`. Templates get it from a method, so that alerts print and encode as in Go."""
     is_acknowledged: bool = False
-    """Templates do not see this. It decides the order of default texts, and what a message keeps that is cut."""
+    """Templates do not see this. It decides the order of the alerts, and what a message keeps that is cut."""
 
     @property
     def urgency(self) -> int:
@@ -168,15 +168,14 @@ def firing_of(alerts: Alerts) -> PlainAlerts:
     return PlainAlerts(with_status(alerts, "firing"))
 
 
-def _listed_firing(alerts: Alerts) -> PlainAlerts:
-    """Acknowledged alerts come last, because a headline and a phone's preview show only the first alert."""
-    return PlainAlerts(sorted(with_status(alerts, "firing"), key=attrgetter("is_acknowledged")))
+def _with_status(status: str) -> Callable[[Iterable[Alert]], PlainAlerts]:
+    return lambda alerts: PlainAlerts(with_status(alerts, status))
 
 
 ALERTS.methods.update(
     Firing=_method("Firing", PLAIN_ALERTS, firing_of),
-    ListedFiring=_method("ListedFiring", PLAIN_ALERTS, _listed_firing),
-    Resolved=_method("Resolved", PLAIN_ALERTS, lambda alerts: PlainAlerts(with_status(alerts, "resolved"))),
+    ListedFiring=_method("ListedFiring", PLAIN_ALERTS, _with_status("firing")),
+    Resolved=_method("Resolved", PLAIN_ALERTS, _with_status("resolved")),
 )
 
 
@@ -248,6 +247,8 @@ def data_in_steps(
     if common_of is not listed:
         labels, annotations = common_of.common()
     alerts = Alerts(seen.made)
+    if notification.acknowledged:
+        alerts.sort(key=attrgetter("is_acknowledged"))
     if notification.lists_only_recoveries:
         alerts = Recoveries(alerts, (yield from _worst_firing(notification.group_alerts)))
     return Data(

@@ -53,3 +53,30 @@ def test_default_texts_begin_with_the_alert_that_nobody_has_acknowledged(bodies)
         nodes.post(WEB)
         nodes.until(1500)
         assert [body.rindex("web1") < body.rindex("db0") for body in bodies[1:]] == [True, True]
+
+
+@pytest.mark.parametrize(
+    "integration",
+    [WEBHOOK, DISCORD.replace("}", ", title: '{{ (index .Alerts 0).Labels.host }}'}")],
+    ids=["webhook", "own template"],
+)
+def test_a_receiver_that_reads_only_the_first_alert_gets_an_unacknowledged_one(bodies, integration) -> None:
+    config = "route: {receiver: pager, group_by: [alertname]}\n"
+    with Nodes(f"{config}receivers: [{{name: pager, {integration}}}]") as nodes:
+        nodes.post(DATABASES[0])
+        nodes.pass_s(100)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.post(WEB)
+        nodes.until(400)
+        assert bodies[1].index("web1") < bodies[1].index("db0")
+
+
+def test_alerts_that_were_acknowledged_before_their_page_leave_a_repeat_its_room(bodies) -> None:
+    config = "route: {receiver: pager, group_by: [alertname], repeat_interval: 12m}\n"
+    with Nodes(f"{config}receivers: [{{name: pager, {WEBHOOK}}}]") as nodes:
+        nodes.post(*[WEB | {"host": f"web{number}"} for number in range(3)])
+        nodes.pass_s(100)
+        nodes.post(*DATABASES)
+        nodes.request("POST", "/acknowledgements?filter=host%3D~db.*", {"createdBy": "ada"})
+        nodes.until(1000)
+        assert [body.count('"host": "web') for body in bodies] == [3, 3]
