@@ -67,6 +67,7 @@ class SafetyNets:
             *self._unheard_reminders(),
             *self._idle_receivers(),
             *self._unreached_escalations(),
+            *self._shadowed_escalations(),
             *self._lone_escalations(),
             *self._hasty_escalations(),
             *self._restless_escalations(),
@@ -135,6 +136,17 @@ class SafetyNets:
                             f"{earlier.options.receiver!r} before it takes them all: add continue: true there"
                         )
                         break
+
+    def _shadowed_escalations(self) -> Iterator[str]:
+        """``continue`` leads to the next sibling, and never back to a lead who is the receiver of the root."""
+        lead, children = self._root.options.receiver, self._root.children
+        for position, route in enumerate(children if lead in self._leads else ()):
+            reached = {below.options.receiver for later in children[position:] for below in later.walk()}
+            if route.goes_on and route.options.receiver in self._pagers and self._leads.isdisjoint(reached):
+                yield (
+                    f"the alerts of the route {route.name} to {route.options.receiver!r} never escalate to {lead!r}, "
+                    "as the root's receiver gets only what no route takes: put a route to the lead after it"
+                )
 
     def _lone_escalations(self) -> Iterator[str]:
         """A route that matches keeps its alerts from the parent's receiver, whatever its ``continue`` says."""

@@ -42,6 +42,7 @@ FAULTY = [
         "add continue: true",
         False,
     ),
+    ("receiver: lead, routes: [{receiver: page, continue: true}]", LEAD, "to the lead after it", False),
     *[
         (f"{TO_PAGE}, routes: [{routes}]", LEAD, "with continue: true before it", False)
         for routes in (
