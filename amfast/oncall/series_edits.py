@@ -260,7 +260,7 @@ class SeriesEdits:
             return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
         new_id = self._silences.new_id()
         if not _UUID.fullmatch(origin) or any(other.id == origin for other in going_on):
-            origin = new_id
+            origin = _ending_twin_id(stored, posted, now_ns) or new_id
         return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: origin}), user, new_id=new_id)
 
     def _add_again(self, series: StoredSeries, posted: Silence, user: str) -> str:
@@ -366,6 +366,18 @@ def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> b
         mute_alike(window, posted) and (series.id == origin or _described(window) == _described(posted))
         for window in series.coming(now_ns)
     )
+
+
+def _ending_twin_id(stored: list[StoredSeries], posted: Silence, now_ns: int) -> str:
+    """The id of an ended series that still mutes the same; empty if there is none.
+
+    As a second series the posted one could be finished or ended, and that window would mute on unseen.
+    """
+    for series in stored:
+        for window in series.windows() if series.current is None else ():
+            if window.state(now_ns) == "active" and mute_alike(window, posted):
+                return series.id
+    return ""
 
 
 def _supersedes_next(series: StoredSeries, posted: Silence, now_ns: int) -> bool:

@@ -93,6 +93,13 @@ def has_run(window: dict[str, Any]) -> bool:
     return window["status"]["state"] == "expired" and has_length
 
 
+def last_run(first: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
+    """The window of a series that has ended last, given its first window. Raises AmfastError."""
+    windows = filter(has_run, filter(is_window, call.api.get("/silences")))
+    of_series = (window for window in windows if origin(window) == origin(first))
+    return max(of_series, key=lambda window: times.order(window["endsAt"]), default=first)
+
+
 def was_finished(window: dict[str, Any]) -> bool:
     """Whether somebody has ended a window before its time, which leaves it two seconds."""
     return times.order(window["endsAt"]) <= times.order(window["updatedAt"]) + _ARRIVAL_NS

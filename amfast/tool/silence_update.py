@@ -51,7 +51,9 @@ def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
     if options.repeat or options.until:
         raise _no_series(name)
     if series.is_window(silence):
-        return [series.update(silence | _changes(silence, options), call)]
+        names_series = silence["id"] == series.origin(silence) and silence["status"]["state"] == "expired"
+        window = series.last_run(silence, call) if names_series else silence
+        return [series.update(window | _changes(window, options), call)]
     changed = [part | _changes(part, options) for part in _rests_of(silence, call) or [silence]]
     return [{**part, "id": post(call.api, part)} for part in changed]
 

@@ -331,3 +331,24 @@ def test_the_id_of_an_ended_series_names_the_window_that_still_runs(run: Run) ->
     assert [(window["id"], window["endsAt"][:19]) for window in exported(run)] == [(running["id"], end)]
     with pytest.raises(AssertionError, match="names no series that goes on"):
         run("update", series_id, "--until=2199-01-01")
+
+
+def test_a_series_that_is_planned_again_while_its_last_window_runs_stays_one(run: Run) -> None:
+    series_id = add(run)
+    run("update", series_id, f"--until={datetime.now(UTC):%F}")
+    if len(exported(run)) > 1:
+        run("skip", series_id)
+    run("expire", add(run))
+    assert exported(run) == []
+
+
+def test_the_id_of_a_series_that_is_over_names_its_last_window(run: Run) -> None:
+    series_id = add(run)
+    with NamedTemporaryFile("w") as file:
+        json.dump([exported(run)[0] | {"matchers": [{"name": "job", "value": "b", "isRegex": False}]}], file)
+        file.flush()
+        run("import", file.name)
+    eventually(lambda: exported(run)[0]["startsAt"] < f"{datetime.now(UTC):%FT%T}", "the window has run")
+    run("expire", series_id)
+    run("update", series_id, f"--end={datetime.now(UTC) + timedelta(minutes=10):%FT%T}Z")
+    assert [silence["matchers"][0]["value"] for silence in exported(run)] == ["b"]
