@@ -3,8 +3,8 @@
 An alert is news if the receiver's last message did not have it with its present status. If that message had ``a`` and
 ``b`` as firing, and now ``a`` fires, ``b`` has resolved and ``c`` has begun, then ``b`` and ``c`` are news. They are
 why the message is sent, so whatever leaves alerts out keeps them longest. In a first message every alert is news, and
-in a repeat none is. An acknowledged alert is news only by its recovery or its relapse. Otherwise it comes last in a
-message, because many templates and servers show only the first alert.
+in a repeat none is. An acknowledged alert is news only by its recovery or its relapse. The firing alerts on
+which nobody works come before it in a message, because many templates and servers show only the first alert.
 
 News alone can mislead: if 45 of 60 hosts recover and only those are listed, the outage seems to be over. So a message
 of a group that fires always keeps a firing alert, see :func:`positions_to_keep`.

@@ -24,7 +24,7 @@ async def message(notification: Notification, listing: Listing, version: str, pa
     """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
     written: AlertsJson | _Pieces = await _json_of(listing.alerts, pause)
     if notification.acknowledged:
-        in_order = await _with_last(notification.acknowledged, listing.alerts, pause)
+        in_order = await _unacknowledged_first(listing.alerts, notification.acknowledged, pause)
         written = _Pieces(in_order, written.common_labels, written.common_annotations)
     if listing.common_of is not listing.alerts:
         common = await _json_of(listing.common_of, pause)
@@ -33,9 +33,10 @@ async def message(notification: Notification, listing: Listing, version: str, pa
     return webhook_message(written, notification, receiver, len(listing.alerts), is_firing, version)
 
 
-async def _with_last(hashes: frozenset[int], alerts: Alerts, pause: Pause) -> bytes:
-    """The JSON of the alerts, in which those with one of the hashes come last."""
-    parts = only(alerts, frozenset(alerts.hashes) - hashes), only(alerts, hashes)
+async def _unacknowledged_first(alerts: Alerts, acknowledged: frozenset[int], pause: Pause) -> bytes:
+    """The JSON of the alerts, beginning with those that fire and on which nobody works."""
+    leading = frozenset(alerts.firing) - acknowledged
+    parts = only(alerts, leading), only(alerts, frozenset(alerts.hashes) - leading)
     return b",".join([(await _json_of(part, pause)).alerts for part in parts if part])
 
 

@@ -51,7 +51,8 @@ class OnlyChanges:
         if not (news and notification.known_firing) or notification.is_repeat_due:
             return notification
         whole = notification.alerts
-        changed = only(whole, news)
+        # The log will have every alert as notified, so one that was acknowledged before its page is listed too.
+        changed = only(whole, news | notification.acknowledged.difference(notification.known_firing))
         counts = firing_labels(whole) | {STILL_FIRING_LABEL: str(len(whole.firing) - len(changed.firing))}
         route_labels = dict(sorted({**notification.route_labels, **counts}.items()))
         return replace(notification, alerts=changed, whole_group=whole, route_labels=route_labels)

@@ -6,7 +6,6 @@ from collections.abc import Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import repeat
-from operator import attrgetter
 from typing import Any, ClassVar, Final
 
 from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sorted_values, with_status
@@ -248,7 +247,7 @@ def data_in_steps(
         labels, annotations = common_of.common()
     alerts = Alerts(seen.made)
     if notification.acknowledged:
-        alerts.sort(key=attrgetter("is_acknowledged"))
+        alerts.sort(key=lambda alert: alert.is_acknowledged or alert.status != "firing")
     if notification.lists_only_recoveries:
         alerts = Recoveries(alerts, (yield from _worst_firing(notification.group_alerts)))
     return Data(

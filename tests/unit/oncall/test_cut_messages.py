@@ -80,3 +80,31 @@ def test_alerts_that_were_acknowledged_before_their_page_leave_a_repeat_its_room
         nodes.request("POST", "/acknowledgements?filter=host%3D~db.*", {"createdBy": "ada"})
         nodes.until(1000)
         assert [body.count('"host": "web') for body in bodies] == [3, 3]
+
+
+@pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
+def test_a_recovery_does_not_head_a_message_because_the_others_are_acknowledged(bodies, integration) -> None:
+    first = integration.replace("pager/'}", "pager/', title: '{{ (index .Alerts 0).Labels.host }}'}")
+    config = "route: {receiver: pager, group_by: [alertname]}\n"
+    with Nodes(f"{config}receivers: [{{name: pager, {first}}}]") as nodes:
+        nodes.post(*DATABASES[:2])
+        nodes.pass_s(100)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.post(DATABASES[1], ends_in_s=0)
+        nodes.until(400)
+        assert bodies[1].index("db0") < bodies[1].index("db1")
+
+
+def test_only_changes_lists_an_acknowledged_alert_that_the_receiver_has_never_got(bodies) -> None:
+    config = "route: {receiver: pager, group_by: [alertname]}\n"
+    extra = "receivers: {pager: {only_changes: true}}"
+    with Nodes(f"{config}receivers: [{{name: pager, {WEBHOOK}}}]", extra=extra) as nodes:
+        nodes.post(DATABASES[0])
+        nodes.pass_s(100)
+        nodes.post(DATABASES[1], WEB)
+        nodes.until(350)
+        nodes.request("POST", "/acknowledgements?filter=host%3Dweb1", {"createdBy": "ada"})
+        nodes.until(370)
+        nodes.request("DELETE", "/acknowledgements?filter=host%3Dweb1")
+        nodes.until(1000)
+        assert [("db1" in body, "web1" in body) for body in bodies] == [(False, False), (True, True)]
