@@ -240,12 +240,7 @@ class SeriesEdits:
             window.ends_at_ns for window in series.coming(now_ns)
         ]
         if known is not None and not (is_scheduled(posted) or is_there):
-            # A window that runs again belongs to its series, so that a second edit or a finish reaches it.
-            return (
-                self._put_in_front(series, _with_last_day_of(series.coming(now_ns)[-1], posted), user)
-                if series is not None and posted.starts_at_ns <= now_ns
-                else self._set_single(posted, user)
-            )
+            return self._run_again(series, origin, posted, user)
         twin = next((other for other in going_on if mute_alike(other.coming(now_ns)[-1], posted)), None)
         if series is None and twin is not None:
             return self._add_again(twin, posted, user)
@@ -258,10 +253,32 @@ class SeriesEdits:
             return self._join(series, posted, user, keeps_id=keeps_id and has_chain)
         if keeps_id:
             return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
-        new_id = self._silences.new_id()
-        if not _UUID.fullmatch(origin) or any(other.id == origin for other in going_on):
-            origin = _ending_twin_id(stored, posted, now_ns) or new_id
+        return self._begin(stored, origin, posted, user)
+
+    def _begin(self, stored: list[StoredSeries], origin: str, posted: Silence, user: str) -> str:
+        """Store the first window of a chain. Its series has the id ``origin``, unless another one goes on under it."""
+        now_ns, new_id = self._clock.now_ns(), self._silences.new_id()
+        if not _UUID.fullmatch(origin) or any(
+            other.id == origin and other.coming(now_ns) for other in stored
+        ):
+            if ended_id := _ending_twin_id(stored, posted, now_ns):
+                return self._go_on_after(ended_id, posted, user)
+            origin = new_id
         return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: origin}), user, new_id=new_id)
+
+    def _run_again(self, series: StoredSeries | None, origin: str, posted: Silence, user: str) -> str:
+        """Store other times for a window that has ended. ``series`` is its series if that goes on.
+
+        A window that runs again belongs to its series, so that a second edit or a finish reaches it.
+        """
+        now_ns = self._clock.now_ns()
+        if posted.starts_at_ns > now_ns:
+            return self._set_single(posted, user)
+        if series is not None:
+            return self._put_in_front(series, _with_last_day_of(series.coming(now_ns)[-1], posted), user)
+        if next(following(posted), None) is not None:
+            return self._set_single(posted, user)  # As a window it would bring back a series that was ended.
+        return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: origin}), user)
 
     def _add_again(self, series: StoredSeries, posted: Silence, user: str) -> str:
         """Prolong the series that mutes the same. What was finished, skipped or moved stays so.
@@ -281,6 +298,16 @@ class SeriesEdits:
                 self._edit(series, window, wished, user)
         self._advanced(series.id)
         return series.id if is_scheduled(posted) else self._set_single(posted, user)
+
+    def _go_on_after(self, series_id: str, posted: Silence, user: str) -> str:
+        """Continue an ended series after its running window, which stays as it is."""
+        if is_scheduled(posted) and posted.starts_at_ns <= self._clock.now_ns():
+            if (later := next(following(posted), None)) is None:
+                return series_id
+            timed = replace(posted, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
+            posted = _on_day(timed, later.day.isoformat())
+        self._silences.set(_placed(replace(posted, id=""), {ORIGIN: series_id}), user)
+        return series_id
 
     def _join(self, series: StoredSeries, posted: Silence, user: str, *, keeps_id: bool) -> str:
         """Take a window for a series that is here already."""

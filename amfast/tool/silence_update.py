@@ -51,11 +51,24 @@ def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
     if options.repeat or options.until:
         raise _no_series(name)
     if series.is_window(silence):
-        names_series = silence["id"] == series.origin(silence) and silence["status"]["state"] == "expired"
-        window = series.last_run(silence, call) if names_series else silence
-        return [series.update(window | _changes(window, options), call)]
+        return [_update_ended(silence, options, call)]
     changed = [part | _changes(part, options) for part in _rests_of(silence, call) or [silence]]
     return [{**part, "id": post(call.api, part)} for part in changed]
+
+
+def _update_ended(window: dict[str, Any], options: UpdateOptions, call: Call) -> Any:  # noqa: ANN401 - JSON
+    """Change a window whose series is over, or whose node knows no series. Raises AmfastError."""
+    if window["id"] == series.origin(window) and window["status"]["state"] == "expired":
+        window = series.last_run(window, call)
+    updated = series.update(window | _changes(window, options), call)
+    for revived in series.planned(call, updated["id"]):
+        if len(revived["windows"]) > 1:
+            said = (
+                f"Warning: these are the usual times, so the series {revived['id']} repeats again until "
+                f"{revived['until']}. To keep only this window, update it with an earlier --until."
+            )
+            call.warn(formats.lines([said]))
+    return updated
 
 
 def _no_series(name: str) -> AmfastError:

@@ -338,7 +338,24 @@ def test_a_series_that_is_planned_again_while_its_last_window_runs_stays_one(run
     run("update", series_id, f"--until={datetime.now(UTC):%F}")
     if len(exported(run)) > 1:
         run("skip", series_id)
-    run("expire", add(run))
+    assert add(run) == series_id
+    assert [window["status"]["state"] for window in exported(run)] == ["active", "pending"]
+    run("expire", series_id)
+    assert exported(run) == []
+
+
+def test_a_last_window_that_is_extended_after_its_end_stays_in_its_series(run: Run) -> None:
+    series_id = add(run)
+    run("update", series_id, f"--until={datetime.now(UTC):%F}")
+    if len(exported(run)) > 1:
+        run("skip", series_id)
+    run("finish", series_id)
+    eventually(lambda: exported(run) == [], "the window is over")
+    for minutes in 20, 10:
+        end = f"{datetime.now(UTC) + timedelta(minutes=minutes):%FT%T}"
+        run("update", series_id, f"--end={end}Z")
+        assert [window["endsAt"][:19] for window in exported(run)] == [end]
+    run("expire", series_id)
     assert exported(run) == []
 
 
@@ -352,3 +369,10 @@ def test_the_id_of_a_series_that_is_over_names_its_last_window(run: Run) -> None
     run("expire", series_id)
     run("update", series_id, f"--end={datetime.now(UTC) + timedelta(minutes=10):%FT%T}Z")
     assert [silence["matchers"][0]["value"] for silence in exported(run)] == ["b"]
+
+
+def test_an_update_that_brings_an_ended_series_back_says_so(run: Run) -> None:
+    series_id = add(run)
+    end = exported(run)[0]["endsAt"]
+    run("expire", series_id)
+    assert "repeats again until 2199-01-01" in run("update", series_id, f"--end={end}")
