@@ -142,10 +142,11 @@ class SafetyNets:
         lead, children = self._root.options.receiver, self._root.children
         for position, route in enumerate(children if lead in self._leads else ()):
             reached = {below.options.receiver for later in children[position:] for below in later.walk()}
-            if route.goes_on and route.options.receiver in self._pagers and self._leads.isdisjoint(reached):
+            if route.options.receiver in self._pagers and self._leads.isdisjoint(reached):
                 yield (
                     f"the alerts of the route {route.name} to {route.options.receiver!r} never escalate to {lead!r}, "
-                    "as the root's receiver gets only what no route takes: put a route to the lead after it"
+                    "as the root's receiver gets only what no route takes: "
+                    "give it continue: true, and put a route to the lead after it"
                 )
 
     def _lone_escalations(self) -> Iterator[str]:

@@ -43,6 +43,7 @@ FAULTY = [
         False,
     ),
     ("receiver: lead, routes: [{receiver: page, continue: true}]", LEAD, "to the lead after it", False),
+    ("receiver: lead, routes: [{receiver: page, matchers: [a=b]}]", LEAD, "to the lead after it", False),
     *[
         (f"{TO_PAGE}, routes: [{routes}]", LEAD, "with continue: true before it", False)
         for routes in (
