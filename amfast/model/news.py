@@ -3,8 +3,10 @@
 An alert is news if the receiver's last message did not have it with its present status. If that message had ``a`` and
 ``b`` as firing, and now ``a`` fires, ``b`` has resolved and ``c`` has begun, then ``b`` and ``c`` are news. They are
 why the message is sent, so whatever leaves alerts out keeps them longest. In a first message every alert is news, and
-in a repeat none is. An acknowledged alert is news only by its recovery or its relapse. The firing alerts on
-which nobody works come before it in a message, because many templates and servers show only the first alert.
+in a repeat none is.
+
+An acknowledged alert is no reason for a message unless it has recovered or relapsed. So it ranks behind the firing
+alerts on which nobody works. Those also come first in the list, as many templates and servers show only one alert.
 
 News alone can mislead: if 45 of 60 hosts recover and only those are listed, the outage seems to be over. So a message
 of a group that fires always keeps a firing alert, see :func:`positions_to_keep`.
@@ -29,9 +31,9 @@ class Standing(NamedTuple):
     is_acknowledged: bool = False
 
     @property
-    def rank(self) -> tuple[bool, int]:
-        """Lower is worse. An alert on which nobody works is why the message pages, whatever its severity."""
-        return self.is_acknowledged, self.urgency
+    def rank(self) -> tuple[bool, bool, int]:
+        """Lower is worse. Of the acknowledged alerts, those come first that no message has listed yet."""
+        return self.is_acknowledged, self.is_acknowledged and not self.is_news, self.urgency
 
 
 class Listing(NamedTuple):
@@ -44,7 +46,7 @@ class Listing(NamedTuple):
 def news_in(notification: Notification) -> set[int]:
     """The hashes of the alerts that are news."""
     alerts = notification.alerts
-    newly_firing = set(alerts.firing).difference(notification.known_firing, notification.acknowledged)
+    newly_firing = set(alerts.firing).difference(notification.known_firing)
     return newly_firing | set(alerts.resolved).difference(notification.known_resolved)
 
 
@@ -64,10 +66,11 @@ def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
     still_firing: list[int] = []
     long_over: list[int] = []
     for position in worst_first:
-        if standings[position].is_firing:
-            (new if standings[position].is_news else still_firing).append(position)
+        standing = standings[position]
+        if standing.is_firing:
+            (new if standing.is_news and not standing.is_acknowledged else still_firing).append(position)
         else:
-            (recovered if standings[position].is_news else long_over).append(position)
+            (recovered if standing.is_news else long_over).append(position)
     leading = new
     if still_firing and (not new or standings[still_firing[0]].rank < standings[new[0]].rank):
         leading.insert(1 if len(new) > most else len(new), still_firing.pop(0))

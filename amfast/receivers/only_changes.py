@@ -51,8 +51,7 @@ class OnlyChanges:
         if not (news and notification.known_firing) or notification.is_repeat_due:
             return notification
         whole = notification.alerts
-        # The log will have every alert as notified, so one that was acknowledged before its page is listed too.
-        changed = only(whole, news | notification.acknowledged.difference(notification.known_firing))
+        changed = only(whole, news)
         counts = firing_labels(whole) | {STILL_FIRING_LABEL: str(len(whole.firing) - len(changed.firing))}
         route_labels = dict(sorted({**notification.route_labels, **counts}.items()))
         return replace(notification, alerts=changed, whole_group=whole, route_labels=route_labels)

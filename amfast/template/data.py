@@ -105,7 +105,7 @@ class Alert:
     is_news: bool = True
     """See :mod:`amfast.model.news`. Templates get it from a method, so that alerts print and encode as in Go."""
     is_acknowledged: bool = False
-    """Templates do not see this. It decides the order of the alerts, and what a message keeps that is cut."""
+    """This decides the order of the alerts, and what a message keeps that is cut."""
 
     @property
     def urgency(self) -> int:
@@ -130,7 +130,7 @@ ALERT: Final = Type(
 PLAIN_ALERTS: Final = Type("[]template.Alert", Kind.SLICE, elem=ALERT, is_exact=True)
 ALERTS: Final = Type("template.Alerts", Kind.SLICE, elem=ALERT, is_exact=True)
 Alert.go_type = ALERT
-ALERT.methods["IsNews"] = _method("IsNews", BOOL, lambda alert: alert.is_news)
+ALERT.methods["IsNews"] = _method("IsNews", BOOL, lambda alert: alert.is_news and not alert.is_acknowledged)
 
 
 class PlainAlerts(list[Alert]):

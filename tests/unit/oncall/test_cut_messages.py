@@ -108,3 +108,15 @@ def test_only_changes_lists_an_acknowledged_alert_that_the_receiver_has_never_go
         nodes.request("DELETE", "/acknowledgements?filter=host%3Dweb1")
         nodes.until(1000)
         assert [("db1" in body, "web1" in body) for body in bodies] == [(False, False), (True, True)]
+
+
+def test_of_the_acknowledged_alerts_a_cut_message_keeps_one_that_it_has_never_listed(bodies) -> None:
+    config = "route: {receiver: pager, group_by: [alertname]}\n"
+    with Nodes(f"{config}receivers: [{{name: pager, {WEBHOOK}}}]") as nodes:
+        nodes.post(*DATABASES)
+        nodes.pass_s(100)
+        nodes.post(WEB)
+        nodes.post(DATABASES[0], ends_in_s=0)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.until(400)
+        assert ["web1" in body for body in bodies] == [False, True]
