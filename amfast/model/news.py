@@ -5,8 +5,9 @@ An alert is news if the receiver's last message did not have it with its present
 why the message is sent, so whatever leaves alerts out keeps them longest. In a first message every alert is news, and
 in a repeat none is.
 
-An acknowledged alert is no reason for a message unless it has recovered or relapsed. So it ranks behind the firing
-alerts on which nobody works. Those also come first in the list, as many templates and servers show only one alert.
+Where somebody is on call, the firing alerts also differ in their :class:`~amfast.model.notification.Need`. If ``a`` is
+acknowledged and ``c`` is not, ``c`` is kept longer, whatever their severities. It also comes first in the list, because
+many templates and servers show only one alert.
 
 News alone can mislead: if 45 of 60 hosts recover and only those are listed, the outage seems to be over. So a message
 of a group that fires always keeps a firing alert, see :func:`positions_to_keep`.
@@ -18,7 +19,7 @@ from collections.abc import Container, Sequence
 from typing import NamedTuple
 
 from amfast.model.flush_alerts import Alerts
-from amfast.model.notification import Notification
+from amfast.model.notification import Need, Notification
 
 
 class Standing(NamedTuple):
@@ -28,12 +29,12 @@ class Standing(NamedTuple):
     is_firing: bool
     urgency: int
     """See :func:`amfast.model.severity.urgency_of`."""
-    is_acknowledged: bool = False
+    need: Need = Need.UNANSWERED
 
     @property
-    def rank(self) -> tuple[bool, bool, int]:
+    def rank(self) -> tuple[Need, bool, int]:
         """Lower is worse. Of the acknowledged alerts, those come first that no message has listed yet."""
-        return self.is_acknowledged, self.is_acknowledged and not self.is_news, self.urgency
+        return self.need, self.need is Need.ACKNOWLEDGED and not self.is_news, self.urgency
 
 
 class Listing(NamedTuple):
@@ -50,10 +51,15 @@ def news_in(notification: Notification) -> set[int]:
     return newly_firing | set(alerts.resolved).difference(notification.known_resolved)
 
 
+def place_in_list(need: Need, *, is_firing: bool) -> Need:
+    """What the alerts of a message with ``needs`` are sorted by. Recoveries stay among the acknowledged alerts."""
+    return need if is_firing else Need.ACKNOWLEDGED
+
+
 def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
     """The positions of at most so many alerts: the new ones, the recoveries, what still fires, and old recoveries.
 
-    Within each of these the worst is first, and acknowledged ones are last.
+    Within each of these the order is that of :attr:`Standing.rank`.
     Two rules keep the message from looking milder than the group is:
 
     - The worst alert that still fires comes before the recoveries, unless a new one is as bad. If the new alerts do not
@@ -68,7 +74,8 @@ def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
     for position in worst_first:
         standing = standings[position]
         if standing.is_firing:
-            (new if standing.is_news and not standing.is_acknowledged else still_firing).append(position)
+            is_reason = standing.is_news and standing.need is not Need.ACKNOWLEDGED
+            (new if is_reason else still_firing).append(position)
         else:
             (recovered if standing.is_news else long_over).append(position)
     leading = new

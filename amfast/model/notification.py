@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
+from enum import IntEnum
 from functools import lru_cache
 from typing import Final, Literal, Protocol
 
@@ -34,6 +35,17 @@ ESCALATION_LABEL: Final = "amfast_escalated_after"
 """The notifications of a receiver with ``min_age`` have that duration in this route label, such as ``15m``."""
 
 
+class Need(IntEnum):
+    """How much a firing alert needs the attention of whoever reads a message. Lower comes first."""
+
+    UNANSWERED = 0
+    RELAPSED = 1
+    """It is acknowledged, but was last sent as resolved."""
+    PAGED = 2
+    """The message is for a fallback, and the receiver that fails has got this alert before."""
+    ACKNOWLEDGED = 3
+
+
 @dataclass(slots=True, eq=False)
 class Notification:
     """One flush of one group to one integration. All attempts get the same object, and leave notes in it."""
@@ -59,8 +71,8 @@ class Notification:
     """Whether it has resolved alerts although the integration is set to get none, as they ended while it waited."""
     must_be_noticed: bool = False
     """Whether it pages somebody on call, so that it must not be the silent edit of an earlier message."""
-    acknowledged: frozenset[int] = frozenset()
-    """The hashes of the group's firing alerts that somebody has acknowledged, except those that have relapsed."""
+    needs: Mapping[int, Need] = field(default_factory=dict)
+    """By their hashes, the needs of the group's firing alerts. One that is missing here is unanswered."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)
@@ -73,6 +85,9 @@ class Notification:
     """Whether the message has listed only changes, so that it does not count as a repeat of the other alerts."""
     whole_group: Alerts | None = None
     """All alerts, if ``alerts`` has only those that have changed."""
+
+    def need_of(self, alert_hash: int) -> Need:
+        return self.needs.get(alert_hash, Need.UNANSWERED)
 
     @property
     def group_alerts(self) -> Alerts:

@@ -12,7 +12,7 @@ from amfast.events import Delivered, Notified
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
-from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
+from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Need, Notification
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.acknowledged import reminders, with_acknowledged
 from amfast.notify.attempts import Attempts
@@ -610,8 +610,26 @@ class Delivery:
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,
             _must_be_noticed(flush, due),
-            _NOTHING if flush.acknowledged is None else flush.acknowledged.firing - self.relapsed(flush),
+            self._needs(flush, due.alerts),
         )
+
+    def _needs(self, flush: Flush, alerts: Alerts) -> dict[int, Need]:
+        """See :attr:`amfast.model.notification.Notification.needs`."""
+        needs: dict[int, Need] = {}
+        if paged := [first.still_knows(flush, alerts) for first in self.stands_in_for]:
+            needs |= dict.fromkeys(paged[0].intersection(*paged[1:]), Need.PAGED)
+        if flush.acknowledged is not None:
+            needs |= dict.fromkeys(flush.acknowledged.firing, Need.ACKNOWLEDGED)
+            needs |= dict.fromkeys(self.relapsed(flush), Need.RELAPSED)
+        return needs
+
+    def still_knows(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        """The firing alerts of its fallback's flush that would be no news to this integration."""
+        entry = self._context.nflog.peek(self.key_of(flush.group_key, flush.fallback_for))
+        if entry is None:
+            return _NOTHING
+        news = self.new_incidents(alerts, entry) | reminders(flush, entry.timestamp_ns)
+        return frozenset(alerts.firing).intersection(entry.firing) - news
 
     def _key_suffix_of(self, due: Due) -> str:
         if self.logged_as and due.entry is not None and due.entry.firing and due.reason != FIRST:

@@ -22,7 +22,7 @@ async def listing_of(notification: Notification, most: int, pause: Pause) -> Lis
         return uncut(notification)
     news, firing, hashes = news_in(notification), set(alerts.firing), alerts.hashes
     standings = [
-        Standing(alert_hash in news, alert_hash in firing, urgency, alert_hash in notification.acknowledged)
+        Standing(alert_hash in news, alert_hash in firing, urgency, notification.need_of(alert_hash))
         for alert_hash, urgency in zip(hashes, await _urgencies(alerts, pause), strict=True)
     ]
     kept = positions_to_keep(standings, most)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from typing import NamedTuple
 
 from amfast._ext.messages.webhook import webhook_message
 from amfast.model.flush_alerts import Alerts, AlertsJson
-from amfast.model.news import Listing, only
-from amfast.model.notification import Notification, receiver_seen
+from amfast.model.news import Listing, only, place_in_list
+from amfast.model.notification import Need, Notification, receiver_seen
 from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
 
@@ -23,8 +24,8 @@ class _Pieces(NamedTuple):
 async def message(notification: Notification, listing: Listing, version: str, pause: Pause) -> bytes:
     """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
     written: AlertsJson | _Pieces = await _json_of(listing.alerts, pause)
-    if notification.acknowledged:
-        in_order = await _unacknowledged_first(listing.alerts, notification.acknowledged, pause)
+    if notification.needs:
+        in_order = await _in_order_of_need(listing.alerts, notification, pause)
         written = _Pieces(in_order, written.common_labels, written.common_annotations)
     if listing.common_of is not listing.alerts:
         common = await _json_of(listing.common_of, pause)
@@ -33,11 +34,14 @@ async def message(notification: Notification, listing: Listing, version: str, pa
     return webhook_message(written, notification, receiver, len(listing.alerts), is_firing, version)
 
 
-async def _unacknowledged_first(alerts: Alerts, acknowledged: frozenset[int], pause: Pause) -> bytes:
-    """The JSON of the alerts, beginning with those that fire and on which nobody works."""
-    leading = frozenset(alerts.firing) - acknowledged
-    parts = only(alerts, leading), only(alerts, frozenset(alerts.hashes) - leading)
-    return b",".join([(await _json_of(part, pause)).alerts for part in parts if part])
+async def _in_order_of_need(alerts: Alerts, notification: Notification, pause: Pause) -> bytes:
+    firing = frozenset(alerts.firing)
+    by_place: dict[Need, set[int]] = defaultdict(set)
+    for alert_hash in alerts.hashes:
+        place = place_in_list(notification.need_of(alert_hash), is_firing=alert_hash in firing)
+        by_place[place].add(alert_hash)
+    parts = (only(alerts, by_place[place]) for place in sorted(by_place))
+    return b",".join([(await _json_of(part, pause)).alerts for part in parts])
 
 
 async def _json_of(alerts: Alerts, pause: Pause) -> AlertsJson:

@@ -84,7 +84,7 @@ class Texts:
     @cached_property
     def _standings(self) -> list[Standing]:
         return [
-            Standing(alert.is_news, alert.status == "firing", alert.urgency, alert.is_acknowledged)
+            Standing(alert.is_news, alert.status == "firing", alert.urgency, alert.need)
             for alert in self.data.alerts
         ]
 

@@ -12,8 +12,8 @@ from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sor
 from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels
-from amfast.model.news import Listing, news_in, uncut
-from amfast.model.notification import Notification, receiver_seen
+from amfast.model.news import Listing, news_in, place_in_list, uncut
+from amfast.model.notification import Need, Notification, receiver_seen
 from amfast.model.severity import urgency_of
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.template import gotime
@@ -104,7 +104,7 @@ class Alert:
     fingerprint: str
     is_news: bool = True
     """See :mod:`amfast.model.news`. Templates get it from a method, so that alerts print and encode as in Go."""
-    is_acknowledged: bool = False
+    need: Need = Need.UNANSWERED
     """This decides the order of the alerts, and what a message keeps that is cut."""
 
     @property
@@ -130,7 +130,9 @@ ALERT: Final = Type(
 PLAIN_ALERTS: Final = Type("[]template.Alert", Kind.SLICE, elem=ALERT, is_exact=True)
 ALERTS: Final = Type("template.Alerts", Kind.SLICE, elem=ALERT, is_exact=True)
 Alert.go_type = ALERT
-ALERT.methods["IsNews"] = _method("IsNews", BOOL, lambda alert: alert.is_news and not alert.is_acknowledged)
+ALERT.methods["IsNews"] = _method(
+    "IsNews", BOOL, lambda alert: alert.is_news and alert.need is not Need.ACKNOWLEDGED
+)
 
 
 class PlainAlerts(list[Alert]):
@@ -237,7 +239,7 @@ def data_in_steps(
     """
     listed, common_of = listing or uncut(notification)
     news = news_in(notification)
-    flags = ((alert_hash in news, alert_hash in notification.acknowledged) for alert_hash in listed.hashes)
+    flags = ((alert_hash in news, notification.need_of(alert_hash)) for alert_hash in listed.hashes)
     seen = listed.made(partial(_alert, flags))
     while not seen.go_on(STEP_ITEMS):
         yield
@@ -246,8 +248,8 @@ def data_in_steps(
     if common_of is not listed:
         labels, annotations = common_of.common()
     alerts = Alerts(seen.made)
-    if notification.acknowledged:
-        alerts.sort(key=lambda alert: alert.is_acknowledged or alert.status != "firing")
+    if notification.needs:
+        alerts.sort(key=lambda alert: place_in_list(alert.need, is_firing=alert.status == "firing"))
     if notification.lists_only_recoveries:
         alerts = Recoveries(alerts, (yield from _worst_firing(notification.group_alerts)))
     return Data(
@@ -265,7 +267,7 @@ def data_in_steps(
 
 
 def _worst_firing(group: FlushAlerts) -> Generator[None, None, Alert]:
-    firing = group.still_firing().made(partial(_alert, repeat((False, False))))
+    firing = group.still_firing().made(partial(_alert, repeat((False, Need.UNANSWERED))))
     while not firing.go_on(STEP_ITEMS):
         yield
     return min(firing.made, key=lambda alert: alert.urgency)
@@ -305,7 +307,7 @@ class Outline(Data):
 
 
 def _alert(
-    news_and_acknowledged: Iterator[tuple[bool, bool]],
+    news_and_needs: Iterator[tuple[bool, Need]],
     labels: dict[str, str],
     annotations: dict[str, str],
     starts_at: Moment,
@@ -321,5 +323,5 @@ def _alert(
         gotime.Time.of(*ends_at) if ends_at else gotime.ZERO,
         generator_url,
         f"{fingerprint:016x}",
-        *next(news_and_acknowledged),
+        *next(news_and_needs),
     )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
@@ -14,6 +15,10 @@ WEBHOOK = "webhook_configs: [{url: 'http://pager/', max_alerts: 3}]"
 DISCORD = "discord_configs: [{webhook_url: 'http://pager/'}]"
 DATABASES = [{"alertname": "Down", "host": f"db{number}", "rack": "r" * 300} for number in range(30)]
 WEB = {"alertname": "Down", "host": "web1", "rack": "r" * 300}
+
+
+def hosts_in(body: str) -> list[str]:
+    return re.findall(r"\b(?:db|web)\d+\b", body)
 
 
 @pytest.fixture
@@ -120,3 +125,43 @@ def test_of_the_acknowledged_alerts_a_cut_message_keeps_one_that_it_has_never_li
         nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
         nodes.until(400)
         assert ["web1" in body for body in bodies] == [False, True]
+
+
+def test_relapses_of_acknowledged_alerts_come_after_a_new_alert_and_before_the_others(bodies) -> None:
+    config = "route: {receiver: pager, group_by: [alertname], group_interval: 1m}\n"
+    with Nodes(f"{config}receivers: [{{name: pager, {WEBHOOK}}}]") as nodes:
+        nodes.post(*DATABASES[:9])
+        nodes.until(80)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.post(*DATABASES[4:9], ends_in_s=0)
+        nodes.until(140)
+        nodes.post(*DATABASES[4:9], WEB)
+        nodes.until(200)
+        first, *others = hosts_in(bodies[-1])
+        assert first == "web1"
+        assert len(others) == 2
+        assert set(others) <= {"db4", "db5", "db6", "db7", "db8"}
+
+
+@pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
+def test_a_fallback_gets_first_what_has_never_arrived(monkeypatch, integration) -> None:
+    sent: dict[str, list[str]] = {"pager": [], "sms": []}
+
+    async def request(
+        _client: object, _method: str, url: object, *_: object, body: bytes, **__: object
+    ) -> Answer:
+        receiver = "sms" if "sms" in repr(url) else "pager"
+        if receiver == "pager" and sent[receiver]:
+            return Answer(503, b"", {})
+        sent[receiver].append(json.dumps(json.loads(body)))
+        return Answer(200, b"", {})
+
+    monkeypatch.setattr(Client, "request", request)
+    receivers = f"[{{name: pager, {WEBHOOK}}}, {{name: sms, {integration.replace('//pager', '//sms')}}}]"
+    config = f"route: {{receiver: pager, group_by: [alertname]}}\nreceivers: {receivers}"
+    with Nodes(config, extra="receivers: {pager: {fallback: sms}}") as nodes:
+        nodes.post(*DATABASES)
+        nodes.pass_s(100)
+        nodes.post(WEB)
+        nodes.until(640)
+        assert hosts_in(sent["sms"][0])[0] == "web1"
