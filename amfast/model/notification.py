@@ -73,6 +73,8 @@ class Notification:
     """Whether it pages somebody on call, so that it must not be the silent edit of an earlier message."""
     needs: Mapping[int, Need] = field(default_factory=dict)
     """By their hashes, the needs of the group's firing alerts. One that is missing here is unanswered."""
+    must_open_incident: bool = False
+    """Whether a service that keeps incidents has to open one first, as it ignores the end of one that it never had."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)

@@ -611,6 +611,9 @@ class Delivery:
             bool(due.missed) and not self.integration.send_resolved,
             _must_be_noticed(flush, due),
             self._needs(flush, due.alerts),
+            bool(self.logged_as and due.missed)
+            and not due.firing
+            and self.integration.kind in WITH_ONE_INCIDENT,
         )
 
     def _needs(self, flush: Flush, alerts: Alerts) -> dict[int, Need]:

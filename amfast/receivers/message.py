@@ -30,7 +30,8 @@ async def message(notification: Notification, listing: Listing, version: str, pa
     if listing.common_of is not listing.alerts:
         common = await _json_of(listing.common_of, pause)
         written = _Pieces(written.alerts, common.common_labels, common.common_annotations)
-    receiver, is_firing = receiver_seen(notification.receiver), bool(notification.group_alerts.firing)
+    receiver = receiver_seen(notification.receiver)
+    is_firing = bool(notification.group_alerts.firing) or notification.must_open_incident
     return webhook_message(written, notification, receiver, len(listing.alerts), is_firing, version)
 
 

@@ -1,0 +1,51 @@
+"""A fallback that keeps incidents learns of an alert that has ended before it reached anybody."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from amfast.client.answers import Answer
+from amfast.sim.contract.receiver import Client
+from tests.support.nodes import Nodes
+
+ALERT = {"alertname": "Down", "host": "web1"}
+SERVICES = {
+    "pagerduty": ("url: 'http://spare/', routing_key: k", ['"trigger"', '"resolve"']),
+    "opsgenie": ("api_url: 'http://spare/', api_key: k", ['"alias"', "/close"]),
+    "victorops": ("api_url: 'http://spare/', api_key: k, routing_key: r", ['"CRITICAL"', '"RECOVERY"']),
+    "incidentio": (
+        "url: 'http://spare/', alert_source_token: k",
+        ['"status": "firing", "alerts"', '"status": "resolved", "alerts"'],
+    ),
+}
+
+
+@pytest.mark.parametrize("kind", SERVICES)
+@pytest.mark.parametrize("fires_s", [100, 400], ids=["ended before its turn", "ended after it"])
+def test_it_opens_one_incident_and_closes_it(monkeypatch, kind, fires_s) -> None:
+    settings, signs = SERVICES[kind]
+    sent: list[str] = []
+
+    async def request(
+        _client: object, _method: str, url: object, *_: object, body: bytes, **__: object
+    ) -> Answer:
+        if "spare" not in repr(url):
+            return Answer(503, b"", {})
+        sent.append(f"{url!r} {json.dumps(json.loads(body))}")
+        return Answer(202, b"{}", {})
+
+    monkeypatch.setattr(Client, "request", request)
+    config = f"""
+        route: {{receiver: pager}}
+        receivers:
+        - {{name: pager, webhook_configs: [{{url: 'http://pager/'}}]}}
+        - {{name: spare, {kind}_configs: [{{{settings}}}]}}"""
+    with Nodes(config, extra="receivers: {pager: {fallback: spare, fallback_after: 2m}}") as nodes:
+        nodes.post(ALERT)
+        nodes.pass_s(fires_s)
+        nodes.post(ALERT, ends_in_s=0)
+        nodes.until(1500)
+    assert len(sent) == len(signs)
+    assert all(sign in request for sign, request in zip(signs, sent, strict=True)), sent
