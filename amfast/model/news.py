@@ -32,9 +32,17 @@ class Standing(NamedTuple):
     need: Need = Need.UNANSWERED
 
     @property
-    def rank(self) -> tuple[Need, bool, int]:
-        """Lower is worse. Of the acknowledged alerts, those come first that no message has listed yet."""
-        return self.need, self.need is Need.ACKNOWLEDGED and not self.is_news, self.urgency
+    def is_reason(self) -> bool:
+        """Whether the message is sent for this alert."""
+        return self.is_news and self.need not in (Need.PAGED, Need.ACKNOWLEDGED)
+
+    @property
+    def rank(self) -> tuple[int, int, Need]:
+        """Lower is worse. An acknowledgement counts for more than the severity, and an earlier page for less."""
+        if self.need is Need.ACKNOWLEDGED:
+            # Those that no message has listed yet come first, as the log will have them as notified.
+            return 2 if self.is_news else 3, self.urgency, self.need
+        return int(self.need is Need.RELAPSED), self.urgency, self.need
 
 
 class Listing(NamedTuple):
@@ -52,8 +60,8 @@ def news_in(notification: Notification) -> set[int]:
 
 
 def place_in_list(need: Need, *, is_firing: bool) -> Need:
-    """What the alerts of a message with ``needs`` are sorted by. Recoveries stay among the acknowledged alerts."""
-    return need if is_firing else Need.ACKNOWLEDGED
+    """What the alerts of a message with ``needs`` are sorted by. Plain recoveries go with acknowledged alerts."""
+    return need if is_firing or need is Need.MISSED else Need.ACKNOWLEDGED
 
 
 def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
@@ -65,22 +73,27 @@ def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
     - The worst alert that still fires comes before the recoveries, unless a new one is as bad. If the new alerts do not
       all fit anyway, it comes right after the first of them.
     - Recoveries that do not all fit leave up to half of their room to the alerts that still fire.
+
+    Missed alerts are the first of the recoveries, and one of them leads if no new alert fires.
     """
     worst_first = sorted(range(len(standings)), key=lambda position: standings[position].rank)
     new: list[int] = []
+    missed: list[int] = []
     recovered: list[int] = []
     still_firing: list[int] = []
     long_over: list[int] = []
     for position in worst_first:
         standing = standings[position]
         if standing.is_firing:
-            is_reason = standing.is_news and standing.need is not Need.ACKNOWLEDGED
-            (new if is_reason else still_firing).append(position)
+            (new if standing.is_reason else still_firing).append(position)
+        elif standing.need is Need.MISSED:
+            missed.append(position)
         else:
             (recovered if standing.is_news else long_over).append(position)
-    leading = new
+    leading = [missed.pop(0)] if missed and not new else new
     if still_firing and (not new or standings[still_firing[0]].rank < standings[new[0]].rank):
-        leading.insert(1 if len(new) > most else len(new), still_firing.pop(0))
+        leading.insert(1 if len(leading) > most else len(leading), still_firing.pop(0))
+    recovered = missed + recovered
     room = max(0, most - len(leading))
     if len(recovered) > room:
         del recovered[room - min(len(still_firing), room // 2) :]

@@ -36,14 +36,16 @@ ESCALATION_LABEL: Final = "amfast_escalated_after"
 
 
 class Need(IntEnum):
-    """How much a firing alert needs the attention of whoever reads a message. Lower comes first."""
+    """How much an alert needs the attention of whoever reads a message. Lower comes first."""
 
     UNANSWERED = 0
     RELAPSED = 1
     """It is acknowledged, but was last sent as resolved."""
-    PAGED = 2
+    MISSED = 2
+    """It has ended before anybody was notified of it."""
+    PAGED = 3
     """The message is for a fallback, and the receiver that fails has got this alert before."""
-    ACKNOWLEDGED = 3
+    ACKNOWLEDGED = 4
 
 
 @dataclass(slots=True, eq=False)
@@ -72,7 +74,7 @@ class Notification:
     must_be_noticed: bool = False
     """Whether it pages somebody on call, so that it must not be the silent edit of an earlier message."""
     needs: Mapping[int, Need] = field(default_factory=dict)
-    """By their hashes, the needs of the group's firing alerts. One that is missing here is unanswered."""
+    """By their hashes, the needs of the group's alerts. A firing one that is missing here is unanswered."""
     must_open_incident: bool = False
     """Whether a service that keeps incidents has to open one first, as it ignores the end of one that it never had."""
     done: set[str] = field(default_factory=set)

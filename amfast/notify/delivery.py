@@ -550,7 +550,10 @@ class Delivery:
             return _NOTHING
         integration = self.integration
         # A resolution would tell nobody anything, and could close an incident that people want to close by hand.
-        is_unwanted = not integration.send_resolved and integration.kind in WITH_ONE_INCIDENT
+        # A fallback gets an incident of its own for it, since nobody else would hear of the alert.
+        is_unwanted = integration.kind in WITH_ONE_INCIDENT and not (
+            integration.send_resolved or self.logged_as
+        )
         missed = sort_out(
             self._context, key, flush, alerts, can_send=not is_unwanted, has_fallback=self._has_fallback
         )
@@ -610,16 +613,16 @@ class Delivery:
             due.is_repeat_due,
             bool(due.missed) and not self.integration.send_resolved,
             _must_be_noticed(flush, due),
-            self._needs(flush, due.alerts),
+            self._needs(flush, due),
             bool(self.logged_as and due.missed)
             and not due.firing
             and self.integration.kind in WITH_ONE_INCIDENT,
         )
 
-    def _needs(self, flush: Flush, alerts: Alerts) -> dict[int, Need]:
+    def _needs(self, flush: Flush, due: Due) -> dict[int, Need]:
         """See :attr:`amfast.model.notification.Notification.needs`."""
-        needs: dict[int, Need] = {}
-        if paged := [first.still_knows(flush, alerts) for first in self.stands_in_for]:
+        needs = dict.fromkeys(due.missed, Need.MISSED)
+        if paged := [first.still_knows(flush, due.alerts) for first in self.stands_in_for]:
             needs |= dict.fromkeys(paged[0].intersection(*paged[1:]), Need.PAGED)
         if flush.acknowledged is not None:
             needs |= dict.fromkeys(flush.acknowledged.firing, Need.ACKNOWLEDGED)

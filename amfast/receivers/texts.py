@@ -76,6 +76,9 @@ class Texts:
         kept = seen.Alerts(alerts[position] for position in positions_to_keep(self._standings, count))
         if isinstance(alerts, seen.Recoveries):
             kept = seen.Recoveries(kept, alerts.worst_firing)
+        elif kept and not seen.firing_of(kept) and (firing := seen.firing_of(alerts)):
+            # There is room only for an alert that has ended unheard, and the group must not seem to be over.
+            kept = seen.Recoveries(kept, min(firing, key=lambda alert: alert.urgency))
         data = replace(self.data, alerts=kept)
         if more_route_labels:
             data = replace(data, route_labels=seen.KeyValues({**data.route_labels, **more_route_labels}))

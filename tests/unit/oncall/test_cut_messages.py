@@ -143,8 +143,8 @@ def test_relapses_of_acknowledged_alerts_come_after_a_new_alert_and_before_the_o
         assert set(others) <= {"db4", "db5", "db6", "db7", "db8"}
 
 
-@pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
-def test_a_fallback_gets_first_what_has_never_arrived(monkeypatch, integration) -> None:
+def with_dying_pager(monkeypatch: pytest.MonkeyPatch, integration: str) -> tuple[Nodes, list[str]]:
+    """A node whose pager takes only its first message, and the messages of its fallback."""
     sent: dict[str, list[str]] = {"pager": [], "sms": []}
 
     async def request(
@@ -158,10 +158,47 @@ def test_a_fallback_gets_first_what_has_never_arrived(monkeypatch, integration) 
 
     monkeypatch.setattr(Client, "request", request)
     receivers = f"[{{name: pager, {WEBHOOK}}}, {{name: sms, {integration.replace('//pager', '//sms')}}}]"
-    config = f"route: {{receiver: pager, group_by: [alertname]}}\nreceivers: {receivers}"
-    with Nodes(config, extra="receivers: {pager: {fallback: sms}}") as nodes:
+    config = (
+        f"route: {{receiver: pager, group_by: [alertname], repeat_interval: 20m}}\nreceivers: {receivers}"
+    )
+    return Nodes(config, extra="receivers: {pager: {fallback: sms}}"), sent["sms"]
+
+
+@pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
+def test_a_fallback_gets_first_what_has_never_arrived(monkeypatch, integration) -> None:
+    nodes, sent = with_dying_pager(monkeypatch, integration)
+    with nodes:
         nodes.post(*DATABASES)
         nodes.pass_s(100)
         nodes.post(WEB)
         nodes.until(640)
-        assert hosts_in(sent["sms"][0])[0] == "web1"
+        assert hosts_in(sent[0])[0] == "web1"
+
+
+@pytest.mark.parametrize("most", [1, 3, None], ids=["one alert", "three alerts", "discord"])
+def test_a_fallback_gets_an_alert_that_has_ended_unheard_beside_those_that_were_paged(
+    monkeypatch, most
+) -> None:
+    nodes, sent = with_dying_pager(monkeypatch, WEBHOOK.replace("3", str(most)) if most else DISCORD)
+    with nodes:
+        nodes.post(*DATABASES)
+        nodes.pass_s(100)
+        nodes.post(WEB)
+        nodes.until(380)
+        nodes.post(WEB, ends_in_s=0)
+        nodes.until(900)
+        assert "web1" in sent[0]
+        assert most == 1 or "db0" in sent[0]
+
+
+@pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
+def test_new_warnings_do_not_hide_from_a_fallback_the_critical_alert_that_was_paged(
+    monkeypatch, integration
+) -> None:
+    nodes, sent = with_dying_pager(monkeypatch, integration)
+    with nodes:
+        nodes.post(WEB | {"severity": "critical"})
+        nodes.pass_s(100)
+        nodes.post(*[database | {"severity": "warning"} for database in DATABASES])
+        nodes.until(2400)
+        assert ["web1" in body for body in sent] == [True, True]

@@ -24,8 +24,13 @@ SERVICES = {
 
 @pytest.mark.parametrize("kind", SERVICES)
 @pytest.mark.parametrize("fires_s", [100, 400], ids=["ended before its turn", "ended after it"])
-def test_it_opens_one_incident_and_closes_it(monkeypatch, kind, fires_s) -> None:
+@pytest.mark.parametrize("send_resolved", [True, False])
+def test_it_opens_one_incident_and_closes_it_if_it_gets_resolutions(
+    monkeypatch, kind, fires_s, send_resolved
+) -> None:
     settings, signs = SERVICES[kind]
+    if not send_resolved:
+        settings, signs = f"{settings}, send_resolved: false", signs[:1]
     sent: list[str] = []
 
     async def request(

@@ -168,7 +168,7 @@ def test_a_fallback_gets_the_whole_group_first_and_a_receiver_that_is_back_all_t
             await clock.sleep(120)
 
     run_virtual(main)
-    assert spare.texts == ["firing a b", "firing c"]
+    assert spare.texts == ["firing b a", "firing c"]
     assert team.texts == ["firing a", "firing b c"]
 
 
