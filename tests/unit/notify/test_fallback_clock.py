@@ -88,7 +88,7 @@ def test_the_fallback_gets_an_alert_that_never_arrived_together_with_those_that_
             await clock.sleep(fires_s)
             site.post({"i": "b"}, is_resolved=True)
             await clock.sleep(500)
-            assert site.sms.texts == ["firing a b"]
+            assert site.sms.texts == ["firing b a"]
             assert site.sms.arrived[0].at_s == pytest.approx(1020, abs=2)
 
     run_virtual(main)
@@ -101,7 +101,7 @@ def test_the_fallback_gets_an_alert_that_never_arrived_together_with_one_that_fo
             await fail_once(site, 70)
             site.post({"i": "b"})
             await clock.sleep(500)
-            assert site.sms.texts == ["firing a b"]
+            assert site.sms.texts == ["firing b a"]
 
     run_virtual(main)
 
@@ -336,7 +336,7 @@ def test_a_new_alert_behind_a_resolution_that_hangs_reaches_the_fallback_on_time
             if state == "resolved":
                 site.post({**A, "i": "b"}, is_resolved=True)
             await clock.sleep(75)
-            assert site.sms.texts == [f"{state} a b"]
+            assert site.sms.texts == ["resolved b a" if state == "resolved" else "firing a b"]
 
     run_virtual(main)
 
