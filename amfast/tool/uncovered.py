@@ -9,6 +9,7 @@ from typing import Final
 from amfast.cli.near import near_names
 from amfast.matching.matcher import Matcher, MatchType, written
 from amfast.model.errors import AmfastError
+from amfast.model.notification import receiver_seen
 from amfast.tool import formats
 from amfast.tool.call import Call
 
@@ -51,7 +52,10 @@ def why_no_receiver(pattern: str, call: Call) -> list[str]:
     with suppress(AmfastError), formats.expected():
         names = [receiver["name"] for receiver in call.api.get("/receivers")] if pattern else []
         if names and not any(map(Matcher(MatchType.REGEXP, "receiver", pattern).matches, names)):
-            return [formats.printable(f"  No receiver matches {pattern}. There are: {', '.join(names)}.")]
+            said = f"  No receiver matches {pattern}. There are: {', '.join(names)}."
+            if pattern in names:
+                said += f" The flag takes a regular expression: write --receiver='{receiver_seen(pattern)}'."
+            return [formats.printable(said)]
     return []
 
 

@@ -100,3 +100,13 @@ def test_prolonging_an_acknowledgement_by_its_first_id_leaves_out_what_was_taken
         (rest,) = json.loads(capsys.readouterr().out)
         assert len(rest["annotations"]["amfast_alerts"].split()) == 2
         assert rest["endsAt"] > made["endsAt"]
+
+
+def test_a_receiver_whose_name_is_no_expression_for_itself_is_spelt_out(tmp_path: Path, capsys) -> None:
+    config = "{route: {receiver: pager (EU)}, receivers: [{name: pager (EU)}]}"
+    with closing(OurAlertmanager(tmp_path, config)) as node:
+        node.post_alerts(disks(1))
+        url = f"--alertmanager.url={node.url}"
+        assert main([url, "ack", "--receiver=pager (EU)"]) == 1
+        assert r"write --receiver='pager \(EU\)'" in capsys.readouterr().err
+        assert main([url, "ack", r"--receiver=pager \(EU\)"]) == 0
