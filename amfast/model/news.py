@@ -10,7 +10,8 @@ acknowledged and ``c`` is not, ``c`` is kept longer, whatever their severities. 
 many templates and servers show only one alert.
 
 News alone can mislead: if 45 of 60 hosts recover and only those are listed, the outage seems to be over. So a message
-of a group that fires always keeps a firing alert, see :func:`positions_to_keep`.
+of a group that fires keeps a firing alert, unless its only place goes to a missed one. See
+:func:`positions_to_keep`.
 """
 
 from __future__ import annotations

@@ -550,7 +550,7 @@ class Delivery:
             return _NOTHING
         integration = self.integration
         # A resolution would tell nobody anything, and could close an incident that people want to close by hand.
-        # A fallback gets an incident of its own for it, since nobody else would hear of the alert.
+        # A fallback is the last to hear of the alert, so there an incident is opened for it instead.
         is_unwanted = integration.kind in WITH_ONE_INCIDENT and not (
             integration.send_resolved or self.logged_as
         )
