@@ -75,7 +75,7 @@ def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
       all fit anyway, it comes right after the first of them.
     - Recoveries that do not all fit leave up to half of their room to the alerts that still fire.
 
-    Missed alerts are the first of the recoveries, and one of them leads if no new alert fires.
+    Missed alerts are the first of the recoveries, and the worst of them leads unless a new alert is as bad.
     """
     worst_first = sorted(range(len(standings)), key=lambda position: standings[position].rank)
     new: list[int] = []
@@ -91,7 +91,9 @@ def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
             missed.append(position)
         else:
             (recovered if standing.is_news else long_over).append(position)
-    leading = [missed.pop(0)] if missed and not new else new
+    leading = list(new)
+    if missed and (not new or standings[missed[0]].urgency < standings[new[0]].urgency):
+        leading.insert(0, missed.pop(0))
     if still_firing and (not new or standings[still_firing[0]].rank < standings[new[0]].rank):
         leading.insert(1 if len(leading) > most else len(leading), still_firing.pop(0))
     recovered = missed + recovered

@@ -202,3 +202,18 @@ def test_new_warnings_do_not_hide_from_a_fallback_the_critical_alert_that_was_pa
         nodes.post(*[database | {"severity": "warning"} for database in DATABASES])
         nodes.until(2400)
         assert ["web1" in body for body in sent] == [True, True]
+
+
+def test_new_warnings_do_not_hide_from_a_fallback_a_critical_alert_that_has_ended_unheard(
+    monkeypatch,
+) -> None:
+    nodes, sent = with_dying_pager(monkeypatch, WEBHOOK)
+    critical = WEB | {"severity": "critical"}
+    with nodes:
+        nodes.post(DATABASES[0] | {"severity": "warning"})
+        nodes.pass_s(100)
+        nodes.post(critical, *[database | {"severity": "warning"} for database in DATABASES])
+        nodes.until(380)
+        nodes.post(critical, ends_in_s=0)
+        nodes.until(900)
+        assert hosts_in(sent[0]) == ["db1", "db10", "web1"]
