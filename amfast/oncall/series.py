@@ -46,7 +46,7 @@ class Planned(NamedTuple):
     latest: Silence
     """The last stored window, whose schedule the later ones follow."""
     has_ended: bool = False
-    """Whether somebody has ended the series after its running window."""
+    """Whether somebody has ended the series, and only its running window is left."""
 
 
 class Series:

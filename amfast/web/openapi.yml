@@ -765,7 +765,7 @@ components:
         repeat: *string
         until: {type: string, description: It is empty if the series has no end.}
         foundBy: {type: string, description: The parameter `id` if it was given.}
-        hasEnded: {type: boolean, description: Beside `foundBy`. The series was ended after its running window.}
+        hasEnded: {type: boolean, description: Beside `foundBy`. Whether the series was ended while its last window still runs.}
         windows:
           type: array
           items: {type: object, required: [startsAt, endsAt], properties: {startsAt: *time, endsAt: *time}}

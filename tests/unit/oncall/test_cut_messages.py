@@ -49,31 +49,21 @@ def test_a_new_alert_and_its_repeat_are_not_crowded_out(bodies, integration, ack
         assert ["web1" in body for body in bodies] == [True, True]
 
 
-def test_default_texts_begin_with_the_alert_that_nobody_has_acknowledged(bodies) -> None:
-    config = "route: {receiver: pager, group_by: [alertname], repeat_interval: 12m}\n"
-    with Nodes(f"{config}receivers: [{{name: pager, {DISCORD}}}]") as nodes:
-        nodes.post(DATABASES[0])
-        nodes.pass_s(100)
-        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
-        nodes.post(WEB)
-        nodes.until(1500)
-        assert [body.rindex("web1") < body.rindex("db0") for body in bodies[1:]] == [True, True]
-
-
 @pytest.mark.parametrize(
     "integration",
-    [WEBHOOK, DISCORD.replace("}", ", title: '{{ (index .Alerts 0).Labels.host }}'}")],
-    ids=["webhook", "own template"],
+    [WEBHOOK, DISCORD, DISCORD.replace("}", ", title: '{{ (index .Alerts 0).Labels.host }}'}")],
+    ids=["webhook", "default texts", "own template"],
 )
-def test_a_receiver_that_reads_only_the_first_alert_gets_an_unacknowledged_one(bodies, integration) -> None:
-    config = "route: {receiver: pager, group_by: [alertname]}\n"
+def test_a_page_and_its_repeat_begin_with_the_alert_that_nobody_has_acknowledged(bodies, integration) -> None:
+    config = "route: {receiver: pager, group_by: [alertname], repeat_interval: 12m}\n"
     with Nodes(f"{config}receivers: [{{name: pager, {integration}}}]") as nodes:
         nodes.post(DATABASES[0])
         nodes.pass_s(100)
         nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
         nodes.post(WEB)
-        nodes.until(400)
-        assert bodies[1].index("web1") < bodies[1].index("db0")
+        nodes.until(1500)
+        assert [body.index("web1") < body.index("db0") for body in bodies[1:]] == [True, True]
+        assert [body.rindex("web1") < body.rindex("db0") for body in bodies[1:]] == [True, True]
 
 
 def test_alerts_that_were_acknowledged_before_their_page_leave_a_repeat_its_room(bodies) -> None:
