@@ -62,6 +62,8 @@ def news_in(notification: Notification) -> set[int]:
 
 def place_in_list(need: Need, *, is_firing: bool) -> Need:
     """What the alerts of a message with ``needs`` are sorted by. Plain recoveries go with acknowledged alerts."""
+    if need is Need.REMINDED:
+        return Need.UNANSWERED  # It is a reason for the message, and must not follow what is known already.
     return need if is_firing or need is Need.MISSED else Need.ACKNOWLEDGED
 
 

@@ -39,13 +39,15 @@ class Need(IntEnum):
     """How much an alert needs the attention of whoever reads a message. Lower comes first."""
 
     UNANSWERED = 0
-    RELAPSED = 1
+    REMINDED = 1
+    """Its acknowledgement has ended, so somebody has known of it."""
+    RELAPSED = 2
     """It is acknowledged, but was last sent as resolved."""
-    MISSED = 2
+    MISSED = 3
     """It has ended before anybody was notified of it."""
-    PAGED = 3
+    PAGED = 4
     """The message is for a fallback, and the receiver that fails has got this alert before."""
-    ACKNOWLEDGED = 4
+    ACKNOWLEDGED = 5
 
 
 @dataclass(slots=True, eq=False)

@@ -598,30 +598,34 @@ class Delivery:
         route_labels = flush.route_labels
         if due.missed:
             route_labels = dict(sorted({**route_labels, MISSED_LABEL: str(len(due.missed))}.items()))
+        known_firing = due.known_firing()
+        has_only_missed = bool(due.missed) and not due.firing
         return Notification(
-            flush.receiver,
-            flush.group_key + self._key_suffix_of(due),
-            flush.group_labels,
-            route_labels,
-            due.sent_alerts,
-            due.reason,
-            self._context.external_url,
-            flush.now_ns,
-            kept,
-            tuple(frozenset(due.known_firing()) - due.reminders) if due.reminders else due.known_firing(),
-            known_resolved,
-            due.is_repeat_due,
-            bool(due.missed) and not self.integration.send_resolved,
-            _must_be_noticed(flush, due),
-            self._needs(flush, due),
-            bool(self.logged_as and due.missed)
-            and not due.firing
+            receiver=flush.receiver,
+            group_key=flush.group_key + self._key_suffix_of(due),
+            group_labels=flush.group_labels,
+            route_labels=route_labels,
+            alerts=due.sent_alerts,
+            reason=due.reason,
+            external_url=self._context.external_url,
+            now_ns=flush.now_ns,
+            kept=kept,
+            known_firing=tuple(frozenset(known_firing) - due.reminders) if due.reminders else known_firing,
+            known_resolved=known_resolved,
+            is_repeat_due=due.is_repeat_due,
+            has_unasked_resolutions=bool(due.missed) and not self.integration.send_resolved,
+            must_be_noticed=_must_be_noticed(flush, due),
+            needs=self._needs(flush, due),
+            must_open_incident=has_only_missed
+            and bool(self.logged_as)
             and self.integration.kind in WITH_ONE_INCIDENT,
         )
 
     def _needs(self, flush: Flush, due: Due) -> dict[int, Need]:
         """See :attr:`amfast.model.notification.Notification.needs`."""
         needs = dict.fromkeys(due.missed, Need.MISSED)
+        if due.reminders and (new := due.newly_firing()):
+            needs |= dict.fromkeys(due.reminders.intersection(due.firing) - new, Need.REMINDED)
         if paged := [first.still_knows(flush, due.alerts) for first in self.stands_in_for]:
             needs |= dict.fromkeys(paged[0].intersection(*paged[1:]), Need.PAGED)
         if flush.acknowledged is not None:

@@ -207,3 +207,17 @@ def test_new_warnings_do_not_hide_from_a_fallback_a_critical_alert_that_has_ende
         nodes.post(critical, ends_in_s=0)
         nodes.until(900)
         assert hosts_in(sent[0]) == ["db1", "db10", "web1"]
+
+
+@pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
+def test_a_deadline_in_the_same_flush_does_not_crowd_out_a_new_alert(bodies, integration) -> None:
+    config = "route: {receiver: pager, group_by: [alertname]}\n"
+    with Nodes(f"{config}receivers: [{{name: pager, {integration}}}]") as nodes:
+        nodes.post(*DATABASES)
+        nodes.until(100)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.until(340)
+        nodes.post(WEB)
+        nodes.request("DELETE", "/acknowledgements?filter=alertname%3DDown")
+        nodes.until(700)
+        assert {"web1", "db0"} <= set(hosts_in(bodies[1]))
