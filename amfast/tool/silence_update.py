@@ -156,6 +156,8 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
     # The latest goes first, because another start for the running window gives its successor a new ID.
     updated = [series.update(window, call) for window in reversed(changed)][::-1]
     _warn_of_slips(timed, options, call)
+    if options.start and not options.repeat and timed["status"]["state"] == "pending":
+        _warn_of_undone_skips(timed, _changes(timed, options)["endsAt"], call)
     if options.until and updated[-1]["status"]["state"] == "expired":
         how = "ends with its running window" if updated[0]["status"]["state"] == "active" else "has ended"
         said = f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."
@@ -175,6 +177,19 @@ def _warn_of_slips(window: dict[str, Any], options: UpdateOptions, call: Call) -
     if is_stretched(typed, end_ns - start_ns, new_end_ns - new_start_ns):
         hours = round((new_end_ns - new_start_ns) / (3600 * NS))
         call.warn(f"Warning: the window now mutes for {hours} hours. If you meant less, update its end.\n")
+
+
+def _warn_of_undone_skips(window: dict[str, Any], new_end: str, call: Call) -> None:
+    """A series keeps only its next window, so moving that back also brings back the skipped ones on its way."""
+    for planned in series.planned(call, series.origin(window)):
+        starts = [later["startsAt"] for later in planned["windows"]]
+        between = times.order(new_end), times.order(window["startsAt"])
+        if revived := [start for start in starts if between[0] <= times.order(start) < between[1]]:
+            said = (
+                f"Warning: the windows from {revived[0]} on had been skipped, and mute again. "
+                "Skip them once the moved window has begun."
+            )
+            call.warn(formats.lines([said]))
 
 
 def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:

@@ -376,3 +376,18 @@ def test_an_update_that_brings_an_ended_series_back_says_so(run: Run) -> None:
     end = exported(run)[0]["endsAt"]
     run("expire", series_id)
     assert "repeats again until 2199-01-01" in run("update", series_id, f"--end={end}")
+
+
+def test_a_window_that_is_moved_back_says_which_skipped_one_mutes_again(run: Run) -> None:
+    series_id = run(*_WEEKLY).split()[0]
+    if exported(run)[0]["status"]["state"] == "active":
+        run("finish", series_id)
+    run("skip", series_id)
+    first = exported(run)[-1]
+    run("skip", series_id)
+    second = exported(run)[-1]
+    back = first["id"], f"--start={first['startsAt']}", f"--end={first['endsAt']}"
+    assert "had been skipped" not in run("update", *back)
+    run("skip", series_id, series_id)
+    said = run("update", *back)
+    assert f"the windows from {second['startsAt']} on had been skipped, and mute again" in said
