@@ -101,7 +101,13 @@ class Acknowledgements:
         """
         async with self._changing:
             earlier = await self._acknowledging(alerts)
-            await self._store(earlier, [], user)
+            try:
+                await self._store(earlier, [], user)
+            except SilenceRefused as refusal:
+                raise SilenceRefused(
+                    f"{refusal}: the alerts that stay acknowledged need a new silence. Take back the whole "
+                    "acknowledgement, which needs none"
+                ) from None
             restores = await self._end(earlier, user)
         return [TakenBack(silence, restores) for silence, _ in earlier]
 

@@ -120,3 +120,17 @@ def test_the_limit_on_silences_refuses_no_undo_and_the_alert_pages(monkeypatch: 
         ack(nodes, createdBy="bob")
         assert nodes.request("DELETE", path())[1][0]["restores"] == []
         assert after(nodes, 600) == [("1", "")]
+
+
+def test_at_the_limit_on_silences_a_refused_part_says_how_to_take_it_back(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    options = Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(options(node), silences_max_silences=1))
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1, DB1 | {"instance": "db2"})
+        nodes.pass_s(60)
+        ack(nodes)
+        status, said = nodes.request("DELETE", path("instance=db2"))
+        assert (status, "Take back the whole acknowledgement" in said) == (400, True)
+        assert nodes.request("DELETE", path())[0] == 200
