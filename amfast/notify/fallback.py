@@ -284,14 +284,11 @@ class Fallback:
         """The firing alerts that a failing integration lacks. A fallback that knows the group gets them with any news.
 
         A resolution alone could read as the end of the whole group, and a second message would follow within seconds.
-        For that reason, one that does not know the group gets all firing alerts with one that has ended unheard.
         """
-        nflog, key = self._context.nflog, delivery.key(flush)
-        if not self.is_failing(flush.group_key):
+        nflog = self._context.nflog
+        entry = nflog.peek(delivery.key(flush))
+        if entry is None or not entry.firing or not self.is_failing(flush.group_key):
             return frozenset()
-        if (entry := nflog.peek(key)) is None or not entry.firing:
-            is_owed = not nflog.unannounced.of(key).isdisjoint(alerts.resolved)
-            return frozenset(alerts.firing if is_owed else ())
         entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries)
         firing = frozenset(alerts.firing)
         return firing - firing.intersection(*[() if entry is None else entry.firing for entry in entries])

@@ -584,16 +584,3 @@ def test_an_acknowledged_relapse_that_ends_before_its_service_has_confirmed_it_i
         nodes.receivers["pager"].mode = "well"
         nodes.until(1500)
         assert [message[1:] for message in got(nodes, "pager")][-2:] == [(1, 0), (0, 1)]
-
-
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_short_alert_that_never_arrived_does_not_tell_the_fallback_that_its_firing_group_is_resolved(count):
-    config = ONLY_PAGER.replace('"http://pager/"', '"http://pager/", send_resolved: false')
-    assert config != ONLY_PAGER
-    with Nodes(config, count, "pager lead sms", FALLBACK) as nodes:
-        nodes.post(A)
-        nodes.until(300)
-        nodes.receivers["pager"].mode = "fails"
-        nodes.post(B, ends_in_s=130)
-        nodes.until(1200)
-        assert [(fires, resolved) for _, fires, resolved in got(nodes, "sms")] == [(1, 1)]
