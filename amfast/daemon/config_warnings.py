@@ -159,7 +159,9 @@ class SafetyNets:
             pager, lead = above[-1].options.receiver, route.options.receiver
             others = {other.options.receiver for other in beside}
             inherited = [matcher for parent in above for matcher in parent.matchers]
-            if pager in self._pagers and pager not in others and _imply(inherited, route.matchers):
+            # A parent that only bundles routes inherits a receiver, which nobody has meant for its alerts.
+            is_meant = len(above) == 1 or above[-2].options.receiver != pager
+            if is_meant and pager in self._pagers - others and _imply(inherited, route.matchers):
                 victim = f"{pager!r} gets none of them"
             elif self._pagers.isdisjoint(others):
                 victim = "nobody is notified of them at once"

@@ -11,7 +11,7 @@ from amfast.tool.__main__ import main
 from tests.support.nodes import Nodes
 
 RECEIVERS = """receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 'http://page/'}]},
-  {name: lead, webhook_configs: [{url: 'http://page/lead'}]}]
+  {name: lead, webhook_configs: [{url: 'http://page/lead'}]}, {name: team, webhook_configs: [{url: 'http://page/team'}]}]
 time_intervals: [{name: night, time_intervals: [{times: [{start_time: '00:00', end_time: '07:00'}]}]}]"""
 AT_NIGHT = "mute_time_intervals: [night]"
 ONLY_AT_NIGHT = "active_time_intervals: [night]"
@@ -54,6 +54,7 @@ FAULTY = [
             "{matchers: [a=b], receiver: lead, continue: true}",
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [a=c]}, {receiver: nobody}",
             "{matchers: [a=b], routes: [{receiver: lead}]}",
+            "{matchers: [a=b], receiver: team, routes: [{receiver: page, continue: true}, {receiver: lead}]}",
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [c=d]}",
             "{matchers: [c=d], continue: true}, {matchers: [a=b], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{matchers: [a=b], receiver: lead}]}",
@@ -115,6 +116,8 @@ SOUND = [
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: ['a=~\"b|c\"']}",
             "{matchers: [c=d], continue: true}, {matchers: [a=b, c=d], routes: [{receiver: lead}]}",
             "{matchers: [a=b], routes: [{continue: true}, {receiver: lead}]}",
+            "{matchers: [a=b], routes: [{receiver: team, continue: true}, {receiver: lead}]}",
+            "{matchers: [a=b], routes: [{receiver: lead, continue: true}, {receiver: team}]}",
             "{matchers: [env=prod], continue: true}, {matchers: [env!=prod], continue: true}, {receiver: lead}",
             "{matchers: [env!=dev], continue: true}, {matchers: ['env!~\"dev|test\"'], receiver: lead}",
             "{matchers: [alertname!=Watchdog], continue: true}, {matchers: [severity=page], receiver: lead}",
