@@ -626,20 +626,22 @@ class Delivery:
         needs = dict.fromkeys(due.missed, Need.MISSED)
         if due.reminders and (new := due.newly_firing()):
             needs |= dict.fromkeys(due.reminders.intersection(due.firing) - new, Need.REMINDED)
-        if paged := [first.still_knows(flush, due.alerts) for first in self.stands_in_for]:
-            needs |= dict.fromkeys(paged[0].intersection(*paged[1:]), Need.PAGED)
+        if known := [first.still_knows(flush, due.alerts) for first in self.stands_in_for]:
+            for alert_hash in set(known[0]).intersection(*known[1:]):
+                needs[alert_hash] = min(of_first[alert_hash] for of_first in known)
         if flush.acknowledged is not None:
             needs |= dict.fromkeys(flush.acknowledged.firing, Need.ACKNOWLEDGED)
             needs |= dict.fromkeys(self.relapsed(flush), Need.RELAPSED)
         return needs
 
-    def still_knows(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """The firing alerts of its fallback's flush that would be no news to this integration."""
+    def still_knows(self, flush: Flush, alerts: Alerts) -> dict[int, Need]:
+        """The firing alerts of its fallback's flush that this integration has got before, with their needs."""
         entry = self._context.nflog.peek(self.key_of(flush.group_key, flush.fallback_for))
         if entry is None:
-            return _NOTHING
-        news = self.new_incidents(alerts, entry) | reminders(flush, entry.timestamp_ns)
-        return frozenset(alerts.firing).intersection(entry.firing) - news
+            return {}
+        paged = frozenset(alerts.firing).intersection(entry.firing) - self.new_incidents(alerts, entry)
+        reminded = paged & reminders(flush, entry.timestamp_ns)
+        return dict.fromkeys(paged, Need.PAGED) | dict.fromkeys(reminded, Need.REMINDED)
 
     def _key_suffix_of(self, due: Due) -> str:
         if self.logged_as and due.entry is not None and due.entry.firing and due.reason != FIRST:

@@ -221,3 +221,16 @@ def test_a_deadline_in_the_same_flush_does_not_crowd_out_a_new_alert(bodies, int
         nodes.request("DELETE", "/acknowledgements?filter=alertname%3DDown")
         nodes.until(700)
         assert {"web1", "db0"} <= set(hosts_in(bodies[1]))
+
+
+def test_a_deadline_in_the_same_flush_does_not_crowd_a_new_alert_out_of_a_fallback(monkeypatch) -> None:
+    nodes, sent = with_dying_pager(monkeypatch, WEBHOOK)
+    with nodes:
+        nodes.post(*DATABASES)
+        nodes.until(100)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.until(340)
+        nodes.post(WEB)
+        nodes.request("DELETE", "/acknowledgements?filter=alertname%3DDown")
+        nodes.until(700)
+        assert {"web1", "db0"} <= set(hosts_in(sent[0]))
