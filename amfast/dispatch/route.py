@@ -68,6 +68,8 @@ class Route:
     id: str
     mute_time_intervals: tuple[str, ...] = ()
     active_time_intervals: tuple[str, ...] = ()
+    names_receiver: bool = True
+    """This is false if it inherits its receiver."""
     name: str = ""
     shifts: tuple[Shift, ...] = ()
     """The hours of this route, and then those of its twins, which have the same key and receiver."""
@@ -185,6 +187,7 @@ def _build(config: RouteConfig, inherited: RouteOptions, key: str, route_id: str
         route_id,
         config.mute_time_intervals,
         config.active_time_intervals,
+        names_receiver=bool(config.receiver),
     )
 
 

@@ -54,6 +54,7 @@ FAULTY = [
             "{matchers: [a=b], receiver: lead, continue: true}",
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [a=c]}, {receiver: nobody}",
             "{matchers: [a=b], routes: [{receiver: lead}]}",
+            "{receiver: team, continue: true}, {matchers: [a=b], receiver: page, routes: [{receiver: lead}]}",
             "{matchers: [a=b], receiver: team, routes: [{receiver: page, continue: true}, {receiver: lead}]}",
             "{matchers: [a=b], receiver: lead, continue: true}, {matchers: [c=d]}",
             "{matchers: [c=d], continue: true}, {matchers: [a=b], routes: [{receiver: lead}]}",
