@@ -51,6 +51,8 @@ class Escalation(NamedTuple):
 
     in_gap: Mapping[int, int] = MappingProxyType({})
     """When a flush last found alerts that were old enough but did not fire, beside one that has passed; by hash."""
+    next_look_ns: int = 0
+    """Before this time the group does not look again whether all that has escalated is over."""
 
     def is_quiet(self, now_ns: int, min_age_ns: int) -> bool:
         """Whether the next escalation is a first one, because none has passed for ``min_age``."""

@@ -52,6 +52,8 @@ LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
 is repeated."""
 _NONE: Final[frozenset[int]] = frozenset()
+_LOOK_SPACING_NS: Final = 1_000_000_000
+"""In a storm, new alerts make an escalated group go through its members only this often."""
 
 
 class GroupState(Enum):
@@ -495,10 +497,20 @@ class Group:
                 self.timer.ask_for(waited_us)
         elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
             clock.call_later(group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
-        if min_age_ns and not self.escalation.has_begun:
+        if min_age_ns and (not self.escalation.has_begun or self._begins_next_outage(alert, now_ns)):
             self._flush_when_old_enough(alert, now_ns, group_wait_ns)
         elif self.escalation.in_gap and alert_hash(alert.labels) in self.escalation.in_gap:
             self._move_flushes_to(waited_us)
+
+    def _begins_next_outage(self, alert: StoredAlert, now_ns: int) -> bool:
+        """Whether all that has escalated is over, and the flush that would notice comes too late for this alert."""
+        flushed_ns = self.escalation.flushed_ns
+        is_slow = self._shared.interval_us * 1000 > self._shared.pipeline.min_age_ns
+        if not is_slow or alert.incident_began_ns <= flushed_ns or now_ns < self.escalation.next_look_ns:
+            return False
+        self.escalation = self.escalation._replace(next_look_ns=now_ns + _LOOK_SPACING_NS)
+        older = (other for other in self.members.stored() if other.incident_began_ns <= flushed_ns)
+        return all(other.ends_at_ns <= now_ns for other in older)
 
     def _pager_of(self, labels: Labels) -> PagerTimers:
         """See :attr:`amfast.dispatch.flush.Flush.pager_of`."""

@@ -754,3 +754,15 @@ def test_only_the_messages_of_the_lead_say_that_they_are_escalations():
     run_virtual(main)
     labels = [hook.arrived[0].message.get("routeLabels") or {} for hook in (pager, lead)]
     assert labels == [{}, {"amfast_escalated_after": "15m"}]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("alert", [A, B], ids=["the same host", "another host"])
+def test_the_next_outage_escalates_in_time_although_the_lead_has_a_long_group_interval(alert, count):
+    with firing(CONFIG.replace("{receiver: lead}", "{receiver: lead, group_interval: 1h}"), count) as nodes:
+        nodes.until(1200)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(1700)
+        nodes.post(alert)
+        nodes.until(3500)
+        assert [(second, fires) for second, fires, _ in got(nodes)] == [(1100, 1), (2600, 1)]
