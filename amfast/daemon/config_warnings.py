@@ -160,8 +160,8 @@ class SafetyNets:
             others = {other.options.receiver for other in beside}
             inherited = [matcher for parent in above for matcher in parent.matchers]
             # A parent that only bundles routes inherits a receiver, which nobody has meant for its alerts.
-            is_meant = above[-1].names_receiver
-            if is_meant and pager in self._pagers - others and _imply(inherited, route.matchers):
+            is_cut_off = above[-1].names_receiver and pager in self._pagers and pager not in others
+            if is_cut_off and _imply(inherited, route.matchers):
                 victim = f"{pager!r} gets none of them"
             elif self._pagers.isdisjoint(others):
                 victim = "nobody is notified of them at once"

@@ -69,7 +69,7 @@ class Route:
     mute_time_intervals: tuple[str, ...] = ()
     active_time_intervals: tuple[str, ...] = ()
     names_receiver: bool = True
-    """This is false if it inherits its receiver."""
+    """Whether the configuration gives this route a receiver. Otherwise it inherits that of its parent."""
     name: str = ""
     shifts: tuple[Shift, ...] = ()
     """The hours of this route, and then those of its twins, which have the same key and receiver."""

@@ -209,28 +209,27 @@ def test_new_warnings_do_not_hide_from_a_fallback_a_critical_alert_that_has_ende
         assert hosts_in(sent[0]) == ["db1", "db10", "web1"]
 
 
+def unacknowledge_databases_as_web_fails(nodes: Nodes) -> None:
+    """The flush at 360 s finds thirty alerts whose acknowledgement has ended, and a new one."""
+    nodes.post(*DATABASES)
+    nodes.until(100)
+    nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+    nodes.until(340)
+    nodes.post(WEB)
+    nodes.request("DELETE", "/acknowledgements?filter=alertname%3DDown")
+    nodes.until(700)
+
+
 @pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
-def test_a_deadline_in_the_same_flush_does_not_crowd_out_a_new_alert(bodies, integration) -> None:
+def test_the_end_of_an_acknowledgement_does_not_crowd_out_a_new_alert(bodies, integration) -> None:
     config = "route: {receiver: pager, group_by: [alertname]}\n"
     with Nodes(f"{config}receivers: [{{name: pager, {integration}}}]") as nodes:
-        nodes.post(*DATABASES)
-        nodes.until(100)
-        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
-        nodes.until(340)
-        nodes.post(WEB)
-        nodes.request("DELETE", "/acknowledgements?filter=alertname%3DDown")
-        nodes.until(700)
-        assert {"web1", "db0"} <= set(hosts_in(bodies[1]))
+        unacknowledge_databases_as_web_fails(nodes)
+    assert {"web1", "db0"} <= set(hosts_in(bodies[1]))
 
 
-def test_a_deadline_in_the_same_flush_does_not_crowd_a_new_alert_out_of_a_fallback(monkeypatch) -> None:
+def test_the_end_of_an_acknowledgement_does_not_crowd_a_new_alert_out_of_a_fallback(monkeypatch) -> None:
     nodes, sent = with_dying_pager(monkeypatch, WEBHOOK)
     with nodes:
-        nodes.post(*DATABASES)
-        nodes.until(100)
-        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
-        nodes.until(340)
-        nodes.post(WEB)
-        nodes.request("DELETE", "/acknowledgements?filter=alertname%3DDown")
-        nodes.until(700)
-        assert {"web1", "db0"} <= set(hosts_in(sent[0]))
+        unacknowledge_databases_as_web_fails(nodes)
+    assert {"web1", "db0"} <= set(hosts_in(sent[0]))
