@@ -161,18 +161,19 @@ class SafetyNets:
             inherited = [matcher for parent in above for matcher in parent.matchers]
             # A parent that only bundles routes inherits a receiver, which nobody has meant for its alerts.
             is_cut_off = above[-1].names_receiver and pager in self._pagers and pager not in others
+            advice = "put a route to the pager with continue: true before it"
             if is_cut_off and _imply(inherited, route.matchers):
                 victim = f"{pager!r} gets none of them"
+                advice = f"put a route to {pager!r} with continue: true before it"
+                if not self._pagers.isdisjoint(others):
+                    advice += f", or give the route above the receiver {min(self._pagers & others)!r}"
             elif self._pagers.isdisjoint(others):
                 victim = "nobody is notified of them at once"
             elif labels := self._reaching_no_pager(route):
                 victim = f"nobody is notified at once of one such as {format_labels(labels)}"
             else:
                 continue
-            yield (
-                f"the route {route.name} takes alerts for {lead!r}, which has a min_age, and {victim}: "
-                "put a route to the pager with continue: true before it"
-            )
+            yield f"the route {route.name} takes alerts for {lead!r}, which has a min_age, and {victim}: {advice}"
 
     def _reaching_no_pager(self, lead: Route) -> Labels | None:
         """An alert that a lead's route takes and no pager does, as one without a team beside the pagers of teams.

@@ -42,6 +42,12 @@ FAULTY = [
         "add continue: true",
         False,
     ),
+    (
+        "receiver: team, routes: [{receiver: page, continue: true}, {receiver: lead}]",
+        LEAD,
+        "a route to 'team' with continue: true before it, or give the route above the receiver 'page'",
+        False,
+    ),
     ("receiver: lead, routes: [{receiver: page, continue: true}]", LEAD, "to the lead after it", False),
     ("receiver: lead, routes: [{receiver: page, matchers: [a=b]}]", LEAD, "to the lead after it", False),
     *[
