@@ -574,9 +574,16 @@ class Group:
         min_age_ns, paged_ns = self._shared.pipeline.min_age_ns, self.pager.group_interval_ns
         interval_us = min(paged_ns, escalation.watch_ns or paged_ns) // 1000
         is_slower = min_age_ns and interval_us < self._shared.interval_us
-        if is_slower and escalation.is_quiet(escalation.flushed_ns, min_age_ns):
-            return self.timer.due_after(time_us, interval_us)
-        return None
+        if not is_slower or escalation.has_begun:
+            return None
+        if not escalation.is_quiet(escalation.flushed_ns, min_age_ns):
+            if not escalation.watch_ns:
+                return None
+            # A muted alert of the next outage cannot be old enough before the group is quiet.
+            clock = self._shared.context.clock
+            quiet_us = clock.monotonic_us() + (escalation.passed_ns + min_age_ns - clock.now_ns()) // 1000
+            time_us = max(time_us, quiet_us)
+        return self.timer.due_after(time_us, interval_us)
 
     # The flush
 

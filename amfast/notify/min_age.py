@@ -80,7 +80,8 @@ class MinAge(Stage):
         if flush.acknowledged is not None and flush.acknowledged.hashes:
             acknowledged = flush.acknowledged.hashes | before.acknowledged.difference(alerts.hashes)
         passed_ns = flush.now_ns if has_passed else before.passed_ns
-        watch_ns = 0 if background.notified else self._watch_ns(readings)
+        is_first = background.notified.isdisjoint(background.alerts.firing)
+        watch_ns = self._watch_ns(readings) if is_first else 0
         in_gap = self._in_gap(flush, alerts, readings) if has_passed else NO_ESCALATION.in_gap
         flush.group.escalation = Escalation(
             now_ns, has_passed, bool(young), passed_ns, acknowledged, watch_ns, in_gap
@@ -222,9 +223,23 @@ class MinAge(Stage):
                     changed[alert_hash] = reading
                     room -= alert_hash not in saved
             await self._context.clock.pause()
+        if resolved := changed.keys() & alerts.resolved:
+            # A peer may have the next incident already, and would take a reading from now for one of that.
+            for alert_hash in await self._over(only(alerts, resolved), now_ns):
+                del changed[alert_hash]
         if changed or (saved and ages.are_expiring(nflog, key, now_ns)):
             ages.write_readings(nflog, key, ages.still_needed(saved, alerts.hashes, now_ns) | changed)
         return readings
+
+    async def _over(self, resolved: Alerts, now_ns: int) -> list[int]:
+        """The hashes of the resolved alerts whose incident has ended."""
+        over = []
+        for position, alert in enumerate(resolved):
+            if alert.ends_at.ns + QUIET_S * NS <= now_ns:
+                over.append(resolved.hashes[position])
+            if position % STEP_ITEMS == 0:
+                await self._context.clock.pause()
+        return over
 
     async def _earlier_readings(
         self, flush: Flush, background: Background, saved: Mapping[int, Reading]

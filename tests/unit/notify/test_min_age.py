@@ -573,7 +573,7 @@ def test_blips_that_only_a_quick_chat_gets_do_not_call_the_lead():
 
 def test_a_quick_chat_with_a_long_interval_does_not_delay_the_lead_after_a_mute():
     chat = "{receiver: sms, group_wait: 1s, group_interval: 1h, continue: true}"
-    config = CONFIG.replace("{receiver: lead}", chat + ", {receiver: lead, group_interval: 30m}")
+    config = CONFIG.replace("{receiver: lead}", chat + ", {receiver: lead, group_interval: 25m}")
     with firing(config.replace("7m", "1m")) as nodes:
         nodes.pass_s(100)
         nodes.silence("host=a", for_s=600)
@@ -766,3 +766,19 @@ def test_the_next_outage_escalates_in_time_although_the_lead_has_a_long_group_in
         nodes.post(alert)
         nodes.until(3500)
         assert [(second, fires) for second, fires, _ in got(nodes)] == [(1100, 1), (2600, 1)]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("send_resolved", [True, False])
+def test_the_next_outage_escalates_in_time_although_it_is_muted_at_the_regular_flush(count, send_resolved):
+    config = CONFIG.replace("{receiver: lead}", "{receiver: lead, group_interval: 25m}")
+    config = config.replace('lead/"', f'lead/", send_resolved: {send_resolved}')
+    with firing(config, count) as nodes:
+        nodes.until(1200)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(1400)
+        nodes.post(B)
+        nodes.until(1700)
+        nodes.silence("host=b", for_s=400)
+        nodes.until(4200)
+        assert [second for second, fires, _ in got(nodes) if fires] == [1100, 2700]

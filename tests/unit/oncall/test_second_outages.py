@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import CONFIG, A, B, flap, got
+from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
 from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
 
 FALLBACK = "receivers: {pager: {fallback: sms, fallback_after: 2m}}"
@@ -194,3 +194,24 @@ def test_an_acknowledgement_takes_a_paged_alert_in_a_gap_although_the_lead_has_i
         nodes.post(A)
         nodes.pass_s(1800)
         assert (made["alerts"], counts(nodes, "lead")) == (2, [(1, 0), (0, 1)])
+
+
+def test_a_node_that_still_has_the_last_outage_does_not_hand_its_age_to_the_next() -> None:
+    with firing(CONFIG.replace("7m", "2m"), count=2) as nodes:
+        nodes.post(B)
+        nodes.until(1000)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DDown", {"createdBy": "ada"})
+        nodes.until(3600)
+        nodes.post(A, ends_in_s=0, began_s=3400)
+        nodes.until(3890)
+        nodes.post(A, ends_in_s=-290, began_s=3690)  # Prometheus repeats the resolution.
+        nodes.until(3909)
+        network = nodes.nodes[0]._port._network
+        mends = [network.cut([0], [1]), network.cut([1], [0])]
+        nodes.until(3910)
+        nodes.post(A, only=1)
+        nodes.until(3960)
+        for mend in mends:
+            mend()
+        nodes.until(5000)
+        assert got(nodes) == [(3910 + 900, 1, 0)]
