@@ -30,7 +30,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
-from amfast.model.notification import Integration, Notification
+from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
@@ -377,6 +377,12 @@ class Coordinator:
             ]
         if without := used - targets.keys():
             raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(without))}")
+        for lead, kinds in _colliding_kinds_of_leads(config, root).items():
+            suffix = f" (escalation to {lead})"
+            targets[lead] = [
+                target._replace(key_suffix=suffix) if target.integration.kind in kinds else target
+                for target in targets[lead]
+            ]
         colliding = _with_colliding_fallback(config, root)
         pipelines = {
             one.name: pipeline(
@@ -491,6 +497,24 @@ def _with_colliding_fallback(config: Config, root: Route) -> set[str]:
         for notified in filter(None, (name, fallbacks.get(name))):
             senders[route.key, notified].add(name)
     return {name for (_, notified), names in senders.items() if len(names) > 1 for name in names - {notified}}
+
+
+def _colliding_kinds_of_leads(config: Config, root: Route) -> dict[str, set[str]]:
+    """By receiver with a ``min_age``, the services at which its incident could be that of another receiver.
+
+    Such a service would drop the escalation as a copy, and the lead's resolution would close the pager's incident.
+    """
+    receivers = {receiver.name: receiver for receiver in config.receivers}
+    senders: dict[tuple[str, str], set[str]] = defaultdict(set)
+    for route in root.walk():
+        for integration in receivers[route.options.receiver].integrations:
+            senders[route.key, integration.kind].add(route.options.receiver)
+    kinds: dict[str, set[str]] = defaultdict(set)
+    for (_, kind), names in senders.items():
+        for name in names if len(names) > 1 and kind in WITH_ONE_INCIDENT else ():
+            if receivers[name].extra.min_age_ns:
+                kinds[name].add(kind)
+    return kinds
 
 
 def _render_labels(

@@ -644,8 +644,8 @@ class Delivery:
         return dict.fromkeys(paged, Need.PAGED) | dict.fromkeys(reminded, Need.REMINDED)
 
     def _key_suffix_of(self, due: Due) -> str:
-        if self.logged_as and due.entry is not None and due.entry.firing and due.reason != FIRST:
-            return texts_in(due.entry.receiver_data).get(KEY_SUFFIX, "")
+        if (entry := due.entry) is not None and entry.firing and due.reason != FIRST:
+            return texts_in(entry.receiver_data).get(KEY_SUFFIX, "") if entry.receiver_data else ""
         return self._key_suffix
 
     async def _refresh(

@@ -54,3 +54,33 @@ def test_it_opens_one_incident_and_closes_it_if_it_gets_resolutions(
         nodes.until(1500)
     assert len(sent) == len(signs)
     assert all(sign in request for sign, request in zip(signs, sent, strict=True)), sent
+
+
+@pytest.mark.parametrize("loses_min_age", [False, True])
+def test_a_lead_in_the_account_of_the_pager_has_an_incident_of_its_own(monkeypatch, loses_min_age) -> None:
+    events = []
+
+    async def request(*_: object, body: bytes, **__: object) -> Answer:
+        events.append(json.loads(body))
+        return Answer(202, b"{}", {})
+
+    monkeypatch.setattr(Client, "request", request)
+    config = """
+        route: {receiver: pager, routes: [{receiver: pager, continue: true}, {receiver: lead}]}
+        receivers:
+        - {name: pager, pagerduty_configs: [{url: 'http://pager/', routing_key: k}]}
+        - {name: lead, pagerduty_configs: [{url: 'http://pager/', routing_key: k}]}"""
+    with Nodes(config, extra="receivers: {lead: {min_age: 15m}}") as nodes:
+        nodes.post(ALERT)
+        nodes.until(1000)
+        if loses_min_age:
+            nodes.extra = ""
+            nodes.reload()
+        nodes.post(ALERT, ends_in_s=0)
+        nodes.until(1500)
+    opened, closed = (
+        sorted(event["dedup_key"] for event in events if event["event_action"] == action)
+        for action in ("trigger", "resolve")
+    )
+    assert len(set(opened)) == 2
+    assert closed == opened
