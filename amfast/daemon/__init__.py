@@ -1,1 +1,1 @@
-"""Builds the node from its parts, starts, reloads and stops it, and answers the questions of the API."""
+"""Builds the node from its parts, and starts, reloads and stops it."""

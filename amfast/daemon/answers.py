@@ -6,11 +6,11 @@ from collections.abc import Iterator
 
 from amfast import __version__
 from amfast._ext.codec.pb import EntryFields
+from amfast.answers.cluster_answers import ClusterAnswers
+from amfast.answers.members import ClusterMembers
+from amfast.answers.peer_notifications import PeerNotifications
 from amfast.cluster.peer import Peer
-from amfast.daemon.cluster_answers import ClusterAnswers
 from amfast.daemon.coordinator import Coordinator
-from amfast.daemon.members import ClusterMembers
-from amfast.daemon.peer_notifications import PeerNotifications
 from amfast.events import NodeChanged, Recording
 from amfast.history.asking import KIND, ClusterHistory
 from amfast.history.history import History

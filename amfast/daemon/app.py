@@ -19,6 +19,8 @@ from functools import partial
 from typing import Final
 
 from amfast.alerts.store import AlertStore
+from amfast.answers.health import Health
+from amfast.answers.status import StatusQueries
 from amfast.cli.flags import Options
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.http import NetworkClient
@@ -27,22 +29,18 @@ from amfast.config.extra import Extra
 from amfast.config.observability import EventRecorder
 from amfast.config.types import Config
 from amfast.daemon import parts
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.answers import Answers
 from amfast.daemon.brief_mutes import BriefMutes
 from amfast.daemon.config_file import ConfigFile, matcher_mode
 from amfast.daemon.coordinator import Coordinator, Parts
 from amfast.daemon.environment import MACHINE, Environment, Http
 from amfast.daemon.external_url import external_url, route_prefix
-from amfast.daemon.health import Health
 from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
-from amfast.daemon.mutes import Mutes
 from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
 from amfast.daemon.shared_alerts import SharedAlerts
-from amfast.daemon.status import StatusQueries
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
 from amfast.history.history import History
@@ -66,6 +64,8 @@ from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import MissedNews
 from amfast.notify.stages import Muters, Stage, build_stages
 from amfast.oncall import rules
+from amfast.queries.alert_queries import AlertQueries
+from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from amfast.runtime.clock import Clock

@@ -10,12 +10,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
+from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 

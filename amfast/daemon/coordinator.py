@@ -16,8 +16,6 @@ from amfast.client.http import HttpClient
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
-from amfast.daemon.alert_queries import AlertQueries
-from amfast.daemon.backlogs import backlogs
 from amfast.daemon.config_warnings import Findings, examine
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
@@ -42,6 +40,8 @@ from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import Stage
 from amfast.notify.traced import TracedPipeline
+from amfast.queries.alert_queries import AlertQueries
+from amfast.queries.backlogs import backlogs
 from amfast.receivers.destinations import destination_of
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
@@ -426,7 +426,7 @@ class Coordinator:
                 self._parts.log.warning(text, extra={"attrs": attrs})
 
     async def backlogs(self) -> Sequence[tuple[str, str, int]]:
-        """See :func:`amfast.daemon.backlogs.backlogs`."""
+        """See :func:`amfast.queries.backlogs.backlogs`."""
         return await backlogs(self._parts.context.outbox, self._parts.queries.mutes, self._parts.clock)
 
     def metrics(self) -> Iterator[Family]:

@@ -8,12 +8,12 @@ from typing import NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
 from amfast.notify.delivery import LastWord
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import NotNotified
+from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 
 

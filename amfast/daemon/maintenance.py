@@ -14,9 +14,9 @@ from amfast.daemon import garbage
 from amfast.daemon.clock_watch import ClockWatch
 from amfast.daemon.config_file import ConfigFile
 from amfast.daemon.coordinator import Coordinator
-from amfast.daemon.mutes import Mutes
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
+from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks

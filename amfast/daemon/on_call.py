@@ -10,7 +10,6 @@ from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
 from amfast.config.extra import Extra
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.heard_alerts import HeardAlerts
 from amfast.daemon.parts import logger
 from amfast.daemon.peer_incidents import PeerIncidents
@@ -34,6 +33,7 @@ from amfast.oncall.acknowledgements import (
 from amfast.oncall.incident_ends import IncidentEnds, no_peers
 from amfast.oncall.series import Planned, Series
 from amfast.oncall.series_edits import SeriesEdits
+from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps, portions
 from amfast.runtime.tasks import Tasks

@@ -12,7 +12,6 @@ from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RefusedError, RequestError, understands_requests
 from amfast.cluster.roster import LiveMember
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.matching.matcher import Matcher, MatchType
@@ -22,6 +21,7 @@ from amfast.notify.heartbeat_log import HeartbeatEntry
 from amfast.oncall.heartbeats import Answers, Heartbeats, Sighting
 from amfast.oncall.own_alerts import OwnAlert
 from amfast.oncall.reminders import Reminders
+from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter

@@ -13,9 +13,7 @@ from amfast._ext.alerts.table import ALL_MARKS
 from amfast.client.http import Answer
 from amfast.config.load import loads
 from amfast.config.types import Config
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.coordinator import Coordinator, Parts
-from amfast.daemon.mutes import Mutes
 from amfast.mute.silences import Silences
 from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
@@ -23,6 +21,8 @@ from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
 from amfast.notify.stages import AwaitInhibitors, Inhibit
+from amfast.queries.alert_queries import AlertQueries
+from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.storage.alerts import AlertsFile, Contents

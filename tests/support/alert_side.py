@@ -11,8 +11,6 @@ from amfast._ext.alerts.alert_parser import PostedAlerts
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.config.load import loads
-from amfast.daemon.alert_queries import AlertQueries
-from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.dispatch.route import Route, build_routes
@@ -24,6 +22,8 @@ from amfast.model.timestamp import NS, format_nano
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
 from amfast.mute.silences import Silences
+from amfast.queries.alert_queries import AlertQueries
+from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.work_queue import WorkQueue
 from amfast.web.uri import is_request_uri

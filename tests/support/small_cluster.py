@@ -13,9 +13,7 @@ from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
 from amfast.config.load import loads
 from amfast.config.types import Config
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.coordinator import Coordinator, Parts
-from amfast.daemon.mutes import Mutes
 from amfast.events import Kept
 from amfast.mute.intervals import NamedIntervals
 from amfast.mute.silences import Silences
@@ -24,6 +22,8 @@ from amfast.notify.metrics import Counts
 from amfast.notify.min_age import MinAge
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.stages import Inhibit, MuteIntervals
+from amfast.queries.alert_queries import AlertQueries
+from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.template import gotime

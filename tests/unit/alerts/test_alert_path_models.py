@@ -13,7 +13,6 @@ from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import SILENCE_ANCHOR, TARGET_ANCHOR, StoredAlert, Table
 from amfast._ext.listing.listing import Listing
-from amfast.daemon.list_searches import condition_of
 from amfast.matching.matcher import Matcher, MatcherMode, MatchType, valid_label_name
 from amfast.matching.search_thread import SearchThread
 from amfast.model.alert import Alert, make_alert
@@ -21,6 +20,7 @@ from amfast.model.goquote import quote
 from amfast.model.json_text import encode_for_html
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time
+from amfast.queries.list_searches import condition_of
 from amfast.web.errors import RequestRefused
 from amfast.web.uri import is_request_uri
 from tests.models.alerts import PlainTable, Verdict, Wanted, alert_json, group_order, is_shown, listing

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from amfast.daemon.health import decode_report
+from amfast.answers.health import decode_report
 from amfast.tool.__main__ import main
 from tests.support.nodes import Nodes
 

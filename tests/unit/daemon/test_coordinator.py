@@ -22,9 +22,7 @@ from amfast.client.http import Answer
 from amfast.config.load import loads
 from amfast.config.observability import Tracing
 from amfast.config.types import Config
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.daemon.coordinator import Coordinator, Parts
-from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.model.timestamp import NS
@@ -33,6 +31,8 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.metrics import Counts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.stages import Inhibit
+from amfast.queries.alert_queries import AlertQueries
+from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.template import gotime
 from amfast.template.loading import load_templates

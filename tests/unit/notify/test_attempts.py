@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from amfast.answers.status import StatusQueries
 from amfast.client.answers import Answer
-from amfast.daemon.status import StatusQueries
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import Time
 from amfast.notify.attempts import FAILING_MAX, Attempt, Attempts

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from amfast.daemon.alert_queries import AlertQueries
 from amfast.mute.silences import Silences
+from amfast.queries.alert_queries import AlertQueries
 from tests.support.nodes import Nodes
 
 CONFIG = """

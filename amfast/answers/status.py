@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
+from amfast.answers.in_force import InForce
+from amfast.answers.peer_notifications import IntegrationName, PeerNotifications
 from amfast.cluster.peer import Peer
-from amfast.daemon.coordinator import Coordinator
-from amfast.daemon.peer_notifications import IntegrationName, PeerNotifications
 from amfast.dispatch.route import Route
 from amfast.matching.budget import Budget
 from amfast.model.labels import Labels
@@ -24,7 +24,7 @@ class StatusQueries:
 
     def __init__(
         self,
-        coordinator: Coordinator,
+        in_force: InForce,
         peer: Peer | None,
         uptime: Time,
         clock: Clock,
@@ -33,7 +33,7 @@ class StatusQueries:
     ) -> None:
         self._sharing = sharing
         self._logged = logged
-        self._coordinator = coordinator
+        self._in_force = in_force
         self._peer = peer
         self._uptime = uptime
         self._clock = clock
@@ -43,21 +43,21 @@ class StatusQueries:
         return self._uptime
 
     def config_text(self) -> str:
-        return self._coordinator.config.original
+        return self._in_force.config.original
 
     def extra_config_text(self) -> str:
-        printed = self._coordinator.config.printed_extra
+        printed = self._in_force.config.printed_extra
         return "" if printed is None else printed.text
 
     def resolve_timeout_ns(self) -> int:
-        return self._coordinator.resolve_timeout_ns
+        return self._in_force.resolve_timeout_ns
 
     def receivers(self) -> Sequence[tuple[str, Labels]]:
-        return [(receiver.name, dict(receiver.labels)) for receiver in self._coordinator.config.receivers]
+        return [(receiver.name, dict(receiver.labels)) for receiver in self._in_force.config.receivers]
 
     def integrations(self, receiver: str) -> Iterator[IntegrationStatus]:
         counts: Counter[str] = Counter()
-        for config, attempts in self._coordinator.integrations(receiver):
+        for config, attempts in self._in_force.integrations(receiver):
             name = receiver, config.kind, counts[config.kind]
             yield self._with_attempt(IntegrationStatus(*name[1:], config.send_resolved), name, attempts)
             counts[config.kind] += 1
@@ -88,7 +88,7 @@ class StatusQueries:
         )
 
     def routes(self, labels: Labels, budget: Budget | None) -> RouteStatus:
-        root = self._coordinator.routes
+        root = self._in_force.routes
         taking = frozenset(map(id, root.match(labels, budget))) if labels else frozenset[int]()
         return _shown(root, taking)
 

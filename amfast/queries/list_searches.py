@@ -11,11 +11,11 @@ from functools import partial
 from typing import Final
 
 from amfast._ext.matching.pair_cache import Condition
-from amfast.daemon.mutes import Mutes
 from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
 from amfast.model.labels import Labels
+from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 
 LIST_WAIT_US: Final = 1_000_000

@@ -6,7 +6,6 @@ from collections.abc import Generator, Iterator
 from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
-from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.explain.forecast import Forecast
@@ -17,6 +16,7 @@ from amfast.notify.ages import key_of_readings
 from amfast.notify.delivery import Delivery
 from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline
+from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 
 UNANSWERED_US: Final = 10_000_000

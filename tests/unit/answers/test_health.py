@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from amfast.daemon.health import KIND, decode_report
+from amfast.answers.health import KIND, decode_report
 from amfast.model.timestamp import NS, parse_rfc3339
 from tests.support.nodes import Nodes, get
 

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterator
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.answers.in_force import InForce
 from amfast.config.types import Config
-from amfast.daemon.coordinator import Coordinator
 from amfast.dispatch.route import Route
 from amfast.events import Delivered, GroupInfo, Recording
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
@@ -41,7 +41,7 @@ class PeerNotifications:
         self._nflog = nflog
         self._recording = recording
         self._unsigned_writer = unsigned_writer
-        self._coordinator: Coordinator | None = None
+        self._in_force: InForce | None = None
         self._early: deque[EntryFields] = deque(maxlen=EARLY_MAX)
         self._config: Config | None = None
         self._sends_resolved: dict[IntegrationName, bool] = {}
@@ -51,9 +51,9 @@ class PeerNotifications:
         self._latest: dict[IntegrationName, Writer] = {}
         nflog.peer_watchers.append(self._take)
 
-    def begin(self, coordinator: Coordinator) -> Iterator[None]:
+    def begin(self, in_force: InForce) -> Iterator[None]:
         """Take in, in steps, what the log has had before the first configuration came into force."""
-        self._coordinator = coordinator
+        self._in_force = in_force
         while self._early:
             self._take(self._early.popleft())
             yield
@@ -79,7 +79,7 @@ class PeerNotifications:
         return entry is not None and writer_of(entry).at_ns > since_ns
 
     def _take(self, entry: EntryFields) -> None:
-        if self._coordinator is None:
+        if self._in_force is None:
             self._early.append(entry)
         elif (writer := self._note(entry)) is not None and (keep := self._recording.keep) is not None:
             resolved = entry.resolved if self._sends_resolved[_integration(entry)] else ()
@@ -89,8 +89,8 @@ class PeerNotifications:
 
     def _note(self, entry: EntryFields) -> Writer | None:
         """Note the latest notification, and return its writer. Returns None if the entry stands for none."""
-        if self._coordinator is not None and self._coordinator.config is not self._config:
-            self._read(self._coordinator.config, self._coordinator.routes)
+        if self._in_force is not None and self._in_force.config is not self._config:
+            self._read(self._in_force.config, self._in_force.routes)
         integration = _integration(entry)
         sends_resolved = self._sends_resolved.get(integration)
         if sends_resolved is None or not (entry.firing or (sends_resolved and entry.resolved)):

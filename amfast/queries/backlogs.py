@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from amfast.daemon.mutes import Mutes
 from amfast.model.news import only
 from amfast.notify.outbox import Outbox, Sending
 from amfast.notify.renamed_groups import IntegrationKey
+from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 
 

@@ -14,13 +14,13 @@ from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.summary import Summary
 from amfast._ext.listing.worst_alerts import WorstAlerts
 from amfast._ext.messages.message import json_labels, json_text
-from amfast.daemon.group_delivery import ActiveAlerts
 from amfast.dispatch.group import Group
 from amfast.model.json_text import encode_for_html
 from amfast.model.severity import rank_of
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time, format_ms
 from amfast.mute.silences import Silences
+from amfast.queries.group_delivery import ActiveAlerts
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.web.ports import STATES, AlertFilter, GroupPlace, Page
 

@@ -11,13 +11,13 @@ from itertools import islice
 from typing import Any, Final
 
 from amfast import __version__
+from amfast.answers.health_findings import conclude
+from amfast.answers.in_force import InForce
+from amfast.answers.peer_notifications import PeerNotifications
+from amfast.answers.status import made_good
 from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RefusedError, RequestError, understands_requests
 from amfast.cluster.roster import LiveMember
-from amfast.daemon.coordinator import Coordinator
-from amfast.daemon.health_findings import conclude
-from amfast.daemon.peer_notifications import PeerNotifications
-from amfast.daemon.status import made_good
 from amfast.model.cluster_health import AbsentPeer, ClusterHealth, FailingIntegration, MemberHealth, Report
 from amfast.model.metric import Measured
 from amfast.runtime.clock import Clock
@@ -53,7 +53,7 @@ class Health:
 
     def __init__(
         self,
-        coordinator: Coordinator,
+        in_force: InForce,
         peer: Peer | None,
         *,
         disks: Sequence[Measured],
@@ -63,7 +63,7 @@ class Health:
         logged: PeerNotifications | None,
         clock: Clock,
     ) -> None:
-        self._coordinator = coordinator
+        self._in_force = in_force
         self._peer = peer
         self._disks = disks
         self._peer_wait_s = peer_wait_s
@@ -113,13 +113,13 @@ class Health:
         return json.dumps(astuple(await self._report())).encode()
 
     async def _report(self) -> Report:
-        backlogs = await self._coordinator.backlogs()
+        backlogs = await self._in_force.backlogs()
         peer, now_us = self._peer, self._clock.monotonic_us()
         absent = [] if peer is None else sorted(peer.absent(), key=lambda one: not one.is_missing)
         return Report(
             version=__version__,
-            config_hash=self._coordinator.config.hash_of_both,
-            reload_failed=self._coordinator.has_failed_reload,
+            config_hash=self._in_force.config.hash_of_both,
+            reload_failed=self._in_force.has_failed_reload,
             is_settled=peer is None or peer.is_settled,
             peer_wait_ms=round(self._peer_wait_s() * 1000),
             members=("",) if peer is None else tuple(name for name, _ in peer.members()),
@@ -137,8 +137,8 @@ class Health:
                 if family.name in _FILES and any(value for _, value in family.samples)
             ),
             not_sharing_with=tuple(self._not_sharing_with()),
-            holes=_shortened(self._coordinator.holes),
-            warnings=_shortened(self._coordinator.warnings),
+            holes=_shortened(self._in_force.holes),
+            warnings=_shortened(self._in_force.warnings),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
         )
 
@@ -149,9 +149,9 @@ class Health:
             yield from ((one.name, "sharing is off on this node") for one in self._peer.roster.others())
 
     def _failing_integrations(self, now_us: int) -> Iterator[FailingIntegration]:
-        for receiver in self._coordinator.config.receivers:
+        for receiver in self._in_force.config.receivers:
             counts: Counter[str] = Counter()
-            for config, attempts in self._coordinator.integrations(receiver.name):
+            for config, attempts in self._in_force.integrations(receiver.name):
                 name = receiver.name, config.kind, counts[config.kind]
                 if (
                     failed := attempts.failing(now_us, made_good(self._logged, name, self._clock))

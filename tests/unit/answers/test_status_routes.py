@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from amfast.daemon.status import StatusQueries
+from amfast.answers.status import StatusQueries
 from amfast.model.timestamp import ZERO
 from tests.support.alert_restarts import Life, People
 from tests.support.virtual import VirtualClock, run_virtual

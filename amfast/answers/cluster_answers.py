@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, TypeVar
 
-from amfast.daemon.members import ClusterMembers
+from amfast.answers.members import ClusterMembers
 from amfast.explain import cluster as explained
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread

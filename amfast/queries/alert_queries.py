@@ -15,11 +15,6 @@ from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.text_search import TextSearch
 from amfast._ext.matching.pair_cache import Condition, UndecidedError
 from amfast.alerts.store import AlertStore
-from amfast.daemon.alert_counts import as_json, count_alerts, count_by_silence, count_labels, label_sets
-from amfast.daemon.group_delivery import GroupDeliveries, deliveries_state
-from amfast.daemon.group_summary import Sources, summarize
-from amfast.daemon.list_searches import EQUALITIES, ListSearches, condition_of
-from amfast.daemon.mutes import Mutes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.matching.search_thread import SearchThread
@@ -27,6 +22,11 @@ from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.model.severity import rank_of
 from amfast.mute.intervals import NamedIntervals
+from amfast.queries.alert_counts import as_json, count_alerts, count_by_silence, count_labels, label_sets
+from amfast.queries.group_delivery import GroupDeliveries, deliveries_state
+from amfast.queries.group_summary import Sources, summarize
+from amfast.queries.list_searches import EQUALITIES, ListSearches, condition_of
+from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, batches, completed, in_steps
 from amfast.web.message import Part

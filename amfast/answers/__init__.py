@@ -1,0 +1,1 @@
+"""What a node answers for its whole cluster, and how it asks the other members."""

@@ -1,0 +1,31 @@
+"""What the answers need to know of the configuration in force."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Protocol
+
+from amfast.config.types import Config
+from amfast.dispatch.route import Route
+from amfast.notify.attempts import Known
+
+
+class InForce(Protocol):
+    """See :class:`amfast.daemon.coordinator.Coordinator`."""
+
+    resolve_timeout_ns: int
+    warnings: Sequence[str]
+    holes: Sequence[str]
+
+    @property
+    def config(self) -> Config: ...
+
+    @property
+    def routes(self) -> Route: ...
+
+    @property
+    def has_failed_reload(self) -> bool: ...
+
+    def integrations(self, receiver: str, /) -> Sequence[Known]: ...
+
+    async def backlogs(self) -> Sequence[tuple[str, str, int]]: ...
