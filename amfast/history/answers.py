@@ -11,12 +11,14 @@ from dataclasses import replace
 from typing import Any, Final, NamedTuple, TypeVar
 
 from amfast.history import lookups
+from amfast.history.extent import Extent, coverage_of, extent_in
 from amfast.history.query import HistoryQuery, Position
 from amfast.history.rows import CHANGES
 from amfast.history.selection import NOTIFICATIONS, WEIGHT_MAX, Selected
 from amfast.history.sightings import Sightings, is_seen_by_many, wanted_for
 from amfast.model.json_text import encode
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Unasked, coverage
+from amfast.model.span import Span
 from amfast.model.timestamp import Time, format_ms
 
 T = TypeVar("T")
@@ -45,17 +47,23 @@ class _LeftOutError(Exception):
         self.unasked = unasked
 
 
-def answering(question: HistoryQuery, nodes: Sequence[str], unasked: Iterable[Unasked] = ()) -> Asking[bytes]:
+def answering(
+    question: HistoryQuery, nodes: Sequence[str], now_ns: int, unasked: Iterable[Unasked] = ()
+) -> Asking[bytes]:
     """Make a page from the histories of ``nodes``. The first is this node, whose name is empty without a cluster."""
     unasked = list(unasked)
     while True:
         try:
-            entries, following = yield from _Page(question, nodes).made()
+            page = _Page(question, nodes)
+            entries, following = yield from page.made()
+            extents = yield from page.extents()
             break
         except _LeftOutError as error:
             unasked += error.unasked
             nodes = [node for node in nodes if all(node != one.node for one in error.unasked)]
     more: dict[str, object] = {"next": following and str(following)}
+    period = Span(question.since_ns, question.until_ns)
+    more["coverage"] = coverage_of(extents.values(), unasked, period, now_ns).as_json()
     if nodes[0]:
         more["cluster"] = coverage(nodes[0], nodes, unasked)
     return b'{"entries":[%b],%b\n' % (b",".join(entries), encode(more)[1:].encode("utf-8", "replace"))
@@ -89,6 +97,10 @@ class _Page:
                 written.append(self._written(*line))
                 size += len(written[-1])
         return written, lines[len(written) - 1].entry.position if len(written) < len(lines) else following
+
+    def extents(self) -> Asking[dict[str, Extent]]:
+        """Return of which times each node has a record."""
+        return self._ask(dict.fromkeys(self._nodes, lookups.Measure()), extent_in)
 
     def _ask(self, asked: Mapping[str, lookups.Lookup], read: Callable[[bytes], T]) -> Asking[dict[str, T]]:
         replies = yield {node: lookups.request_for(lookup) for node, lookup in asked.items()}

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Final
+from typing import Final, TypeVar
 
 from amfast.history.answers import Asking, Replies, answering
 from amfast.history.counting import counts_in, merged
+from amfast.history.extent import coverage_of, extent_in
 from amfast.history.history import History
-from amfast.history.lookups import request_for
+from amfast.history.lookups import Measure, request_for
 from amfast.history.query import Counting, HistoryQuery, NoHistory
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Members, Unasked, coverage
+from amfast.model.span import Span
+
+T = TypeVar("T")
 
 KIND: Final = "history"
 """Members send the look-ups as requests of this kind."""
@@ -32,7 +36,7 @@ class ClusterHistory:
     async def answer(self, question: HistoryQuery) -> bytes:
         """Return a page of entries as JSON. Raises NoHistory and TooMuch."""
         others, unasked = ([], []) if self._members is None else self._members.others()
-        steps = answering(question, [self._name, *others], unasked)
+        steps = answering(question, [self._name, *others], self._history.now_ns(), unasked)
         replies: Replies | None = None
         while True:
             requests = await self._history.in_thread(partial(_step, steps, replies))
@@ -43,17 +47,18 @@ class ClusterHistory:
     async def count(self, question: Counting) -> dict[str, object]:
         """Return the JSON of what all nodes have counted. Raises NoHistory and TooMuch."""
         others, unasked = ([], []) if self._members is None else self._members.others()
-        replies = await self._ask(dict.fromkeys([self._name, *others], request_for(question)))
-        counts = {}
-        for node, reply in replies.items():
-            if isinstance(reply, Unasked):
-                unasked.append(reply)
-                continue
-            try:
-                counts[node] = counts_in(question, reply)
-            except NONSENSE:
-                unasked.append(Unasked(node, NOT_UNDERSTOOD))
-        more = {"cluster": coverage(self._name, counts, unasked)} if self._name else {}
+        nodes, now_ns = [self._name, *others], self._history.now_ns()
+        extents = _read(await self._ask(dict.fromkeys(nodes, request_for(Measure()))), extent_in, unasked)
+        replies = await self._ask(dict.fromkeys(extents, request_for(question)))
+        counts = _read(replies, partial(counts_in, question), unasked)
+        counted = [
+            extents[node].without_before(since_ns if since_ns > question.since_ns else 0)
+            for node, (since_ns, *_) in counts.items()
+        ]
+        period = Span(question.since_ns, question.until_ns)
+        more = {"coverage": coverage_of(counted, unasked, period, now_ns).as_json()}
+        if self._name:
+            more["cluster"] = coverage(self._name, counts, unasked)
         return merged(question, list(counts.values())) | more
 
     async def _ask(self, requests: dict[str, bytes]) -> Replies:
@@ -69,6 +74,20 @@ class ClusterHistory:
         finally:
             if asking is not None:
                 asking.cancel()
+
+
+def _read(replies: Replies, read: Callable[[bytes], T], unasked: list[Unasked]) -> dict[str, T]:
+    """Return the replies that can be read, and add the other nodes to ``unasked``."""
+    answers = {}
+    for node, reply in replies.items():
+        if isinstance(reply, Unasked):
+            unasked.append(reply)
+            continue
+        try:
+            answers[node] = read(reply)
+        except NONSENSE:
+            unasked.append(Unasked(node, NOT_UNDERSTOOD))
+    return answers
 
 
 def _step(steps: Asking[bytes], replies: Replies | None) -> Mapping[str, bytes] | bytes:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from amfast.history.chosen_alerts import ChosenAlerts
+from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import Reader
 from amfast.history.rows import Entry
@@ -53,7 +54,7 @@ class Counts(NamedTuple):
 def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
     """Count in this node's database. Raises TooMuch, and what the reader raises."""
     wanted = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
-    since_ns = max(question.since_ns, keep_from_ns, _first_ns(reader))
+    since_ns = max(question.since_ns, keep_from_ns, min(_first_ns(reader), read_extent(reader).since_ns))
     tally, work = _Tally(question, _names(reader), _members(reader, question.groups)), 0
     for row in reader.between(since_ns, question.until_ns):
         if work > WORK_MAX:

@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import Final
 
 from amfast.history.batch import Batch, Changes, Row
+from amfast.history.extent import Extent, Progress
+from amfast.history.extent_table import read_extent, store_extent
 from amfast.history.files import Files, Room
 from amfast.history.known_mutes import cause_of, known_mutes
 from amfast.history.packing import hash_bytes, number_bytes, numbers
@@ -32,6 +34,7 @@ from amfast.history.schema import (
 from amfast.history.version1 import move_from_version_1
 
 _DAMAGE: Final = ("SQLITE_CORRUPT", "SQLITE_NOTADB")
+_TOO_LARGE: Final = "an entry was too large"
 _JOURNAL_SHARE: Final = 4
 """A transaction is committed when its journal takes a quarter of its room, as the next row may take the rest."""
 _ROW_PAGES: Final = 4
@@ -152,7 +155,7 @@ class Database:
 
     # Writing
 
-    def write(self, batch: Batch, keep_from_ns: int) -> int:
+    def write(self, batch: Batch, keep_from_ns: int, progress: Progress | None = None) -> int:
         """Add what happened, and forget what is too old or has no room. Returns how many entries were too large."""
         self._too_large, self._reader.current = 0, None
         with translating_errors(self._reader):
@@ -161,19 +164,13 @@ class Database:
                 self._reader, [one for one in batch if isinstance(one, Row) and one.started_ns]
             )
             with self._at_once():
-                for item in batch:
-                    if isinstance(item, list):
-                        for start in range(0, len(item), _NOTIFICATIONS_TOGETHER):
-                            some = item[start : start + _NOTIFICATIONS_TOGETHER]
-                            self._open_block().add_notifications(some)
-                    elif isinstance(item, Row):
-                        self._add(item, mutes)
-                    else:
-                        found = self._without_known(item)
-                        self._add_changes(found)
-                        for alert in numbers(found.began) if mutes else ():
-                            mutes.pop(alert, None)
-                self._store_block()
+                if progress is not None:
+                    self._note(progress._replace(until_ns=progress.since_ns, is_last=False))
+                self._add_batch(batch, mutes)
+                if progress is not None and self._too_large:
+                    self._note(progress._replace(since_ns=progress.until_ns, lost_because=_TOO_LARGE))
+                elif progress is not None:
+                    self._note(progress)
                 if self.oldest_ns < keep_from_ns:
                     self.oldest_ns = self._pruner.forget_old(keep_from_ns)
                     self._begin_rows()
@@ -184,11 +181,36 @@ class Database:
                 self._give_back()
             return self._too_large
 
+    def _add_batch(self, batch: Batch, mutes: dict[int, set[str]]) -> None:
+        for item in batch:
+            if isinstance(item, list):
+                for start in range(0, len(item), _NOTIFICATIONS_TOGETHER):
+                    some = item[start : start + _NOTIFICATIONS_TOGETHER]
+                    self._open_block().add_notifications(some)
+            elif isinstance(item, Row):
+                self._add(item, mutes)
+            else:
+                found = self._without_known(item)
+                self._add_changes(found)
+                for alert in numbers(found.began) if mutes else ():
+                    mutes.pop(alert, None)
+        self._store_block()
+
+    def _note(self, progress: Progress) -> None:
+        """Move the extent on. A write notes its beginning and its end apart, as it may be committed in parts."""
+        store_extent(self.connection, read_extent(self._reader).after(progress))
+
+    def extent(self) -> Extent:
+        """Return of which times the file has all that happened."""
+        with translating_errors(self._reader):
+            return read_extent(self._reader)
+
     def take_over(self, rows: Iterable[EntriesRow | AlertsRow]) -> None:
-        """Store the rows of another file as they are."""
+        """Store the rows of a damaged file as they are. What else it had is not known, so they cover no time."""
         with translating_errors():
             self._use(self._files.room()._replace(is_disk_full=False))
             with self._at_once():
+                store_extent(self.connection, Extent())
                 for row in rows:
                     self._store(
                         STORE_ENTRIES if isinstance(row, EntriesRow) else STORE_ALERTS, with_checksum(*row), 1

@@ -23,9 +23,10 @@ from amfast.events import (
 from amfast.history import lookups
 from amfast.history.batch import Batch, Changes, Notifications, Row
 from amfast.history.event_format import EventFormatter, number_of
+from amfast.history.extent import NOT_WRITTEN, Progress
 from amfast.history.files import ASIDE
 from amfast.history.known_mutes import MUTES
-from amfast.history.query import Counting, NoHistory
+from amfast.history.query import LAST_NS, Counting, NoHistory
 from amfast.history.store import DamageError, Store, Written
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode_in_parts
@@ -43,6 +44,8 @@ LOOK_S: Final = 1.0
 """The alerts are scanned for changes at this interval."""
 WRITE_S: Final = 5.0
 """Events wait this long for the database, as a row costs a third in a large batch. A query writes them at once."""
+IDLE_NS: Final = 300 * NS
+"""While nothing happens, the file notes that at this interval. The gap of a kill begins at the last note."""
 ROWS_MAX: Final = 5_000
 """If more events than this are waiting, they are written at once."""
 BEGUN_S: Final = 3.0
@@ -72,6 +75,8 @@ MENDED_MAX: Final = 3
 """A look-up has damage mended at most this often before it fails."""
 END_S: Final = 5.0
 """A stop waits at most this long for the disk."""
+_DISK_FAILED: Final = "the disk did not take it"
+_TOO_MANY: Final = "more happened than could be written"
 _SLOW: Final = "the disk is slow, or others ask for much"
 
 
@@ -120,18 +125,22 @@ class History:
         """This many bytes of labels and annotations were written since memory was last given back."""
         self._is_failing = False
         self._stored_ns = clock.now_ns()
-        """All that has happened before this time is in the database."""
+        """All that has happened before this time is in the database, or in one of its gaps."""
+        self._missed_ns, self._missed_because = 0, ""
+        """An event was last lost at this time, for this reason."""
+        self._is_stopping = False
         self._recording = recording
         self._started_ns = clock.now_ns()
 
     def begin(self) -> None:
         """Take events from now on. What the node has read from its files before is no news."""
         self._recording.keep = self.keep
+        self._stored_ns = self._now_ns()
 
     def keep(self, event: Delivered | RareEvent) -> None:
         """Queue an event for the database. It is lost if too many are waiting."""
         if len(self._notified) >= WAITING_MAX or len(self._waiting) >= WAITING_MAX:
-            self._lost += 1
+            self._lose(1, _TOO_MANY)
         elif isinstance(event, Delivered):
             if event.peer is None:
                 self._notified.append((event.at_ns or self._now_ns(), event))
@@ -140,7 +149,7 @@ class History:
             ):  # The rest of the room is for what no other node records.
                 self._notified.append((self._time_of(event.at_ns), event))
             else:
-                self._lost += 1
+                self._lose(1, _TOO_MANY)
             if self._muted:
                 self._muted.pop(event.group.name, None)
         elif isinstance(event, SilenceChanged):
@@ -148,6 +157,17 @@ class History:
                 self._waiting.append((self._time_of(event.automatic_ns or event.silence.edited_at_ns), event))
         elif self._is_new(event):
             self._waiting.append((self._now_ns(), event))
+
+    def _lose(self, count: int, why: str) -> None:
+        """Count lost events. The next write leaves a gap from the last one up to now."""
+        self._lost += count
+        self._missed_ns, self._missed_because = self._now_ns(), why
+
+    def _progress(self, until_ns: int) -> Progress:
+        """Return of which time up to ``until_ns`` nothing is lost and nothing written yet."""
+        if self._missed_ns > self._stored_ns:
+            return Progress(self._missed_ns, until_ns, self._missed_because, self._is_stopping)
+        return Progress(self._stored_ns, until_ns, "", self._is_stopping)
 
     def _is_copy_of_window(self, event: SilenceChanged) -> bool:
         """Return whether a peer sends a window that it has made for a series, which that peer records itself.
@@ -209,10 +229,14 @@ class History:
         """Return whether there is anything to do. Mostly there is not, and then the alerts are not scanned."""
         return (
             self._is_failing
-            or (self._is_due() and self._store.needs_write(self._keep_from_ns()))
+            or (self._is_due() and self._needs_write())
             or finder.has_changes(self._now_ns())
             or (bool(self._notified or self._waiting or self._found) and self._is_due())
         )
+
+    def _needs_write(self) -> bool:
+        """Whether the file has to be written even without a new entry."""
+        return self._now_ns() - self._stored_ns >= IDLE_NS or self._store.needs_write(self._keep_from_ns())
 
     def _is_due(self) -> bool:
         """Whether the events that wait are to be written now."""
@@ -222,7 +246,7 @@ class History:
     async def finish(self) -> None:
         """Write what is left, if that takes only a moment. After this, another process may have the folder."""
         self.keep(NodeChanged("stopped", {}))
-        self._recording.keep = None
+        self._recording.keep, self._is_stopping = None, True
         if self._run is None:
             return
         try:
@@ -231,6 +255,9 @@ class History:
                 await self._run(self._store.close)
         except (TimeoutError, OSError) as error:
             self._fail(error, 0)
+
+    def now_ns(self) -> int:
+        return self._now_ns()
 
     async def in_thread(self, work: Callable[[], T]) -> T:
         """Do a part of an answer in the history's thread. Raises NoHistory if the history is not available."""
@@ -255,8 +282,11 @@ class History:
         lookup = await self.in_thread(partial(_lookup_in, request))
         why = ""
         for _ in range(MENDED_MAX + 1):
-            if why or isinstance(lookup, lookups.Select | Counting):
+            if why or isinstance(lookup, lookups.Select | lookups.Measure | Counting):
                 await self._catch_up()
+            if isinstance(lookup, lookups.Measure):
+                failing = Progress(LAST_NS, LAST_NS, _DISK_FAILED)
+                lookup = lookups.Measure(failing if self._is_failing else self._progress(LAST_NS))
             try:
                 return await self.in_thread(partial(self._store.serve, lookup, self._keep_from_ns()))
             except DamageError as error:
@@ -290,6 +320,9 @@ class History:
             return True
         self._written_us = self._clock.monotonic_us()
         keep_from_ns = self._keep_from_ns()
+        if self._is_failing:
+            self._lose(0, _DISK_FAILED)  # Alerts may have come and gone since the last scan.
+        progress = self._progress(self._looked_ns)
         events, self._waiting = self._waiting, []
         notified, self._notified = self._notified, []
         notified.sort(key=itemgetter(0))  # Those of peers arrive late.
@@ -297,15 +330,21 @@ class History:
         rare: list[Row | Changes] = [*found, *await self._rows(events, run)]
         batch = await in_steps(in_order(rare, notified), self._clock.pause)
         self._handed_over += sum([len(one.details) for one in found])
-        if not (batch or self._is_failing or self._store.needs_write(keep_from_ns)):
+        if not (batch or self._is_failing or self._needs_write()):
             return is_all
         try:
-            write = partial(self._store.write, batch, keep_from_ns)
+            write = partial(self._store.write, batch, keep_from_ns, progress)
             written = await self._patiently(run(write))
         except OSError as error:
             self._fail(error, len(events) + len(notified))
             return True
         self._kept += len(rare) + len(notified)
+        self._note_written(written, progress, finder)
+        for some in (events, batch, rare, notified):
+            await in_steps(emptying(some), self._clock.pause)
+        return is_all
+
+    def _note_written(self, written: Written, progress: Progress, finder: Finder) -> None:
         self._lost += written.too_large
         self._size = written.size
         if written.was_removed:
@@ -313,15 +352,15 @@ class History:
         if written.trouble:
             self._begin_anew(finder)
             self._report_trouble(written)
+        if written.unwritten_since_ns:
+            self._keep_gap(NOT_WRITTEN, (written.unwritten_since_ns, progress.since_ns))
         if self._is_failing:
             self._is_failing = False
+            self._lose(0, _DISK_FAILED)
             if self._lost > self._lost_before:
-                self._keep_gap("the disk did not take it", (self._stored_ns, None))
+                self._keep_gap(_DISK_FAILED, (self._stored_ns, None))
             self._log.warning("The history is written again", extra={"attrs": {"lost": self._lost}})
-        self._stored_ns, self._lost_before = keep_from_ns + self._retention_ns, self._lost
-        for some in (events, batch, rare, notified):
-            await in_steps(emptying(some), self._clock.pause)
-        return is_all
+        self._stored_ns, self._lost_before = max(progress.since_ns, progress.until_ns), self._lost
 
     def _report_trouble(self, written: Written) -> None:
         """Log that the file was set aside. If it was damaged, answers say so too, for as long as the gap matters."""
@@ -400,7 +439,7 @@ class History:
 
     def _fail(self, error: Exception, lost: int) -> None:
         """Log that the history cannot be written, once until it can be written again."""
-        self._lost += lost
+        self._lose(lost, _DISK_FAILED)
         if not self._is_failing:
             self._is_failing = True
             attrs = {"file": str(self._store.path), "err": str(error) or "the disk hangs"}

@@ -14,6 +14,8 @@ from typing import Any, Final, NamedTuple
 
 from amfast.history.chosen_alerts import labels_in
 from amfast.history.counting import count
+from amfast.history.extent import Progress
+from amfast.history.extent_table import read_extent
 from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
 from amfast.history.reading import Reader
 from amfast.history.selection import Selected, Selection, members_of, position_of
@@ -48,13 +50,23 @@ class Describe(NamedTuple):
     fingerprints: list[str]
 
 
-Lookup = Select | Locate | Wanted | Describe | Counting
+class Measure(NamedTuple):
+    """Asks for the extent of a history. The asked node itself adds the progress that is not in its file yet."""
+
+    progress: Progress | None = None
+
+
+Lookup = Select | Locate | Wanted | Describe | Counting | Measure
+_MEASURE: Final = [0, "", "Measure"]
+"""An older node takes these fields for the search of an entry that it lacks, and answers null instead of failing."""
 
 
 def request_for(lookup: Lookup) -> bytes:
     """Write the request of a look-up."""
     if isinstance(lookup, Counting):
         return _json(["Counting", specs_of(lookup.matchers), *lookup[1:]])
+    if isinstance(lookup, Measure):
+        return _json(["Locate", *_MEASURE])
     if not isinstance(lookup, Select):
         return _json([type(lookup).__name__, *lookup])
     asked = lookup.question
@@ -68,7 +80,7 @@ def lookup_in(request: bytes) -> Lookup:
     """Read a request."""
     name, *fields = json.loads(request)
     if name == "Locate":
-        return Locate(_numbers(fields[:1])[0], _texts(fields[1:])[0])
+        return Measure() if fields == _MEASURE else Locate(_numbers(fields[:1])[0], _texts(fields[1:])[0])
     if name == "Describe":
         return Describe(_numbers(fields[0]), _texts(fields[1]))
     if name == "Wanted":
@@ -107,6 +119,11 @@ def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
         return _json(Selection(reader, question, lookup.node, is_compared=lookup.is_compared).latest())
     if isinstance(lookup, Counting):
         return _json(count(reader, lookup, keep_from_ns))
+    if isinstance(lookup, Measure):
+        extent = read_extent(reader)
+        return _json(
+            (extent.after(lookup.progress) if lookup.progress else extent).without_before(keep_from_ns)
+        )
     if isinstance(lookup, Locate):
         entry = reader.entry(lookup.number)
         return _json(entry and position_of(entry, members_of(entry), lookup.node))

@@ -6,6 +6,7 @@ import sqlite3
 from collections.abc import Callable
 from typing import Final
 
+from amfast.history.extent_table import forget_before
 from amfast.history.packing import number_bytes, numbers, pack, unpack
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
@@ -93,10 +94,10 @@ class Pruner:
     def _forget(self, last: int) -> None:
         """Remove all entries up to ``last``, and the labels of the alerts that were resolved in them."""
         old = self._ask(
-            "SELECT number FROM entries WHERE number <= ?1 AND last <= ?1 ORDER BY number", (last,)
+            "SELECT number, until FROM entries WHERE number <= ?1 AND last <= ?1 ORDER BY number", (last,)
         ).fetchall()
         over: set[int] = set()
-        for (number,) in old:
+        for number, _ in old:
             for has_begun, alerts, _ in changes(self._reader.entries_row(number).changes):
                 if has_begun:
                     over.difference_update(alerts)
@@ -108,6 +109,8 @@ class Pruner:
         for (number,) in self._ask(following, (last, old[-1][0] if old else 0, len(old) + 1)).fetchall():
             row = self._reader.entries_row(number)
             needed.update(numbers(unpack(row.changes)), numbers(unpack(row.about)))
+        if old:
+            forget_before(self._reader, max(until_ns for _, until_ns in old) + 1)
         # The entries go last. If the process is killed in between, they still show which alerts are resolved.
         self._forget_alerts(last, over, needed)
         self._delete_up_to("entries", last)

@@ -86,6 +86,7 @@ class Reader:
     """Reads verified rows. Its methods raise ValueError for a damaged one, and the errors of sqlite3."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
+        self.connection = connection
         self._ask = connection.execute
         self.current: RowName | None = None
         """This row was read last. If the caller cannot parse what it got, this is the row to blame."""

@@ -36,6 +36,13 @@ CREATE TABLE alerts (          -- labels, annotations and groups of alerts that 
 )
 """,
 )
+EXTENT_TABLE: Final = """
+CREATE TABLE IF NOT EXISTS extent (  -- of which times the entries are all that happened
+  number INTEGER PRIMARY KEY,        -- always 1
+  said BLOB NOT NULL,                -- JSON
+  checksum INTEGER
+)
+"""
 STORE_ENTRIES: Final = "INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"
 STORE_ALERTS: Final = "INSERT OR REPLACE INTO alerts VALUES (?, ?, ?, ?, ?, ?)"
 FROM_VERSION_2: Final = tuple(

@@ -12,6 +12,7 @@ from amfast._ext.runtime.allocator import give_back
 from amfast.history import lookups
 from amfast.history.batch import Batch
 from amfast.history.database import Database, Unusable, translating_errors
+from amfast.history.extent import NOT_WRITTEN, Progress
 from amfast.history.files import ROOM_MIN, Files, Room, log
 from amfast.history.reading import Reader
 from amfast.history.salvage import Salvage
@@ -33,6 +34,8 @@ class Written(NamedTuple):
     """The number of entries that were left out, wholly or in part, because they alone would fill the history."""
     salvage: Salvage | None = None
     """This says what was saved of the file that was set aside."""
+    unwritten_since_ns: int = 0
+    """If the process before this one has not written its stop, this is how far it came."""
 
 
 class DamageError(OSError):
@@ -56,7 +59,7 @@ class Store:
         self._has_warned = False
         """The shortage of room was logged since the disk last had enough."""
 
-    def write(self, batch: Batch, keep_from_ns: int) -> Written:
+    def write(self, batch: Batch, keep_from_ns: int, progress: Progress | None = None) -> Written:
         """Store a batch, and remove the entries before ``keep_from_ns``."""
         with self._lock:
             if self.keep_to_room().total < ROOM_MIN:
@@ -64,20 +67,27 @@ class Store:
             try:
                 if self._damage is not None:
                     raise self._damage
-                return self._write(batch, keep_from_ns)
+                return self._write(batch, keep_from_ns, progress)
             except Unusable as error:
-                return self._begin_anew(error, batch, keep_from_ns)
+                return self._begin_anew(error, batch, keep_from_ns, progress)
             except OSError:
                 self._give_up()
                 raise
 
-    def _write(self, batch: Batch, keep_from_ns: int) -> Written:
+    def _write(self, batch: Batch, keep_from_ns: int, progress: Progress | None) -> Written:
         database = self._opened()
-        too_large = database.write(batch, keep_from_ns)
+        unwritten_since_ns = 0
+        if progress is not None and not progress.lost_because:
+            extent = database.extent()
+            if extent.end_reason == NOT_WRITTEN and extent.until_ns < progress.since_ns:
+                unwritten_since_ns = extent.until_ns
+        too_large = database.write(batch, keep_from_ns, progress)
         was_removed, self._was_removed = self._was_removed, False
-        return Written(database.size, "", was_removed, too_large)
+        return Written(database.size, "", was_removed, too_large, None, unwritten_since_ns)
 
-    def _begin_anew(self, why: Unusable, batch: Batch, keep_from_ns: int) -> Written:
+    def _begin_anew(
+        self, why: Unusable, batch: Batch, keep_from_ns: int, progress: Progress | None
+    ) -> Written:
         """Set the file aside, and begin a new one with the rows that are whole."""
         self._give_up()
         self._files.set_aside()
@@ -85,7 +95,7 @@ class Store:
         salvage = Salvage(self._files.aside, why.row)
         try:
             self._opened().take_over(salvage.rows())
-            return self._write(batch, keep_from_ns)._replace(trouble=str(why), salvage=salvage)
+            return self._write(batch, keep_from_ns, progress)._replace(trouble=str(why), salvage=salvage)
         except (OSError, Unusable) as error:
             self._give_up()
             raise OSError(f"{why}, and then: {error}") from None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from amfast.model import coverage
 from amfast.tool import formats
 from amfast.tool.call import Call
 
@@ -17,6 +18,9 @@ class Coverage:
         self.has_others = False
         """Whether the cluster has other members than the node that answers."""
         self.has_lost = False
+        self.of_history: coverage.Coverage | None = None
+        """What all pages from the history cover. It is None if a node has not said that."""
+        self._has_taken = False
 
     @property
     def is_complete(self) -> bool:
@@ -25,6 +29,10 @@ class Coverage:
     def take(self, answer: Any) -> Any:  # noqa: ANN401 - JSON
         """Look at an answer, and return it. Raises AmfastError."""
         with formats.expected():
+            stated = coverage.Coverage.from_json(answer.get("coverage"))
+            if self._has_taken:
+                stated = stated and self.of_history and self.of_history.shared_with(stated)
+            self.of_history, self._has_taken = stated, True
             cluster = answer.get("cluster", {"asked": [], "unasked": []})
             self.has_others |= len(cluster["asked"]) + len(cluster["unasked"]) > 1
             for one in cluster["unasked"]:

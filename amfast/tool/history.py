@@ -61,7 +61,7 @@ def run(options: Options, call: Call) -> None:
     """Print what happened. Raises AmfastError."""
     coverage = Coverage(call)
     if call.common.output == "json":
-        _export(entries(options, call, ALERTS_MAX, coverage), call)
+        _export(entries(options, call, ALERTS_MAX, coverage), coverage, call)
         return
     day, count = "", 0
     groups: dict[str, str] = {}
@@ -74,25 +74,29 @@ def run(options: Options, call: Call) -> None:
             text = describe(entry) + _route(entry, groups) + _node(entry, coverage)
             call.write(f"{time.strftime('%H:%M:%S', at)}  {formats.printable(text)}\n")
         count += 1
+    is_cut = 0 < count == options.limit
     if not count and coverage.is_complete:
         who = "the cluster" if coverage.has_others else "this node"
         call.write(f"Nothing of that kind has happened, as far as {who} remembers.\n")
     elif not count:
         call.write("The nodes that could be asked remember nothing of that kind.\n")
-    elif count == options.limit:
+    elif is_cut:
         call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
+    if (stated := coverage.of_history) and not stated.is_complete and (stated.gaps or not is_cut):
+        call.write(f"{formats.printable(stated.sentence())}\n")
     if not count and options.matchers:
         from amfast.tool.uncovered import why_no_alert  # noqa: PLC0415 - slow to load
 
         call.warn(formats.lines(why_no_alert(call.words.matchers(options.matchers), call, needs_near=True)))
 
 
-def _export(found: Iterator[Any], call: Call) -> None:
+def _export(found: Iterator[Any], coverage: Coverage, call: Call) -> None:
     """Print entries as they come, because all of them together may not fit into memory."""
     count = 0
     for count, entry in enumerate(found, 1):
         call.write(('{"entries":[' if count == 1 else ",") + encode_for_html(entry))
-    call.write("]}\n" if count else '{"entries":[]}\n')
+    stated = f',"coverage":{encode_for_html(coverage.of_history.as_json())}' if coverage.of_history else ""
+    call.write(("]" if count else '{"entries":[]') + f"{stated}}}\n")
 
 
 def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None = None) -> Iterator[Any]:

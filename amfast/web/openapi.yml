@@ -805,6 +805,18 @@ components:
         entries: {type: array, items: {$ref: '#/components/schemas/HistoryEntry'}}
         next: *next
         cluster: &coverage {$ref: '#/components/schemas/Coverage'}
+        coverage: &historyCoverage {$ref: '#/components/schemas/HistoryCoverage'}
+    HistoryCoverage:
+      type: object
+      description: Only within this does a missing entry prove that nothing happened.
+      required: [since, gaps, unasked, complete]
+      properties:
+        since: {type: string, format: date-time, description: From this time on the asked nodes have a record.}
+        gaps:
+          type: array
+          items: {type: object, required: [from, to, reason], properties: {from: *time, to: *time, reason: *string}}
+        unasked: {type: array, items: *string}
+        complete: {type: boolean, description: Whether the whole period is covered and every member was asked.}
     HistoryCounts:
       type: object
       required: [since, until, knownSince, fired, notified, failed, muted, noisiest, groups]
@@ -824,6 +836,7 @@ components:
             properties: {alertname: *string, fired: *integer, alerts: *integer, notifications: *integer}
         groups: {type: object, additionalProperties: *steps, description: The numbers of `fired` by the id of a group.}
         cluster: *coverage
+        coverage: *historyCoverage
     HistoryEntry:
       type: object
       description: Which of the optional fields an entry has depends on its `event`.

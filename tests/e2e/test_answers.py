@@ -93,7 +93,9 @@ def test_explain_for_all_nodes_fails_if_a_member_is_lost(programs: Programs, cap
         True,
     )
     output = tool(capsysbinary, first.address, "history", "--event=failed")[1]
-    assert output == "The nodes that could be asked remember nothing of that kind.\n"
+    assert output.startswith(
+        "The nodes that could be asked remember nothing of that kind.\nThe history begins"
+    )
 
 
 @pytest.mark.parametrize("has_tls", [False, True])

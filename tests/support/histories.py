@@ -16,6 +16,7 @@ from amfast.history import lookups
 from amfast.history.answers import answering
 from amfast.history.query import HistoryQuery
 from amfast.matching.matcher import MatcherMode
+from amfast.sim.contract.loop import START_NS
 from amfast.web.api_history import read_question
 from amfast.web.params import Params
 from tests.support.alert_restarts import at_once
@@ -96,7 +97,7 @@ class Node:
 
 def answer_of(serve: Callable[[lookups.Lookup], bytes], question: HistoryQuery) -> Any:
     """The answer of a node without a cluster, given the function that serves its look-ups."""
-    steps = answering(question, [""])
+    steps = answering(question, [""], START_NS)
     try:
         requests = next(steps)
         while True:

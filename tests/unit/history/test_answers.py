@@ -35,8 +35,8 @@ def test_a_start_after_a_kill_records_no_silence_again(count: int, tmp_path: Pat
         nodes.crash(0)
         nodes.start(0)
         nodes.pass_s(20)
-        started, *others = nodes.get("history?limit=1000")["entries"]
-        assert (started["event"], others) == ("started", before)
+        gap, started, *others = nodes.get("history?limit=1000")["entries"]
+        assert (gap["event"], started["event"], others) == ("damaged", "started", before)
         assert nodes.nodes[0].app._history._kept == 1
 
 

@@ -84,7 +84,9 @@ def test_a_process_that_is_killed_while_it_moves_a_file_loses_nothing(old_file: 
     killed = subprocess.run([sys.executable, "-c", KILLED, str(old_file)], check=False)
     assert killed.returncode == -signal.SIGKILL
     store = Store(old_file, ROOM)
-    assert ask(store) == ANSWERS[""]
+    answer = ask(store)
+    assert not answer.pop("coverage")["complete"]
+    assert answer == ANSWERS[""]
     store.close()
 
 

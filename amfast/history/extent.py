@@ -1,0 +1,117 @@
+"""Tells of which times a node's history has all that happened, and puts that together for a cluster.
+
+Each write moves the end of the extent on, in the transaction that adds its entries. A gap is never noted when it
+begins, since a killed node or a full disk could not do that. It appears when a later write does not continue where the
+last one ended: a node that wrote at 10:00:00, was killed, and records again from 10:02:00 has a gap between these.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection, Iterable, Iterator
+from typing import Final, NamedTuple
+
+from amfast.history.query import LAST_NS
+from amfast.model.coverage import NOT_RUNNING, Coverage, Gap
+from amfast.model.members import Unasked
+from amfast.model.span import Span
+
+NOT_WRITTEN: Final = "the node was killed, or could not write before it stopped"
+GAPS_MAX: Final = 100
+"""Beyond this many gaps the oldest two become one."""
+_REASON_MAX: Final = 100
+
+
+class Progress(NamedTuple):
+    """A process has missed nothing from ``since_ns`` to ``until_ns``."""
+
+    since_ns: int
+    until_ns: int
+    lost_because: str = ""
+    """Why it has missed what came before. This is empty if it had not begun then."""
+    is_last: bool = False
+    """Whether the process stops in order."""
+
+
+class Extent(NamedTuple):
+    """A history has all from ``since_ns`` to ``until_ns``, except for the gaps. By default it has nothing."""
+
+    since_ns: int = LAST_NS
+    until_ns: int = 0
+    gaps: tuple[Gap, ...] = ()
+    end_reason: str = NOT_WRITTEN
+    """The gap after ``until_ns`` gets this reason if another process writes next."""
+
+    def after(self, progress: Progress) -> Extent:
+        """Return the extent once the events of some more time are written."""
+        gaps = self.gaps
+        if self.since_ns < LAST_NS and self.until_ns < progress.since_ns:
+            gaps = _with_gap(
+                gaps, Gap(self.until_ns, progress.since_ns, progress.lost_because or self.end_reason)
+            )
+        return Extent(
+            progress.since_ns if self.since_ns == LAST_NS else self.since_ns,
+            max(self.until_ns, progress.since_ns, progress.until_ns),
+            gaps,
+            NOT_RUNNING if progress.is_last else NOT_WRITTEN,
+        )
+
+    def without_before(self, since_ns: int) -> Extent:
+        """Return the extent once all before a time is forgotten."""
+        gaps = tuple([gap for gap in self.gaps if gap.until_ns > since_ns])
+        return self._replace(since_ns=max(self.since_ns, since_ns), gaps=gaps)
+
+    def spans(self) -> Iterator[Span]:
+        """Yield the times without a gap, the earliest first."""
+        since_ns = self.since_ns
+        for gap in (*self.gaps, Gap(self.until_ns, LAST_NS, "")):
+            if since_ns < gap.since_ns:
+                yield Span(since_ns, gap.since_ns)
+            since_ns = max(since_ns, gap.until_ns)
+
+    def reason_at(self, at_ns: int) -> str:
+        """Return why there is no record of a time, or an empty text if the history had not begun then."""
+        if at_ns < self.since_ns:
+            return ""
+        return next(
+            (gap.reason for gap in self.gaps if gap.since_ns <= at_ns < gap.until_ns), self.end_reason
+        )
+
+
+def _with_gap(gaps: tuple[Gap, ...], gap: Gap) -> tuple[Gap, ...]:
+    if gaps and gaps[-1].until_ns >= gap.since_ns and gaps[-1].reason == gap.reason:
+        return *gaps[:-1], gaps[-1]._replace(until_ns=gap.until_ns)
+    if len(gaps) >= GAPS_MAX:
+        return Gap(gaps[0].since_ns, gaps[1].until_ns, "it was interrupted again and again"), *gaps[2:], gap
+    return *gaps, gap
+
+
+def extent_in(text: bytes) -> Extent:
+    """Read the JSON of an extent. An older node answers null. Raises one of ``NONSENSE``."""
+    fields = json.loads(text)
+    if fields is None:
+        return Extent()
+    since_ns, until_ns, listed, end_reason = fields
+    gaps = [Gap(_time(since), _time(until), str(why)[:_REASON_MAX]) for since, until, why in listed]
+    return Extent(_time(since_ns), _time(until_ns), tuple(sorted(gaps)), str(end_reason)[:_REASON_MAX])
+
+
+def _time(number: int) -> int:
+    return min(max(int(number), 0), LAST_NS)
+
+
+def coverage_of(
+    extents: Collection[Extent], unasked: Iterable[Unasked], period: Span, now_ns: int
+) -> Coverage:
+    """Return what the histories of some nodes together cover of a period. Nothing is missing of the future."""
+    spans = sorted(span for extent in extents for span in extent.spans())
+    since_ns = reached_ns = spans[0].since_ns if spans else now_ns
+    until_ns, gaps = min(period.until_ns, now_ns), []
+    for span in (*spans, Span(LAST_NS, LAST_NS)):
+        begin_ns, end_ns = max(reached_ns, period.since_ns), min(span.since_ns, until_ns)
+        if begin_ns < end_ns:
+            reasons = dict.fromkeys(extent.reason_at(begin_ns) for extent in extents)
+            gaps.append(Gap(begin_ns, end_ns, "; ".join(sorted(filter(None, reasons)))))
+        reached_ns = max(reached_ns, span.until_ns)
+    nodes = tuple(sorted(member.node for member in unasked))
+    return Coverage(since_ns, tuple(gaps), nodes, since_ns <= period.since_ns and not gaps and not nodes)

@@ -1,0 +1,93 @@
+"""States of which times an answer from the history has a record. "Nobody" and "nothing" are true only within them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, Final, NamedTuple
+
+from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc3339
+
+NOT_RUNNING: Final = "the node was not running"
+"""This is the reason of a gap between an orderly stop and the next start."""
+
+
+class Gap(NamedTuple):
+    """There is no record of this time. It holds its beginning and not its end."""
+
+    since_ns: int
+    until_ns: int
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class Coverage:
+    """The member ``coverage`` of an answer. It says nothing of times outside the period that was asked for."""
+
+    since_ns: int
+    """From this time on the asked nodes together have a record."""
+    gaps: tuple[Gap, ...] = ()
+    """Of these later times none of them has one. The earliest comes first."""
+    unasked: tuple[str, ...] = ()
+    is_complete: bool = False
+    """Whether the whole asked period is covered and every member was asked."""
+
+    @classmethod
+    def from_json(cls, member: Any) -> Coverage | None:  # noqa: ANN401 - JSON
+        """Read ``answer.get("coverage")``. None, as from an older node, means "not known". Raises ``NONSENSE``."""
+        if member is None:
+            return None
+        gaps = [Gap(_ns(gap["from"]), _ns(gap["to"]), str(gap["reason"])) for gap in member["gaps"]]
+        unasked = tuple(map(str, member["unasked"]))
+        return cls(_ns(member["since"]), tuple(gaps), unasked, bool(member["complete"]))
+
+    def as_json(self) -> dict[str, object]:
+        gaps = [
+            {"from": format_ms(Time(gap.since_ns)), "to": format_ms(Time(gap.until_ns)), "reason": gap.reason}
+            for gap in self.gaps
+        ]
+        since = format_ms(Time(self.since_ns))
+        return {"since": since, "gaps": gaps, "unasked": list(self.unasked), "complete": self.is_complete}
+
+    def gaps_within(self, since_ns: int, until_ns: int) -> list[Gap]:
+        """Return the gaps that touch a time."""
+        return [gap for gap in self.gaps if gap.since_ns < until_ns and since_ns < gap.until_ns]
+
+    def has_record(self, since_ns: int, until_ns: int) -> bool:
+        """Return whether the asked nodes have a record of all this time, whoever else was not asked."""
+        return self.since_ns <= since_ns and not self.gaps_within(since_ns, until_ns)
+
+    def covers(self, since_ns: int, until_ns: int) -> bool:
+        """Return whether there is a record of all this time, and every member was asked."""
+        return not self.unasked and self.has_record(since_ns, until_ns)
+
+    def shared_with(self, other: Coverage) -> Coverage:
+        """Return what both cover, as two pages of one answer do."""
+        gaps: list[Gap] = []
+        for gap in sorted((*self.gaps, *other.gaps)):
+            if gaps and gap.since_ns < gaps[-1].until_ns:
+                gaps[-1] = gaps[-1]._replace(until_ns=max(gap.until_ns, gaps[-1].until_ns))
+            elif gap not in gaps[-1:]:
+                gaps.append(gap)
+        unasked = tuple(sorted({*self.unasked, *other.unasked}))
+        is_complete = self.is_complete and other.is_complete
+        return Coverage(max(self.since_ns, other.since_ns), tuple(gaps), unasked, is_complete)
+
+    def sentence(self) -> str:
+        """Say for people what the history has, and what it lacks."""
+        clauses = [f"The history begins at {_shown(self.since_ns)}"]
+        if self.gaps:
+            gap = self.gaps[-1]
+            latest = f"from {_shown(gap.since_ns)} to {_shown(gap.until_ns)} ({gap.reason})"
+            several = f"it has {len(self.gaps)} gaps, the last {latest}"
+            clauses.append(f"it has a gap {latest}" if len(self.gaps) == 1 else several)
+        if self.unasked:
+            clauses.append(f"{', '.join(self.unasked)} could not be asked")
+        return f"{'; '.join(clauses)}."
+
+
+def _ns(text: str) -> int:
+    return parse_rfc3339(text).ns
+
+
+def _shown(time_ns: int) -> str:
+    return format_nano(Time(time_ns // NS * NS))

@@ -1,0 +1,154 @@
+"""Every answer from the history says of which times it has a record."""
+
+from __future__ import annotations
+
+import sqlite3
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from amfast.history import extent, history, lookups
+from amfast.history.extent import NOT_WRITTEN, Extent, Progress, coverage_of, extent_in
+from amfast.model.coverage import NOT_RUNNING, Coverage, Gap
+from amfast.model.span import Span
+from amfast.model.timestamp import NS
+from tests.support.alert_side import post
+from tests.support.alerts import alert
+from tests.support.histories import Node, run_node
+from tests.support.nodes import Nodes
+from tests.unit.history.test_counting import CONFIG
+from tests.unit.history.test_history import long_text
+
+DOWN = {"alertname": "Down"}
+
+
+@pytest.fixture
+def single(tmp_path: Path) -> Iterator[Nodes]:
+    with Nodes(CONFIG).with_histories(tmp_path) as nodes:
+        yield nodes
+
+
+def coverage(nodes: Nodes, target: str = "history", node: int = 0) -> Coverage:
+    stated = Coverage.from_json(nodes.get(target, node)["coverage"])
+    assert stated is not None
+    return stated
+
+
+def kill_for(nodes: Nodes, seconds: float, *indexes: int) -> None:
+    for index in indexes:
+        nodes.crash(index)
+    nodes.pass_s(seconds)
+    for index in indexes:
+        nodes.start(index)
+    nodes.pass_s(30)
+
+
+@pytest.mark.parametrize("route", ["history", "history/counts"])
+def test_a_new_node_covers_only_the_time_since_its_start(single: Nodes, route: str) -> None:
+    of_day = coverage(single, f"{route}?since=24h")
+    assert (of_day.gaps, of_day.is_complete) == ((), False)
+    assert 29 <= (single.nodes[0].now_ns() - of_day.since_ns) / NS <= 31
+    assert coverage(single, f"{route}?since=20s").is_complete
+
+
+@pytest.mark.parametrize("route", ["history", "history/counts"])
+def test_what_a_killed_node_had_not_written_is_a_gap_also_after_a_restart(single: Nodes, route: str) -> None:
+    single.pass_s(3600)
+    single.post(DOWN)
+    single.pass_s(11)
+    notified_ns = single.nodes[0].now_ns() - NS
+    kill_for(single, 60, 0)
+    single.restart(0)
+    stated = coverage(single, route)
+    assert stated.gaps[0].reason == NOT_WRITTEN
+    assert notified_ns - 11 * NS < stated.gaps[0].since_ns <= notified_ns
+    assert stated.covers(stated.since_ns, notified_ns - 11 * NS)
+    assert not stated.covers(notified_ns, notified_ns + NS)
+    assert len(single.get("history?event=damaged")["entries"]) == 1
+
+
+def test_a_node_that_is_killed_while_idle_loses_five_minutes_at_most(single: Nodes) -> None:
+    single.pass_s(3000)
+    kill_for(single, 10, 0)
+    (gap,) = coverage(single).gaps
+    assert gap.until_ns - gap.since_ns <= history.IDLE_NS + 11 * NS
+    assert coverage(single, "history?since=20s").is_complete
+
+
+def test_downtime_is_a_gap_and_no_damage_also_in_the_file_of_an_earlier_version(
+    single: Nodes, tmp_path: Path
+) -> None:
+    for is_earlier in (False, True):
+        single.loop.at(single.loop.now_us, single.nodes[0].stop, lambda: None)
+        single.pass_s(100)
+        if is_earlier:
+            connection = sqlite3.connect(tmp_path / "0" / "history.db")
+            connection.execute("DROP TABLE extent")
+            connection.close()
+        single.start(0)
+        single.pass_s(30)
+        gaps = [(round((gap.until_ns - gap.since_ns) / NS), gap.reason) for gap in coverage(single).gaps]
+        assert gaps == [(100, NOT_RUNNING)] * (1 + is_earlier)
+    assert single.get("history?event=damaged")["entries"] == []
+
+
+def test_events_that_were_dropped_leave_a_gap(single: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(history, "WAITING_MAX", 2)
+    single.post(*({"alertname": name} for name in "abcde"))
+    single.pass_s(20)
+    assert [gap.reason for gap in coverage(single).gaps] == ["more happened than could be written"]
+
+
+def test_a_gap_of_one_node_is_covered_by_the_record_of_another(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        nodes.crash(1)
+        nodes.pass_s(20)
+        without_peer = coverage(nodes, "history?since=30s")
+        assert (without_peer.gaps, without_peer.unasked, without_peer.is_complete) == ((), ("node1",), False)
+        nodes.start(1)
+        nodes.pass_s(30)
+        assert coverage(nodes, "history?since=70s", 1).is_complete
+        kill_for(nodes, 60, 0, 1)
+        assert [gap.reason for gap in coverage(nodes).gaps] == [NOT_WRITTEN]
+
+
+@pytest.mark.parametrize("flag", ["--history.size=1MB", "--history.retention=2m"])
+def test_what_is_pruned_is_not_covered(flag: str, tmp_path: Path) -> None:
+    async def main(node: Node) -> None:
+        times = []
+        for number in range(100):
+            times.append(node.clock.now_ns())
+            post(
+                node.app.store,
+                alert(ends=number * 3 + 2, alertname=f"A{number}", text=long_text(20_000, number)),
+            )
+            await node.clock.sleep(3)
+        answer = await node.ask("event=fired&limit=1000")
+        stated = Coverage.from_json(answer["coverage"])
+        assert stated is not None
+        assert 5 < sum(at_ns >= stated.since_ns for at_ns in times) <= len(answer["entries"]) < 100
+
+    run_node(main, tmp_path, flag)
+
+
+def test_an_older_peer_takes_the_question_for_one_that_it_knows_and_covers_nothing() -> None:
+    assert lookups.request_for(lookups.Measure()).startswith(b'["Locate",0,""')
+    assert coverage_of([extent_in(b"null")], [], Span(0, 9), 9) == Coverage(9)
+
+
+def test_the_oldest_of_too_many_gaps_become_one() -> None:
+    kept = Extent()
+    for start in range(10, 3000, 10):
+        kept = kept.after(Progress(start, start + 5))
+    assert len(kept.gaps) == extent.GAPS_MAX
+    assert all(span.until_ns - span.since_ns == 5 for span in kept.spans())
+
+
+def test_pages_together_cover_what_each_does_and_say_so_in_a_sentence() -> None:
+    first = Coverage(0, (Gap(60 * NS, 90 * NS, NOT_RUNNING),))
+    second = Coverage(NS, (Gap(60 * NS, 120 * NS, NOT_RUNNING),), ("am-1",))
+    assert first.shared_with(second).sentence() == (
+        "The history begins at 1970-01-01T00:00:01Z; it has a gap from 1970-01-01T00:01:00Z to "
+        "1970-01-01T00:02:00Z (the node was not running); am-1 could not be asked."
+    )
