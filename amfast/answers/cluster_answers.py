@@ -4,84 +4,100 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Final, TypeVar
+from typing import Any, Final
 
-from amfast.answers.members import ClusterMembers
+from amfast.answers.members import ClusterMembers, private
+from amfast.cluster.questions import NOTHING, Form, as_json
 from amfast.explain import cluster as explained
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.matching.transfer import matchers_from, specs_of
-from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Unasked, coverage
+from amfast.model.members import Unasked, coverage
 from amfast.model.timestamp import NS
+from amfast.runtime.clock import Clock
 from amfast.web.api_explain import ALERTS_MAX
 from amfast.web.ports import Explain, IntegrationStatus, StatusReader
 
-T = TypeVar("T")
-
-_EXPLAIN: Final = "explain"
-_DELIVERIES: Final = "deliveries"
+PATIENCE_S: Final = 0.5
+"""The list of receivers waits this long for a member. Clients of Alertmanager's API expect it at once."""
 _Name = tuple[str, str, int]
+_Statuses = Mapping[_Name, IntegrationStatus]
 
 
 class ClusterAnswers:
     """Asks the other members, and answers them with what this node alone knows."""
 
     def __init__(
-        self, members: ClusterMembers, explain: Explain, status: StatusReader, thread: SearchThread
+        self,
+        members: ClusterMembers,
+        explain: Explain,
+        status: StatusReader,
+        thread: SearchThread,
+        clock: Clock,
     ) -> None:
         self._members = members
         self._explain = explain
         self._status = status
         self._thread = thread
+        self._clock = clock
+        self._asking: dict[str, tuple[int, asyncio.Task[tuple[dict[str, _Statuses], list[Unasked]]]]] = {}
+        """By member, the last request for its deliveries and when it began. All clients share one that is under way."""
         members.serve(_EXPLAIN, self._serve_explain)
         members.serve(_DELIVERIES, self._serve_deliveries)
-
-    async def _ask(
-        self, kind: str, request: bytes, read: Callable[[bytes], T]
-    ) -> tuple[dict[str, T], list[Unasked]]:
-        others, unasked = self._members.others()
-        found = {}
-        for node, reply in (await self._members.ask(kind, dict.fromkeys(others, request))).items():
-            try:
-                if isinstance(reply, Unasked):
-                    unasked.append(reply)
-                else:
-                    found[node] = read(reply)
-            except NONSENSE:
-                unasked.append(Unasked(node, NOT_UNDERSTOOD))
-        return found, unasked
 
     # Explanations
 
     async def explain(self, matchers: Sequence[Matcher], limit: int) -> dict[str, object]:
         """Return the members ``alerts``, ``total`` and ``cluster`` of the API's answer."""
-        request = json.dumps([specs_of(matchers), limit]).encode()
-        (total, alerts), (views, unasked) = await asyncio.gather(
-            self._explain(matchers, limit), self._ask(_EXPLAIN, request, explained.view_in)
+        others, unasked = self._members.others()
+        requests = dict.fromkeys(others, (specs_of(matchers), limit))
+        (total, alerts), (views, unanswered) = await asyncio.gather(
+            self._explain(matchers, limit), self._members.ask_each(_EXPLAIN, requests)
         )
+        unasked += unanswered
         name = self._members.name
         total, merged = explained.merged(name, explained.View(total, list(alerts)), views, matchers, limit)
         return {"alerts": merged, "cluster": coverage(name, [name, *views], unasked), "total": total}
 
-    async def _serve_explain(self, request: bytes) -> bytes:
-        specs, limit = json.loads(request)
+    async def _serve_explain(self, request: tuple[Any, int]) -> explained.View:
+        specs, limit = request
         matchers = await self._thread.run(lambda: matchers_from(specs))
         # The member that asks reads the history of the whole cluster itself.
-        found = await self._explain(matchers, min(max(int(limit), 1), ALERTS_MAX), with_history=False)
-        return json.dumps(found).encode()
+        total, alerts = await self._explain(matchers, min(max(limit, 1), ALERTS_MAX), with_history=False)
+        return explained.View(total, list(alerts))
 
     # Receivers
 
     async def integrations(self) -> tuple[Mapping[str, Sequence[IntegrationStatus]], Sequence[Unasked]]:
         """Return each receiver's integrations with the attempt that matters most in the cluster."""
-        theirs, unasked = await self._ask(_DELIVERIES, b"", _statuses_in)
+        theirs, unasked = await self._statuses_of_others()
         found = {
             receiver: [self._foremost(receiver, own, theirs) for own in self._status.integrations(receiver)]
             for receiver, _ in self._status.receivers()
         }
         return found, sorted(unasked)
+
+    async def _statuses_of_others(self) -> tuple[dict[str, _Statuses], list[Unasked]]:
+        others, unasked = self._members.others()
+        now_us = self._clock.monotonic_us()
+        asking = {node: self._asking[node] for node in others if node in self._asking}
+        for node in others:
+            if node not in asking or asking[node][1].done():
+                asking[node] = now_us, asyncio.create_task(self._members.ask_each(_DELIVERIES, {node: None}))
+        self._asking = asking
+        theirs: dict[str, _Statuses] = {}
+        for node, (began_us, task) in asking.items():
+            if (left_s := PATIENCE_S - (self._clock.monotonic_us() - began_us) / 1e6) > 0:
+                await asyncio.wait([task], timeout=left_s)
+            if task.done():
+                statuses, unanswered = task.result()
+                theirs |= statuses
+                unasked += unanswered
+            else:
+                unasked.append(Unasked(node, f"it has not answered within {PATIENCE_S} s"))
+        return theirs, unasked
 
     def _foremost(
         self, receiver: str, own: IntegrationStatus, theirs: Mapping[str, Mapping[_Name, IntegrationStatus]]
@@ -93,14 +109,13 @@ class ClusterAnswers:
             status = replace(status, node=node)
         return replace(status, send_resolved=own.send_resolved)
 
-    async def _serve_deliveries(self, _request: bytes) -> bytes:
-        rows = [
-            [receiver, *(getattr(one, field) for field in _FIELDS)]
+    async def _serve_deliveries(self, _request: None) -> _Statuses:
+        return {
+            (receiver, status.name, status.index): status
             for receiver, _ in self._status.receivers()
-            for one in self._status.integrations(receiver)
-            if one.attempted_at_ns is not None
-        ]
-        return json.dumps(rows).encode()
+            for status in self._status.integrations(receiver)
+            if status.attempted_at_ns is not None
+        }
 
 
 _FIELDS: Final[Mapping[str, type]] = {
@@ -113,13 +128,18 @@ _FIELDS: Final[Mapping[str, type]] = {
     "node": str,
     "is_failing": bool,
     "is_from_log": bool,
+    "failing_since_ns": int,
 }
 """Members exchange these fields of :class:`IntegrationStatus`, in this order."""
 
 
-def _statuses_in(reply: bytes) -> dict[_Name, IntegrationStatus]:
+def _rows_of(statuses: _Statuses) -> list[list[object]]:
+    return [[name[0], *(getattr(status, field) for field in _FIELDS)] for name, status in statuses.items()]
+
+
+def _statuses_in(rows: Any) -> _Statuses:  # noqa: ANN401 - it is foreign JSON
     found = {}
-    for receiver, *values in json.loads(reply):
+    for receiver, *values in rows:
         fields = {
             name: value and kind(value) for (name, kind), value in zip(_FIELDS.items(), values, strict=False)
         }
@@ -136,3 +156,11 @@ def _rank(status: IntegrationStatus) -> tuple[bool, int]:
     """
     ended_ns = (status.attempted_at_ns or 0) + (status.took_ns or 0)
     return status.is_failing, ended_ns - (NS if status.is_from_log else 0)
+
+
+_EXPLAIN: Final = private(
+    "explain",
+    as_json(lambda request: (request[0], int(request[1]))),
+    Form(lambda view: json.dumps(view).encode(), explained.view_in),
+)
+_DELIVERIES: Final = private("deliveries", NOTHING, as_json(_statuses_in, _rows_of))

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import astuple
 from itertools import islice
@@ -13,18 +12,22 @@ from typing import Any, Final
 from amfast import __version__
 from amfast.answers.health_findings import conclude
 from amfast.answers.in_force import InForce
-from amfast.answers.peer_notifications import PeerNotifications
-from amfast.answers.status import made_good
 from amfast.cluster.peer import Peer
-from amfast.cluster.requests import RefusedError, RequestError, understands_requests
-from amfast.cluster.roster import LiveMember
-from amfast.model.cluster_health import AbsentPeer, ClusterHealth, FailingIntegration, MemberHealth, Report
+from amfast.cluster.questions import NOTHING, Form, Question, Unanswered
+from amfast.config.integration_digests import service_digest
+from amfast.model.cluster_health import (
+    SHARING_IS_OFF,
+    AbsentPeer,
+    ClusterHealth,
+    FailingIntegration,
+    MemberHealth,
+    Report,
+)
 from amfast.model.metric import Measured
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 
 KIND: Final = "health"
-TIMEOUT_S: Final = 3.0
 ASKED_MAX: Final = 64
 """At most this many members are asked at a time."""
 LISTED_MAX: Final = 50
@@ -34,8 +37,8 @@ _WARNING_CHARS_MAX: Final = 400
 _REPORT_BYTES_MAX: Final = 512 << 10
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 3
-"""These are the holes, the warnings and the backlogs, which older versions do not report."""
+_APPENDED_FIELDS: Final = 4
+"""These are the fields from the holes on, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
     "amfast_nflog_disk_failing": "nflog",
@@ -46,10 +49,7 @@ _FILES: Final = {
 
 
 class Health:
-    """Finds the health of the cluster.
-
-    ``disks`` are the parts that write files. ``asks_credentials`` says whether the web server does so at the moment.
-    """
+    """Finds the health of the cluster. ``disks`` are the parts that write files."""
 
     def __init__(
         self,
@@ -58,25 +58,21 @@ class Health:
         *,
         disks: Sequence[Measured],
         peer_wait_s: Callable[[], float],
-        asks_credentials: Callable[[], bool],
         sharing: Sharing | None,
-        logged: PeerNotifications | None,
         clock: Clock,
     ) -> None:
         self._in_force = in_force
         self._peer = peer
         self._disks = disks
         self._peer_wait_s = peer_wait_s
-        self._asks_credentials = asks_credentials
         self._sharing = sharing
-        self._logged = logged
         self._clock = clock
         self._slots = asyncio.Semaphore(ASKED_MAX)
 
     def serve(self) -> None:
         """Begin to answer other members. Call this once a configuration is in force."""
         if self._peer is not None:
-            self._peer.requests.handle(KIND, self._answer)
+            self._peer.questions.serve(_REPORT, lambda _: self._report())
 
     async def of_cluster(self) -> ClusterHealth:
         """Ask all live members, and return what their reports show."""
@@ -92,25 +88,12 @@ class Health:
     async def _ask(self, peer: Peer, name: str, address: str, position: int) -> MemberHealth:
         if name == peer.name:
             return MemberHealth(name, address, position, "answered", await self._report())
-        member = peer.roster.get(name)
-        if member is not None and not understands_requests(member):
-            reason = "it is Alertmanager or an older amfast"
-            return MemberHealth(name, address, position, "cannotSay", reason=reason)
-        try:
-            async with self._slots:
-                report = decode_report(await peer.requests.ask(name, KIND, b"", TIMEOUT_S))
-        except (RefusedError, ValueError) as error:
-            return MemberHealth(name, address, position, "cannotSay", reason=str(error))
-        except RequestError as error:
-            return MemberHealth(name, address, position, "noAnswer", reason=str(error))
-        return MemberHealth(name, address, position, "answered", report)
-
-    async def _answer(self, _member: LiveMember, _body: bytes) -> bytes:
-        if self._asks_credentials() and not (self._peer is not None and self._peer.is_encrypted):
-            raise RequestError(
-                "its web server asks for credentials, so it reports only with --cluster.tls-config"
-            )
-        return json.dumps(astuple(await self._report())).encode()
+        async with self._slots:
+            answer = await peer.questions.ask(_REPORT, name, None)
+        if isinstance(answer, Unanswered):
+            how: Final = "noAnswer" if answer.is_silent else "cannotSay"
+            return MemberHealth(name, address, position, how, reason=answer.reason)
+        return MemberHealth(name, address, position, "answered", answer)
 
     async def _report(self) -> Report:
         backlogs = await self._in_force.backlogs()
@@ -129,7 +112,7 @@ class Health:
                 )
                 for one in absent[:LISTED_MAX]
             ),
-            failing_integrations=tuple(islice(self._failing_integrations(now_us), LISTED_MAX)),
+            failing_integrations=tuple(islice(self._failing_integrations(), LISTED_MAX)),
             failing_files=tuple(
                 _FILES[family.name]
                 for part in self._disks
@@ -140,25 +123,21 @@ class Health:
             holes=_shortened(self._in_force.holes),
             warnings=_shortened(self._in_force.warnings),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
+            differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
         if self._sharing is not None:
             yield from ((name, why[:_ERROR_CHARS_MAX]) for name, why in self._sharing.peers().items() if why)
         elif self._peer is not None:
-            yield from ((one.name, "sharing is off on this node") for one in self._peer.roster.others())
+            yield from ((one.name, SHARING_IS_OFF) for one in self._peer.roster.others())
 
-    def _failing_integrations(self, now_us: int) -> Iterator[FailingIntegration]:
-        for receiver in self._in_force.config.receivers:
-            counts: Counter[str] = Counter()
-            for config, attempts in self._in_force.integrations(receiver.name):
-                name = receiver.name, config.kind, counts[config.kind]
-                if (
-                    failed := attempts.failing(now_us, made_good(self._logged, name, self._clock))
-                ) is not None:
-                    called = f"{config.kind}[{counts[config.kind]}]"
-                    yield FailingIntegration(receiver.name, called, failed.error[:_ERROR_CHARS_MAX])
-                counts[config.kind] += 1
+    def _failing_integrations(self) -> Iterator[FailingIntegration]:
+        for (receiver, kind, index), failure in self._in_force.failing().items():
+            configs = [config for config, _ in self._in_force.integrations(receiver) if config.kind == kind]
+            for_ms = max(self._clock.now_ns() - failure.since_ns, 0) // 1_000_000
+            error, service = failure.error[:_ERROR_CHARS_MAX], service_digest(configs[index])
+            yield FailingIntegration(receiver, f"{kind}[{index}]", error, for_ms, service)
 
 
 def _shortened(lines: Sequence[str]) -> tuple[str, ...]:
@@ -185,13 +164,29 @@ def decode_report(data: bytes) -> Report:
             peer_wait_ms,
             tuple(_row(members, *[str] * len(members))),
             tuple(AbsentPeer(*_row(one, str, str, int, bool, bool)) for one in absent[:LISTED_MAX]),
-            tuple(FailingIntegration(*_row(one, str, str, str)) for one in integrations[:LISTED_MAX]),
+            tuple(map(_failing_integration, integrations[:LISTED_MAX])),
             tuple(_row(files, *[str] * len(files))),
             tuple((name, why) for name, why in (_row(one, str, str) for one in unshared)),
             *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS]),
         )
     except (ValueError, RecursionError):
         raise ValueError("its report cannot be read") from None
+
+
+_REPORT: Final = Question(
+    KIND,
+    3.0,
+    NOTHING,
+    Form(lambda report: json.dumps(astuple(report)).encode(), decode_report),
+    is_private=True,
+)
+
+
+def _failing_integration(values: object) -> FailingIntegration:
+    try:
+        return FailingIntegration(*_row(values, str, str, str, int, str))
+    except ValueError:
+        return FailingIntegration(*_row(values, str, str, str))
 
 
 def _appended_texts(texts: object) -> tuple[str, ...]:

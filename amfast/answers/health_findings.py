@@ -2,9 +2,22 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
 
-from amfast.model.cluster_health import AbsentPeer, ClusterHealth, Finding, MemberHealth, Report
+from amfast.model.cluster_health import (
+    SHARING_IS_OFF,
+    AbsentPeer,
+    ClusterHealth,
+    FailingIntegration,
+    Finding,
+    MemberHealth,
+    Report,
+)
+from amfast.model.timestamp import Time, format_ms
+
+_LISTED_MAX: Final = 5
 
 
 def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> ClusterHealth:
@@ -22,6 +35,8 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_differing("configuration", {one: f"{report.config_hash}" for one, report in reports.items()}),
         *_differing("version", {one: report.version for one, report in reports.items()}),
         *(finding for one, report in reports.items() for finding in _failures(one, report)),
+        *_outages(reports, now_ns),
+        *_sharing(reports),
         *_shared("backlog", {member: _backlogs(report) for member, report in reports.items()}),
         *_shared("safetyNet", {member: report.holes for member, report in reports.items()}),
     ]
@@ -98,6 +113,56 @@ def _shared(kind: str, texts_by_member: Mapping[str, Sequence[str]]) -> Iterator
         yield Finding(kind, tuple(members), text)
 
 
+def _outages(reports: Mapping[str, Report], now_ns: int) -> Iterator[Finding]:
+    """Yield one finding for each service, however many of its integrations fail at however many members."""
+    reported = [
+        (member, failing) for member, report in reports.items() for failing in report.failing_integrations
+    ]
+    # An older member does not name the service, but another one may.
+    services = {failing[:2]: failing.service for _, failing in reported if failing.service}
+    by_service: dict[object, list[tuple[str, FailingIntegration]]] = defaultdict(list)
+    for member, failing in reported:
+        by_service[services.get(failing[:2], failing[:2])].append((member, failing))
+    for outage in by_service.values():
+        errors: dict[str, str] = {}
+        for _, failing in outage:
+            errors.setdefault(f"{failing.receiver}/{failing.integration}", failing.error)
+        for_ms = max(failing.for_ms for _, failing in outage)
+        since = f" since {format_ms(Time(max(now_ns - for_ms * 1_000_000, 0)))}" if for_ms else ""
+        why = _listed(list(dict.fromkeys(errors.values())), "; ")
+        text = f"notifications have been failing{since} at {_listed(list(errors))}: {why}"
+        yield Finding("receiver", tuple(dict.fromkeys(member for member, _ in outage)), text)
+
+
+def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:
+    """Find the members that should have the same alerts, and do not. Other findings cover those without a report."""
+    settled = {name: report for name, report in reports.items() if report.is_settled}
+    reasons = {
+        (name, other): reason
+        for name, report in settled.items()
+        for other, reason in report.not_sharing_with
+        if other in settled and settled[other].config_hash == report.config_hash
+    }
+    apart = sorted({name for (name, _), reason in reasons.items() if reason == SHARING_IS_OFF})
+    if apart and len(apart) < len(settled):
+        text = f"sharing alerts is off at {_listed(apart)}, and on at the other members"
+        yield Finding("sharing", tuple(apart), text)
+    for (name, other), reason in reasons.items():
+        if name not in apart and other not in apart:
+            yield Finding("sharing", (name, other), f"{name} gets no alerts from {other}: {reason}")
+    pairs = [
+        (name, other) for name, report in settled.items() for other in report.differs_from if other in settled
+    ]
+    if differing := sorted(set[str]().union(*pairs)):
+        text = f"the firing alerts of {_listed(differing)} stay different, although they share them"
+        yield Finding("alerts", tuple(differing), text)
+
+
+def _listed(texts: Sequence[str], separator: str = ", ") -> str:
+    more = f" and {len(texts) - _LISTED_MAX} more" if len(texts) > _LISTED_MAX else ""
+    return separator.join(texts[:_LISTED_MAX]) + more
+
+
 def _backlogs(report: Report) -> list[str]:
     return [
         f"new alerts wait for their turn at {integration}, which is at its rate limit or slow"
@@ -110,10 +175,6 @@ def _failures(name: str, report: Report) -> Iterator[Finding]:
     if report.reload_failed:
         text = f"{called} failed to reload and runs an earlier configuration; its log says why"
         yield Finding("reload", (name,), text)
-    for one in report.failing_integrations:
-        yield Finding(
-            "receiver", (name,), f"{called} fails to notify {one.receiver}/{one.integration}: {one.error}"
-        )
     if report.failing_files:
         yield Finding(
             "disk", (name,), f"{called} cannot write to its disk: {', '.join(report.failing_files)}"

@@ -8,6 +8,8 @@ from typing import Protocol
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.notify.attempts import Known
+from amfast.notify.failing import Failing, IntegrationName
+from amfast.notify.nflog import NotificationLog
 
 
 class InForce(Protocol):
@@ -27,5 +29,10 @@ class InForce(Protocol):
     def has_failed_reload(self) -> bool: ...
 
     def integrations(self, receiver: str, /) -> Sequence[Known]: ...
+
+    @property
+    def nflog(self) -> NotificationLog: ...
+
+    def failing(self) -> dict[IntegrationName, Failing]: ...
 
     async def backlogs(self) -> Sequence[tuple[str, str, int]]: ...

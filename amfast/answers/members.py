@@ -9,6 +9,7 @@ from typing import Final
 
 from amfast.cluster.address import format_address
 from amfast.cluster.peer import Peer
+from amfast.cluster.questions import BYTES, OTHER_PROGRAM, Answered, Asked, Form, Question, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
 from amfast.cluster.roster import LiveMember
 from amfast.events import NodeChanged, Recording
@@ -23,23 +24,21 @@ UNSIGNED_MAX: Final = 100
 _NOTICED_NS: Final = 60 * NS
 """A member that has gone may have written an entry of the log up to this long after this node last saw it."""
 _PRIVATE: Final = "asks for passwords or certificates, and gossip has no TLS (--cluster.tls-config)"
-_OTHER_PROGRAM: Final = "it is Alertmanager or an older amfast, of which only notifications are known"
+_OTHER_PROGRAM: Final = f"{OTHER_PROGRAM}, of which only notifications are known"
+
+
+def private(kind: str, request: Form[Asked], answer: Form[Answered]) -> Question[Asked, Answered]:
+    """A question whose answer is part of one of the API."""
+    return Question(kind, TIMEOUT_S, request, answer, is_private=True)
 
 
 class ClusterMembers:
-    """See :class:`amfast.model.members.Members`.
+    """See :class:`amfast.model.members.Members`. A node that has to withhold private answers asks for none either."""
 
-    While ``is_restricted`` says that the web server admits only some clients, and gossip has no TLS, the node neither
-    answers nor asks: whoever reaches the gossip port could read what the web server withholds.
-    """
-
-    def __init__(
-        self, peer: Peer, clock: Clock, recording: Recording, is_restricted: Callable[[], bool]
-    ) -> None:
+    def __init__(self, peer: Peer, clock: Clock, recording: Recording) -> None:
         self._peer = peer
         self._clock = clock
         self._recording = recording
-        self._is_restricted = is_restricted
         self._live: dict[str, str] = {}
         """This has the shown name of each other live member by its name in the cluster."""
         self._since_ns = clock.now_ns()
@@ -61,7 +60,7 @@ class ClusterMembers:
         for node, member in self._by_shown_name().items():
             if not understands_requests(member):
                 unasked.append(Unasked(node, _OTHER_PROGRAM))
-            elif self._is_private():
+            elif self._peer.questions.must_withhold():
                 unasked.append(Unasked(node, f"the web server of this node {_PRIVATE}"))
             else:
                 askable.append(node)
@@ -83,27 +82,36 @@ class ClusterMembers:
         return askable, unasked
 
     async def ask(self, kind: str, requests: Mapping[str, bytes]) -> dict[str, bytes | Unasked]:
+        answers, unasked = await self.ask_each(private(kind, BYTES, BYTES), requests)
+        return {**answers, **{member.node: member for member in unasked}}
+
+    async def ask_each(
+        self, question: Question[Asked, Answered], requests: Mapping[str, Asked]
+    ) -> tuple[dict[str, Answered], list[Unasked]]:
+        """Send each node its request, side by side. Returns the answers, and the nodes that have given none."""
         members = self._by_shown_name()
-        asking = [self._ask(node, members.get(node), kind, request) for node, request in requests.items()]
-        return dict(zip(requests, await asyncio.gather(*asking), strict=True))
+        answers: dict[str, Answered] = {}
+        unasked = [
+            Unasked(node, "it has just been lost", is_lost=True) for node in requests if node not in members
+        ]
 
-    async def _ask(self, node: str, member: LiveMember | None, kind: str, request: bytes) -> bytes | Unasked:
-        if member is None:
-            return Unasked(node, "it has just been lost", is_lost=True)
-        try:
-            return await self._peer.requests.ask(member.name, kind, request, TIMEOUT_S)
-        except RequestError as error:
-            return Unasked(node, str(error))
+        async def ask(node: str) -> None:
+            answer = await self._peer.questions.ask(question, members[node].name, requests[node])
+            if isinstance(answer, Unanswered):
+                unasked.append(Unasked(node, answer.reason))
+            else:
+                answers[node] = answer
 
-    def serve(self, kind: str, answer: Callable[[bytes], Awaitable[bytes]]) -> None:
-        """Answer the other members' requests of a kind."""
-        self._peer.requests.handle(kind, partial(self._answer, answer))
+        await asyncio.gather(*(ask(node) for node in requests if node in members))
+        return {node: answers[node] for node in requests if node in answers}, unasked
 
-    async def _answer(
-        self, answer: Callable[[bytes], Awaitable[bytes]], _asker: LiveMember, request: bytes
-    ) -> bytes:
-        if self._is_private():
-            raise RequestError(f"its web server {_PRIVATE}")
+    def serve(
+        self, question: Question[Asked, Answered], answer: Callable[[Asked], Awaitable[Answered]]
+    ) -> None:
+        """Answer a question of the other members."""
+        self._peer.questions.serve(question, partial(self._answer, answer))
+
+    async def _answer(self, answer: Callable[[Asked], Awaitable[Answered]], request: Asked) -> Answered:
         try:
             return await answer(request)
         except NoHistory as error:
@@ -121,9 +129,6 @@ class ClusterMembers:
             if gone_ns is None or at_ns < gone_ns + _NOTICED_NS
         ]
         return possible[0] if len(possible) == 1 and at_ns >= self._since_ns else ""
-
-    def _is_private(self) -> bool:
-        return not self._peer.is_encrypted and self._is_restricted()
 
     def _by_shown_name(self) -> dict[str, LiveMember]:
         """Return the other members. One that had this node's address, or another's, before a restart is left out."""

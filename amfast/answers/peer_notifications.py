@@ -13,7 +13,7 @@ from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.events import Delivered, GroupInfo, Recording
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
-from amfast.notify.attempts import ANY_GROUP
+from amfast.notify.failing import IntegrationName
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.writer import Writer, writer_of
@@ -24,9 +24,6 @@ EARLY_MAX: Final = 20_000
 GROUPS_MAX: Final = 5_000
 _LABEL: Final = re.compile(r'([^=]+)="((?:[^"\\]|\\.)*+)"(?:, |}$)')
 _UNKNOWN_REASON: Final = "unknown"
-
-IntegrationName = tuple[str, str, int]
-"""An integration is named by its receiver, its kind and its index."""
 
 
 class PeerNotifications:
@@ -70,13 +67,6 @@ class PeerNotifications:
     def latest(self, integration: IntegrationName) -> Writer | None:
         """Return who last notified an integration according to peers and files, and when."""
         return self._latest.get(integration)
-
-    def has_notified_since(self, group_key: str, integration: IntegrationName, since_ns: int) -> bool:
-        """Return whether some node has notified a group since a time."""
-        if group_key == ANY_GROUP:
-            return integration in self._latest and self._latest[integration].at_ns > since_ns
-        entry = self._nflog.peek((group_key.encode(), *integration))
-        return entry is not None and writer_of(entry).at_ns > since_ns
 
     def _take(self, entry: EntryFields) -> None:
         if self._in_force is None:

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from amfast.answers.in_force import InForce
-from amfast.answers.peer_notifications import IntegrationName, PeerNotifications
+from amfast.answers.peer_notifications import PeerNotifications
 from amfast.cluster.peer import Peer
 from amfast.dispatch.route import Route
 from amfast.matching.budget import Budget
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
 from amfast.notify.attempts import Attempt, Attempts
+from amfast.notify.failing import IntegrationName, failing, named
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 from amfast.web.ports import ClusterStatus, IntegrationStatus, RouteStatus
@@ -56,11 +56,8 @@ class StatusQueries:
         return [(receiver.name, dict(receiver.labels)) for receiver in self._in_force.config.receivers]
 
     def integrations(self, receiver: str) -> Iterator[IntegrationStatus]:
-        counts: Counter[str] = Counter()
-        for config, attempts in self._in_force.integrations(receiver):
-            name = receiver, config.kind, counts[config.kind]
+        for name, config, attempts in named(receiver, self._in_force.integrations(receiver)):
             yield self._with_attempt(IntegrationStatus(*name[1:], config.send_resolved), name, attempts)
-            counts[config.kind] += 1
 
     def _with_attempt(
         self, status: IntegrationStatus, name: IntegrationName, attempts: Attempts
@@ -72,19 +69,23 @@ class StatusQueries:
         def wall_ns(monotonic_us: int | None) -> int | None:
             return None if monotonic_us is None else since_ns + monotonic_us * 1000
 
-        is_made_good = made_good(logged, name, self._clock)
-        is_failing = attempts.failing(now_us, is_made_good) is not None
-        shown = attempts.shown(now_us, is_made_good) or Attempt()
-        latest = None if logged is None or is_failing else logged.latest(name)
+        failure = failing(self._in_force.nflog, name, attempts, self._clock)
+        shown = (failure and failure.attempt) or attempts.last or Attempt()
+        if failure is not None:
+            status = replace(status, is_failing=True, failing_since_ns=failure.since_ns)
+            if not shown.trouble(now_us):
+                # The attempt was one of another node, or of an earlier process.
+                logged_as = replace(status, node=failure.node or None, is_from_log=True)
+                return replace(logged_as, attempted_at_ns=failure.since_ns, error=failure.error)
+        latest = None if logged is None or failure else logged.latest(name)
         if latest is not None and latest.at_ns > (wall_ns(shown.began_us) or 0):
             return replace(status, attempted_at_ns=latest.at_ns, node=latest.name or None, is_from_log=True)
         return replace(
             status,
             attempted_at_ns=wall_ns(shown.began_us),
             took_ns=None if shown.took_us is None else shown.took_us * 1000,
-            error=shown.error,
+            error=shown.trouble(now_us),
             next_at_ns=wall_ns(shown.next_us),
-            is_failing=is_failing,
         )
 
     def routes(self, labels: Labels, budget: Budget | None) -> RouteStatus:
@@ -115,16 +116,3 @@ def _shown(route: Route, taking: frozenset[int]) -> RouteStatus:
         takes=id(route) in taking,
         children=tuple(_shown(child, taking) for child in route.children),
     )
-
-
-def made_good(
-    logged: PeerNotifications | None, name: IntegrationName, clock: Clock
-) -> Callable[[str, Attempt], bool]:
-    """Return the test whether some node has notified a group since an attempt of this node's integration began."""
-    since_ns = clock.now_ns() - clock.monotonic_us() * 1000  # Monotonic time was 0 at this wall time.
-
-    def is_made_good(group_key: str, attempt: Attempt) -> bool:
-        began_ns = 0 if attempt.began_us is None else since_ns + attempt.began_us * 1000
-        return logged is not None and logged.has_notified_since(group_key, name, began_ns)
-
-    return is_made_good

@@ -31,6 +31,7 @@ from amfast.cluster.network import Network
 from amfast.cluster.node import Node
 from amfast.cluster.options import Options
 from amfast.cluster.peers import Absent, PeerTable
+from amfast.cluster.questions import Questions
 from amfast.cluster.requests import Requests
 from amfast.cluster.resolve import Lookup, addresses_of, has_nonlocal, resolve_each, system_lookup
 from amfast.cluster.roster import STARTED, LiveMember, Roster
@@ -113,6 +114,7 @@ class Peer:
         """The roster has the fields that this node and the other live members announce."""
         self.roster.announce(**{STARTED: str(clock.now_ns() // 1_000_000)})
         self.requests = Requests(self.roster, self._send_request, clock, options.tcp_timeout_s)
+        self.questions = Questions(self.requests, self.roster)
         """Parts of the node ask other amfast members, and answer them, through this."""
         self._core: Core
         self._node: Node

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 from amfast import __version__
 from amfast._ext.codec.pb import EntryFields
 from amfast.answers.cluster_answers import ClusterAnswers
-from amfast.answers.members import ClusterMembers
+from amfast.answers.members import ClusterMembers, private
 from amfast.answers.peer_notifications import PeerNotifications
 from amfast.cluster.peer import Peer
+from amfast.cluster.questions import BYTES
 from amfast.daemon.coordinator import Coordinator
 from amfast.events import NodeChanged, Recording
 from amfast.history.asking import KIND, ClusterHistory
@@ -38,12 +39,16 @@ class Answers:
         self._history = history
         self._nflog = nflog
         self._recording = recording
+        self._clock = clock
         self._members = None
         if peer is not None:
-            self._members = ClusterMembers(
-                peer, clock, recording, lambda: settings is not None and settings.asks_credentials
+            peer.questions.must_withhold = lambda: (
+                not peer.is_encrypted and settings is not None and settings.asks_credentials
             )
-            self._members.serve(KIND, _switched_off if history is None else history.serve)
+            self._members = ClusterMembers(peer, clock, recording)
+            self._members.serve(
+                private(KIND, BYTES, BYTES), _switched_off if history is None else history.serve
+            )
         self.history = None if history is None else ClusterHistory(history, self._members)
         self.logged: PeerNotifications | None = None
         """This knows what other nodes have notified. It is None if clustering is off."""
@@ -65,7 +70,11 @@ class Answers:
         self, explain: Explain, status: StatusReader, thread: SearchThread
     ) -> ClusterAnswers | None:
         """Return the cluster's explanations and status of receivers, given those of this node."""
-        return None if self._members is None else ClusterAnswers(self._members, explain, status, thread)
+        return (
+            None
+            if self._members is None
+            else ClusterAnswers(self._members, explain, status, thread, self._clock)
+        )
 
     def writer(self, entry: EntryFields) -> Writer:
         """Return when an entry of the log was written, and by whom unless this node is the only one."""

@@ -444,15 +444,12 @@ class App:
         )
 
     def _build_health(self, coordinator: Coordinator) -> Health:
-        settings = self._web_settings
         return Health(
             coordinator,
             self._peer,
             disks=[self._folder] if self._history is None else [self._folder, self._history],
             peer_wait_s=self._cluster_wait_s,
-            asks_credentials=lambda: settings is not None and settings.asks_credentials,
             sharing=self.sharing,
-            logged=self._answers.logged,
             clock=self._clock,
         )
 

@@ -35,6 +35,8 @@ from amfast.mute.intervals import NamedIntervals
 from amfast.notify.attempts import Known, carried_over
 from amfast.notify.delivery import Target
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.failing import Failing, IntegrationName, failing, follow_configuration, named
+from amfast.notify.failure_log import renew_outage
 from amfast.notify.fallback import FallbackSettings
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
@@ -159,6 +161,21 @@ class Coordinator:
     def integrations(self, receiver: str) -> Sequence[Known]:
         """The integrations of a receiver in their order, with the state of sending through them."""
         return () if self._in_force is None else self._in_force.known[receiver]
+
+    def failing(self) -> dict[IntegrationName, Failing]:
+        """The integrations that are failing, in the order of the configuration."""
+        known = {} if self._in_force is None else self._in_force.known
+        return {
+            name: failure
+            for receiver, integrations in known.items()
+            for name, _, attempts in named(receiver, integrations)
+            if (failure := failing(self.nflog, name, attempts, self._parts.clock))
+        }
+
+    async def renew_outages(self) -> None:
+        """Keep the entries of the failing integrations from expiring."""
+        for name in self.failing():
+            renew_outage(self.nflog, (b"", *name), self._parts.clock.now_ns())
 
     async def reload(self) -> None:
         """Read the configuration again and put it in force. Raises AmfastError; then the old one stays.
@@ -294,6 +311,8 @@ class Coordinator:
         parts.store.record(None if parts.context.recording.record is None else dispatcher.record)
         dispatcher.begin()
         before, self._in_force = self._in_force, new
+        for receiver_name, integrations in new.known.items():
+            follow_configuration(self.nflog, receiver_name, integrations)
         parts.context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers
@@ -473,6 +492,17 @@ class Coordinator:
             )
             rules = float(len(config.inhibit_rules))
             yield single("alertmanager_inhibition_rules", "gauge", "Inhibition rules.", rules)
+            now_ns = self._parts.clock.now_ns()
+            yield Family(
+                "amfast_integration_failing_seconds",
+                "gauge",
+                "For how long an integration has been failing. One that is not has no series.",
+                [
+                    ((str(index), kind, receiver), max(now_ns - failure.since_ns, 0) / NS)
+                    for (receiver, kind, index), failure in self.failing().items()
+                ],
+                ("index", "integration", "receiver"),
+            )
             yield from self._parts.context.outbox.metrics()
             if dispatcher is not None:
                 yield from dispatcher.metrics()

@@ -88,7 +88,7 @@ class HeardAlerts:
                 continue
             if not intervals.muting(route.active_time_intervals, route.mute_time_intervals, now_ns):
                 watched |= hashes
-            if pipeline.is_failing():
+            if pipeline.is_failing(receiver):
                 paged |= hashes
             began_ns = {hashed: alerts[hashed][1] for hashed in hashes}
             paged.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))

@@ -56,6 +56,7 @@ class Maintenance:
         tasks.every(options.alerts_gc_interval_s, self._collect_alerts)
         tasks.every(IDLE_INTERVAL_S, self._store.collect_idle)
         tasks.keep(partial(self._reload_when_asked, coordinator))
+        tasks.every(options.data_maintenance_interval_s, coordinator.renew_outages)
         tasks.every(WATCH_INTERVAL_S, self.watch_clock)
         tasks.every(WATCH_INTERVAL_S, self._collect_young)
         if options.config_auto_reload:

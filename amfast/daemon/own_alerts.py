@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -10,8 +9,7 @@ from typing import Final
 
 from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
-from amfast.cluster.requests import RefusedError, RequestError, understands_requests
-from amfast.cluster.roster import LiveMember
+from amfast.cluster.questions import NOTHING, Form, Question, Unanswered
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.matching.matcher import Matcher, MatchType
@@ -27,7 +25,6 @@ from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
 
 KIND: Final = "heartbeats"
-TIMEOUT_S: Final = 3.0
 _NO_REMINDERS: Final = AlertFilter((Matcher(MatchType.NOT_EQUAL, "alertname", SILENCE_ENDS_SOON),))
 """Reminders do not count as covered alerts, or two broad silences would keep each other's reminders firing."""
 
@@ -78,7 +75,7 @@ class Watchers:
             lambda alert: has_reminders or self._cannot_be_a_copy(alert)
         )
         if self._peer is not None:
-            self._peer.requests.handle(KIND, self._answer)
+            self._peer.questions.serve(_SIGHTINGS, self._answer)
         tasks.every(WATCH_INTERVAL_S, partial(self._check_heartbeats, is_settled))
         tasks.every(WATCH_INTERVAL_S, partial(self._check_silences, is_settled))
 
@@ -107,32 +104,17 @@ class Watchers:
             await wait()
         return await self._queries.counts_by_silence(_NO_REMINDERS)
 
-    async def _answer(self, _member: LiveMember, _body: bytes) -> bytes:
-        return json.dumps(self._heartbeats.sightings()).encode()
+    async def _answer(self, _request: None) -> Mapping[str, Sighting]:
+        return self._heartbeats.sightings()
 
     async def _ask_all(self) -> Answers:
-        peer = self._peer
-        if peer is None:
-            return Answers()
-        members = peer.roster.others()
-        outcomes = await asyncio.gather(*(_ask(peer, member) for member in members))
+        answers = {} if self._peer is None else await self._peer.questions.ask_all(_SIGHTINGS, None)
+        unanswered = {name: answer for name, answer in answers.items() if isinstance(answer, Unanswered)}
         return Answers(
-            [sightings for answers in outcomes for sightings in answers.sightings],
-            [name for answers in outcomes for name in answers.unasked],
-            may_answer_later=any(answers.may_answer_later for answers in outcomes),
+            [answer for answer in answers.values() if not isinstance(answer, Unanswered)],
+            list(unanswered),
+            may_answer_later=any(answer.is_silent for answer in unanswered.values()),
         )
-
-
-async def _ask(peer: Peer, member: LiveMember) -> Answers:
-    """Return what one member says."""
-    if not understands_requests(member):
-        return Answers(unasked=[member.name])
-    try:
-        return Answers([decode_sightings(await peer.requests.ask(member.name, KIND, b"", TIMEOUT_S))])
-    except (RefusedError, ValueError):
-        return Answers(unasked=[member.name])
-    except RequestError:
-        return Answers(unasked=[member.name], may_answer_later=True)
 
 
 def decode_sightings(data: bytes) -> dict[str, Sighting]:
@@ -151,3 +133,8 @@ def decode_sightings(data: bytes) -> dict[str, Sighting]:
 
 def _is_age(value: object) -> bool:
     return type(value) is int and value >= 0
+
+
+_SIGHTINGS: Final[Question[None, Mapping[str, Sighting]]] = Question(
+    KIND, 3.0, NOTHING, Form(lambda sightings: json.dumps(sightings).encode(), decode_sightings)
+)

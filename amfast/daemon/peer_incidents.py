@@ -10,19 +10,16 @@ from __future__ import annotations
 import asyncio
 import struct
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import suppress
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
+from amfast.cluster.questions import Form, Question, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
-from amfast.cluster.roster import LiveMember
 from amfast.oncall.incident_ends import PeersView
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 
-ALL: Final = "incidents"
-QUIET: Final = "incidents.quiet"
 FETCHED_EVERY_S: Final = 240.0
 """This is less than the quiet time that ends an incident, so a node that lacks an alert keeps up with its incident."""
 TIMEOUT_S: Final = 3.0
@@ -36,6 +33,37 @@ _FINGERPRINT: Final = struct.Struct("<Q")
 _TIMES_END_NS: Final = 1 << 62
 _UNKNOWN: Final = -1
 _ASKED_MAX: Final = 10_000
+
+
+class _Slice(NamedTuple):
+    """A part of a member's incidents."""
+
+    following: int
+    written_ns: int
+    records: bytes
+
+
+def _slice_in(data: bytes) -> _Slice:
+    following, written_ns = _HEAD.unpack_from(data)
+    if not 0 < written_ns < _TIMES_END_NS:
+        raise ValueError("the member's clock is out of range")
+    return _Slice(following, written_ns, data[_HEAD.size :])
+
+
+def _numbers(layout: struct.Struct) -> Form[Sequence[int]]:
+    return Form(
+        lambda numbers: b"".join(map(layout.pack, numbers)),
+        lambda data: [number for (number,) in layout.iter_unpack(data)],
+    )
+
+
+_ALL: Final[Question[int, _Slice]] = Question(
+    "incidents",
+    TIMEOUT_S,
+    Form(_START.pack, lambda data: _START.unpack(data)[0]),
+    Form(lambda part: _HEAD.pack(part.following, part.written_ns) + part.records, _slice_in),
+)
+_QUIET: Final = Question("incidents.quiet", TIMEOUT_S, _numbers(_FINGERPRINT), _numbers(_NUMBER))
 
 
 class PeerIncidents:
@@ -56,8 +84,8 @@ class PeerIncidents:
         on_earlier: Callable[[], Awaitable[None]],
     ) -> None:
         """Begin, once the saved incidents are read. ``on_earlier`` is awaited if some began earlier than was known."""
-        self._peer.requests.handle(ALL, self._answer_all)
-        self._peer.requests.handle(QUIET, self._answer_quiet)
+        self._peer.questions.serve(_ALL, self._answer_all)
+        self._peer.questions.serve(_QUIET, self._answer_quiet)
         self._peer.roster.watch(self._want)
 
         async def fetch_when_wanted() -> None:
@@ -94,7 +122,7 @@ class PeerIncidents:
             member = self._peer.roster.get(name)
             try:
                 earlier += await self._fetch(name) if member and understands_requests(member) else 0
-            except (RequestError, ValueError, struct.error):
+            except (RequestError, ValueError):
                 if attempts > 1:
                     self._unasked.setdefault(name, attempts - 1)
         return earlier
@@ -102,29 +130,25 @@ class PeerIncidents:
     async def _fetch(self, name: str) -> int:
         earlier, start = 0, 0
         while True:
-            answer = await self._peer.requests.ask(name, ALL, _START.pack(start), TIMEOUT_S)
-            following, written_ns = _HEAD.unpack_from(answer)
-            if not 0 < written_ns < _TIMES_END_NS:
-                raise ValueError("the member's clock is out of range")
-            earlier += self._incidents.merge(
-                answer[_HEAD.size :], _skew_ns(self._clock.now_ns() - written_ns)
-            )
-            if following <= start:
+            part = await self._peer.questions.ask(_ALL, name, start)
+            if isinstance(part, Unanswered):
+                raise RequestError(part.reason)
+            earlier += self._incidents.merge(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
+            if part.following <= start:
                 return earlier
-            start = following
+            start = part.following
 
-    async def _answer_all(self, _asker: LiveMember, request: bytes) -> bytes:
-        if len(request) != _START.size:
-            raise RequestError("it cannot read the request")
-        following, records = self._incidents.dump(*_START.unpack(request))
-        return _HEAD.pack(following, self._clock.now_ns()) + records
+    async def _answer_all(self, start: int) -> _Slice:
+        following, records = self._incidents.dump(start)
+        return _Slice(following, self._clock.now_ns(), records)
 
     async def view(self, fingerprints: Sequence[int]) -> PeersView:
         """See :data:`amfast.oncall.incident_ends.AskPeers`."""
         fingerprints = fingerprints[:_ASKED_MAX]
-        request = b"".join(map(_FINGERPRINT.pack, fingerprints))
-        members = self._peer.roster.others()
-        answers = await asyncio.gather(*[self._ask_quiet(member.name, request) for member in members])
+        answers = [
+            None if isinstance(answer, Unanswered) or len(answer) != 2 * len(fingerprints) else answer
+            for answer in (await self._peer.questions.ask_all(_QUIET, fingerprints)).values()
+        ]
         now_ns = self._clock.now_ns()
         known: dict[int, list[tuple[int, int]]] = {fingerprint: [] for fingerprint in fingerprints}
         for ages_ns in filter(None, answers):
@@ -136,23 +160,16 @@ class PeerIncidents:
         is_complete = None not in answers and not any(gone.is_missing for gone in self._peer.absent())
         return PeersView(known, is_complete)
 
-    async def _ask_quiet(self, name: str, request: bytes) -> list[int] | None:
-        with suppress(RequestError):
-            answer = await self._peer.requests.ask(name, QUIET, request, TIMEOUT_S)
-            if len(answer) == 2 * len(request):
-                return [number for (number,) in _NUMBER.iter_unpack(answer)]
-        return None
-
-    async def _answer_quiet(self, _asker: LiveMember, request: bytes) -> bytes:
+    async def _answer_quiet(self, fingerprints: Sequence[int]) -> Sequence[int]:
         """For each fingerprint: how long ago its incident began, and for how long its alert has not fired."""
-        if len(request) % _FINGERPRINT.size or len(request) > _ASKED_MAX * _FINGERPRINT.size:
+        if len(fingerprints) > _ASKED_MAX:
             raise RequestError("it cannot read the request")
-        now_ns, answer = self._clock.now_ns(), bytearray()
-        for (fingerprint,) in _FINGERPRINT.iter_unpack(request):
+        now_ns, ages_ns = self._clock.now_ns(), []
+        for fingerprint in fingerprints:
             incident = self._incidents.of(fingerprint)
-            for time_ns in (None, None) if incident is None else incident[:2]:
-                answer += _NUMBER.pack(_UNKNOWN if time_ns is None else max(now_ns - time_ns, 0))
-        return bytes(answer)
+            times_ns = (None, None) if incident is None else incident[:2]
+            ages_ns += [_UNKNOWN if time_ns is None else max(now_ns - time_ns, 0) for time_ns in times_ns]
+        return ages_ns
 
 
 def _skew_ns(difference_ns: int) -> int:

@@ -3,18 +3,25 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from amfast.model.timestamp import Time, format_ms
 
+SHARING_IS_OFF: Final = "sharing is off on this node"
+"""Members of all versions give this reason in :attr:`Report.not_sharing_with`."""
+
 
 class FailingIntegration(NamedTuple):
-    """An integration whose last attempt for some group has failed."""
+    """An integration that is failing (``notify/failing.py``)."""
 
     receiver: str
     integration: str
     """This is the kind and the index, such as ``webhook[0]``."""
     error: str
+    for_ms: int = 0
+    """It has been failing for this long. An older version does not say."""
+    service: str = ""
+    """This is the same for integrations that reach the same service. An older version does not say."""
 
 
 class AbsentPeer(NamedTuple):
@@ -53,6 +60,8 @@ class Report:
     warnings: tuple[str, ...] = ()
     backlogs: tuple[str, ...] = ()
     """At these integrations, such as ``chat/slack[0]``, firing alerts have waited long for their turn."""
+    differs_from: tuple[str, ...] = ()
+    """The firing alerts of these members stay different from the node's, although it gets alerts from them."""
 
 
 @dataclass(frozen=True, slots=True)

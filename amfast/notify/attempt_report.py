@@ -8,10 +8,12 @@ from typing import Final
 from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
 from amfast.events import NotNotified
 from amfast.model.notification import FailureReason, Integration, Notification, NotifyError
-from amfast.notify.attempts import Attempt, Attempts
+from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
+from amfast.notify.failing import note_overdue
+from amfast.notify.failure_log import end_outage
 from amfast.notify.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
@@ -31,6 +33,8 @@ class AttemptReport:
         self._context = context
         self._flush = flush
         self._counts = context.counts.of(integration.kind, flush.receiver)
+        self._key = b"", flush.receiver, integration.kind, integration.index
+        """Names the integration's outage. That of a fallback has the fallback's own name."""
         self.attempt = Attempt()
         self._logged_error = ""
         self.is_failing = False
@@ -61,7 +65,7 @@ class AttemptReport:
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""
         self.attempt.error = ""
-        self._attempts.succeed()
+        end_outage(self._context.nflog, self._key)
         log = self._context.log
         if notification.trouble:
             attrs = {**self._log_fields(), "err": notification.trouble}
@@ -91,6 +95,15 @@ class AttemptReport:
             self._log(logging.WARNING, "Sending failed, trying again", err=why)
             self._record(due, why, is_retried=True)
         self._show(why, retry_us)
+        self.note_overdue(due, why)
+
+    def note_overdue(self, due: Due, why: str) -> None:
+        """Begin the integration's outage, unless a peer has delivered the notification meanwhile."""
+        nflog, clock = self._context.nflog, self._context.clock
+        now_ns, now_us = clock.now_ns(), clock.monotonic_us()
+        began_ns = now_ns - (now_us - (self.attempt.began_us or now_us)) * 1000
+        if nflog.peek(due.key) is due.entry:
+            note_overdue(nflog, self._key[1:], self._attempts, why, began_ns, now_ns)
 
     def paused(self, error: NotifyError) -> None:
         """Report that an error has paused the whole destination."""
@@ -117,16 +130,23 @@ class AttemptReport:
         now_us = self._context.clock.monotonic_us()
         is_late = now_us + TIMER_RESOLUTION_US >= self._flush.deadline_us
         reason: FailureReason = "contextDeadlineExceeded" if is_late else "contextCanceled"
+        # An attempt that a stop cuts off after a moment says nothing of the service.
+        has_hung = (
+            self.is_unanswered
+            and now_us + TIMER_RESOLUTION_US - (self.attempt.began_us or 0) >= UNANSWERED_US
+        )
         if error is None or not self.is_failing:
             error = NotifyError("no answer", retry=True, reason=reason)
-        self.given_up(due, error)
+        self.given_up(due, error, is_overdue=has_hung or is_dead)
         # Thousands may have waited for a dead destination without any attempt, and would flood the log.
         self._log(
             logging.WARNING if self.attempt.number else logging.DEBUG, "Sending was cut off", err=str(error)
         )
 
-    def given_up(self, due: Due, error: NotifyError) -> None:
+    def given_up(self, due: Due, error: NotifyError, *, is_overdue: bool = True) -> None:
         """Count a notification as failed."""
+        if is_overdue:
+            self.note_overdue(due, str(error))
         self.is_failing = True
         self._counts.failures[error.reason] += 1
         self._show(str(error), None)

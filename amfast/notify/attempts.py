@@ -1,8 +1,7 @@
-"""The state of an integration as the API shows it: its last attempt, or a failure that goes on.
+"""What this node knows of the attempts of an integration: the last one, and those of notifications that are overdue.
 
 Many groups notify through one integration. One of them may fail for ever while the others succeed, for example when
-a template does not fit its alerts. So a failure is shown until its own group has delivered. If that has nothing
-left to send, the success of any group ends it.
+a template does not fit its alerts. So a failure is shown until its own group has delivered, or has nothing to send.
 
 But after an outage a group may wait for minutes for its turn, and "connection refused" would no longer be true. So an
 error that a retry can mend ends when its destination takes a message. If the group fails again, it is its own.
@@ -20,10 +19,10 @@ from amfast.notify.outage import Outage
 
 FAILING_MAX: Final = 16
 """An integration remembers the failures of this many groups, those that failed last."""
-OVERDUE_US: Final = 120_000_000
-"""If the next attempt of a group is overdue by this much, the group is gone or muted, and its failure is not shown."""
-ANY_GROUP: Final = ""
-"""This stands for a group key where the success of any group ends a failure."""
+UNANSWERED_US: Final = 10_000_000
+"""A notification is overdue when an attempt has failed, or has had no answer for this long."""
+_ABANDONED_US: Final = 120_000_000
+"""If the next attempt of a group is late by this much, the group is gone or muted, and its failure is not shown."""
 
 
 @dataclass(slots=True, eq=False)
@@ -33,6 +32,8 @@ class Attempt:
     number: int = 0
     """Attempts are numbered from 1; before the first this is 0."""
     began_us: int | None = None
+    first_began_us: int = 0
+    """When the first of the attempts began that have failed in a row."""
     took_us: int | None = None
     """None while there is no answer."""
     error: str = ""
@@ -46,17 +47,21 @@ class Attempt:
     def is_outdated(self) -> bool:
         return self.outage is not None and self.outage.is_over
 
+    def trouble(self, now_us: int) -> str:
+        """Why the notification is overdue; empty if it is not."""
+        hangs = self.began_us is not None and self.took_us is None and now_us - self.began_us >= UNANSWERED_US
+        return self.error or ("no answer" if hangs else "")
+
 
 class Attempts:
     """The attempts of one integration, by group key."""
 
-    def __init__(self) -> None:
+    def __init__(self, config: IntegrationConfig | None = None) -> None:
+        self.config = config
         self._last: Attempt | None = None
         self._failing: dict[str, Attempt] = {}
         """The group that has failed last comes last."""
         self._under_way: dict[str, tuple[Attempt, Alerts | None]] = {}
-        self._abandoned: Attempt | None = None
-        """The last failure whose alerts were muted or resolved before they arrived."""
 
     @property
     def failing_count(self) -> int:
@@ -67,10 +72,15 @@ class Attempts:
         """Note that an attempt begins. If the group's last notification has failed, its error stays on show."""
         attempt.began_us, attempt.took_us, attempt.next_us = now_us, None, None
         attempt.number += 1
+        attempt.first_began_us = attempt.first_began_us or now_us
         self._last = attempt
         self._under_way[group_key] = attempt, alerts
-        if group_key in self._failing:
-            attempt.error, attempt.outage = self._failing[group_key].error, self._failing[group_key].outage
+        if (failed := self._failing.get(group_key)) is not None:
+            attempt.error, attempt.outage, attempt.first_began_us = (
+                failed.error,
+                failed.outage,
+                failed.first_began_us,
+            )
             self._failing[group_key] = attempt
 
     def fail(
@@ -85,15 +95,12 @@ class Attempts:
         if len(self._failing) > FAILING_MAX:
             del self._failing[next(iter(self._failing))]
 
-    def settle(self, group_key: str) -> None:
-        """Note that a group has nothing left to send. A failure that no success has ended stays on show."""
+    def settle(self, group_key: str) -> Attempt | None:
+        """Note that a group has nothing left to send. Returns its last attempt if that was among the failing."""
         self._under_way.pop(group_key, None)
-        if (attempt := self._failing.pop(group_key, None)) is not None and attempt.error:
-            attempt.next_us, self._abandoned = None, attempt
-
-    def succeed(self) -> None:
-        """Note that the integration has taken a notification."""
-        self._abandoned = None
+        if (attempt := self._failing.pop(group_key, None)) is not None:
+            attempt.next_us = None
+        return attempt
 
     def of(self, group_key: str) -> Attempt | None:
         """The attempt of a group that is under way or has failed; None if there is none, or it is forgotten."""
@@ -105,25 +112,29 @@ class Attempts:
         under_way = self._under_way.get(group_key)
         return None if under_way is None else under_way[1]
 
-    def failing(
-        self, now_us: int, is_made_good: Callable[[str, Attempt], bool] | None = None
-    ) -> Attempt | None:
-        """The latest attempt of the groups that keep failing, except those that another node has notified since."""
-        abandoned = [] if self._abandoned is None else [(ANY_GROUP, self._abandoned)]
-        failing = [
-            one
-            for group_key, one in (*self._failing.items(), *abandoned)
-            if (one.next_us is None or one.next_us > now_us - OVERDUE_US)
-            and not one.is_outdated
-            and not (is_made_good and is_made_good(group_key, one))
-        ]
-        return max(failing, key=lambda one: one.began_us or 0, default=None)
+    @property
+    def last(self) -> Attempt | None:
+        """The latest attempt of all groups; None if there was none."""
+        return self._last
 
-    def shown(
+    def overdue(
         self, now_us: int, is_made_good: Callable[[str, Attempt], bool] | None = None
     ) -> Attempt | None:
-        """The latest attempt of the groups that keep failing, or else of all groups; None if there was none."""
-        return self.failing(now_us, is_made_good) or self._last
+        """The latest attempt of the notifications that are overdue, except those that another node has delivered."""
+        hanging = [
+            (group_key, attempt)
+            for group_key, (attempt, _) in self._under_way.items()
+            if attempt.took_us is None
+        ]
+        overdue = [
+            attempt
+            for group_key, attempt in (*self._failing.items(), *hanging)
+            if attempt.trouble(now_us)
+            and (attempt.next_us is None or attempt.next_us > now_us - _ABANDONED_US)
+            and not attempt.is_outdated
+            and not (is_made_good and is_made_good(group_key, attempt))
+        ]
+        return max(overdue, key=lambda attempt: attempt.began_us or 0, default=None)
 
 
 Known = tuple[IntegrationConfig, Attempts]
@@ -137,5 +148,5 @@ def carried_over(integrations: Sequence[IntegrationConfig], before: Sequence[Kno
         known = next((one for one in left if one[0] == config), None)
         if known is not None:
             left.remove(known)
-        found.append(known or (config, Attempts()))
+        found.append(known or (config, Attempts(config)))
     return found

@@ -18,6 +18,7 @@ from amfast.notify.acknowledged import reminders, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.failing import note_abandoned
 from amfast.notify.missed import (
     AS_FALLBACK,
     ENDED_IN_LINE,
@@ -170,7 +171,9 @@ class Delivery:
         context = self._context
         if key in context.outbox.sending:
             return
-        self.attempts.settle(flush.group_key)
+        if (failed := self.attempts.settle(flush.group_key)) is not None:
+            name = flush.receiver, self.integration.kind, self.integration.index
+            note_abandoned(context.nflog, name, self.attempts, key, failed, context.clock)
         if context.outbox.waiting:
             context.outbox.waiting.pop(key, None)
         if key in (unannounced := context.nflog.unannounced):

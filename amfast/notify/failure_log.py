@@ -1,8 +1,9 @@
 """Remembers since when notifications have failed, so that restarts and peers go on counting from there.
 
-There are two clocks. An *outage* belongs to an integration. It begins with a failed attempt for any group, and only a
-success ends it, so alerts that come and go add up. A *failure* belongs to the notification of one group. It runs on
-while other groups succeed, as a service may choke on one message and take all others.
+There are two clocks. An *outage* belongs to an integration. It begins when a notification of any group is overdue, and
+only a success or new settings end it (``failing.py``), so alerts that come and go add up. A *failure* belongs to the
+notification of one group, and is kept only for a fallback. It runs on while other groups succeed, as a service may
+choke on one message and take all others.
 
 Both are entries of the notification log, under receiver names that no integration uses. So they are on disk and
 gossiped like any other, and Alertmanager carries them along without looking at them.
@@ -11,21 +12,64 @@ gossiped like any other, and Alertmanager carries them along without looking at 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.writer import writer_of
 
 _KEPT_NS: Final = 86_400 * 10**9
 _OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
 _ALL_GROUPS: Final = b"(all groups)"
 _FAILING: Final = " (failing)"
 _DIGITS_MAX: Final = 20
+_ERROR_CHARS_MAX: Final = 300
 
 
 # The outage of an integration. It is named by the key of any of its groups.
+
+
+class LoggedOutage(NamedTuple):
+    """The entry of an outage. That of an earlier version may lack the error and the settings."""
+
+    since_ns: int
+    send_resolved: bool
+    error: str = ""
+    """The error with which it began."""
+    settings: str = ""
+    """See :func:`amfast.config.integration_digests.settings_digest`."""
+    node: str = ""
+
+
+def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
+    """The outage of an integration; None if it has none."""
+    entry = nflog.peek(_outage_key(key))
+    if entry is None or not (since_ns := _since_ns(texts := texts_in(entry.receiver_data))):
+        return None
+    error, settings = texts.get("error", "")[:_ERROR_CHARS_MAX], texts.get("settings", "")
+    return LoggedOutage(
+        since_ns, texts.get("send_resolved") == "true", error, settings, writer_of(entry).name
+    )
+
+
+def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None:
+    """Replace the entry of an outage."""
+    texts = {
+        "since": str(outage.since_ns),
+        "send_resolved": "true" if outage.send_resolved else "false",
+        "error": outage.error[:_ERROR_CHARS_MAX].encode(errors="replace").decode(),
+        "settings": outage.settings,
+    }
+    nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+
+
+def renew_outage(nflog: NotificationLog, key: Key, now_ns: int) -> None:
+    """Write an outage again before its entry expires. A pager that nobody tries for a week is not well again."""
+    entry, outage = nflog.peek(_outage_key(key)), logged_outage(nflog, key)
+    if entry is not None and outage is not None and now_ns > (entry.timestamp_ns + entry.expires_at_ns) // 2:
+        write_outage(nflog, key, outage)
 
 
 def outage_since_ns(nflog: NotificationLog, key: Key) -> int | None:
@@ -39,19 +83,14 @@ def clock_since_ns(nflog: NotificationLog, key: Key, failing_ns: int) -> int:
     return min(failing_ns, outage_since_ns(nflog, key) or failing_ns)
 
 
-def record_outage(
-    nflog: NotificationLog, key: Key, began_ns: int, now_ns: int, *, send_resolved: bool
-) -> None:
-    """Note that an attempt has failed, unless the outage is known or a success has followed the attempt's begin."""
-    outage = nflog.peek(_outage_key(key))
-    if outage is not None:
-        # A time in the future comes from a wrong clock, and must not put off the fallback.
-        since_ns = _since_ns(texts_in(outage.receiver_data))
-        is_outdated = since_ns is None and began_ns < outage.timestamp_ns <= now_ns
-        if is_outdated or (since_ns is not None and since_ns <= now_ns):
-            return
-    texts = {"since": str(began_ns), "send_resolved": "true" if send_resolved else "false"}
-    nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+def begins_outage(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int) -> bool:
+    """Whether a failed attempt begins an outage. It does not if one is known, or a success has followed its begin."""
+    if (outage := nflog.peek(_outage_key(key))) is None:
+        return True
+    if (since_ns := _since_ns(texts_in(outage.receiver_data))) is None:
+        return not began_ns < outage.timestamp_ns <= now_ns
+    # A time in the future comes from a wrong clock, and must not put off the fallback.
+    return since_ns > now_ns
 
 
 def end_outage(nflog: NotificationLog, key: Key) -> None:

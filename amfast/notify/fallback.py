@@ -18,7 +18,6 @@ from amfast.model.timestamp import NS
 from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, Renew, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failure_log import (
-    end_outage,
     failed_alerts,
     failing_since_ns,
     forget_failure,
@@ -175,10 +174,7 @@ class Fallback:
     async def _first(self, watched: Watched, renew: Renew, stagger_s: float) -> frozenset[int]:
         flush, alerts = watched.flush, watched.alerts
         await self._context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
-        try:
-            pending = await watched.delivery.deliver(flush, alerts, renew, stagger_s, watched.watch)
-        finally:
-            self.clock.keep_outage(watched)
+        pending = await watched.delivery.deliver(flush, alerts, renew, stagger_s, watched.watch)
         watched.outgoing = None
         self.forget(watched.delivery, flush, alerts)
         return pending
@@ -206,7 +202,6 @@ class Fallback:
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
         pending = await delivery.deliver(*await renew_all(flush, alerts), renew_all, stagger_s, watched.watch)
         if watched.outgoing is not None and watched.outgoing.is_delivered:
-            end_outage(self._context.nflog, (key[0], self.settings.receiver, key[2], key[3]))
             attrs = {"receiver": self.settings.owner, "fallback": self.settings.receiver, "err": reason}
             attrs["aggrGroup"] = flush.group_key
             self._context.log.warning("Notified the fallback", extra={"attrs": attrs})

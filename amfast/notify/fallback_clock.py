@@ -23,10 +23,8 @@ from amfast.notify.delivery import Delivery
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failure_log import (
     clock_since_ns,
-    end_outage,
     failing_since_ns,
     record_failure,
-    record_outage,
 )
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outbox import DeferredError
@@ -72,19 +70,6 @@ class FallbackClock:
         self.after_ns = after_ns
         self._context = context
 
-    def keep_outage(self, watched: Watched) -> None:
-        """Begin or end the outage of a first integration by what the attempts of a notification have shown."""
-        outgoing, nflog, clock = watched.outgoing, self._context.nflog, self._context.clock
-        if outgoing is None:
-            return
-        key = outgoing.due.key
-        if outgoing.is_delivered:
-            end_outage(nflog, key)
-        elif (began_us := outgoing.failed_attempt_us) and nflog.peek(key) is outgoing.due.entry:
-            now_ns, send_resolved = clock.now_ns(), watched.delivery.integration.send_resolved
-            began_ns = now_ns - (clock.monotonic_us() - began_us) * 1000
-            record_outage(nflog, key, began_ns, now_ns, send_resolved=send_resolved)
-
     async def reason(self, flush: Flush, watched: dict[asyncio.Task[frozenset[int]], Watched]) -> str | None:
         """Wait until the fallback is due, and say why.
 
@@ -95,8 +80,8 @@ class FallbackClock:
         unanswered_us = int(min(UNANSWERED_S, left_s / 2, self.after_ns / NS) * 1e6)
         while not any(task.done() and _is_deferred(task) for task in watched):
             for task, each in watched.items():
-                if not task.done():
-                    self.keep_outage(each)
+                if not task.done() and each.outgoing is not None:
+                    each.outgoing.note_if_hanging()
             failing = [
                 failure for each in watched.values() if (failure := self._failing(each, unanswered_us))
             ]

@@ -143,6 +143,11 @@ class Outgoing:
         is_retried = self._error is not None and self._report.is_failing and not self._is_final(self._error)
         return self._failed_us if is_retried else 0
 
+    def note_if_hanging(self) -> None:
+        """Begin the integration's outage now if the attempt hangs. That is otherwise done when it is given up."""
+        if self._report.is_unanswered and self.failed_attempt_us == self._report.attempt.began_us:
+            self._report.note_overdue(self.due, "no answer")
+
     def failure(self, patience_us: int) -> Failure | None:
         """Why the notification is not delivered; None if a peer has delivered it, or it is too early to say.
 

@@ -14,6 +14,7 @@ from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import Destination
 from amfast.notify.delivery import Delivery, LastWord, Target
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.failing import failing
 from amfast.notify.fallback import Fallback, FallbackSettings
 from amfast.notify.hand_over import take_handed_over
 from amfast.notify.renamed_groups import IntegrationKey
@@ -126,10 +127,13 @@ class Pipeline:
             is_first = not (self.min_age_ns or delivery.logged_as)
             yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
 
-    def is_failing(self) -> bool:
-        """Whether this node's last attempts for some integration have failed."""
-        now_us = self.context.clock.monotonic_us()
-        return any(delivery.attempts.failing(now_us) is not None for delivery in self.deliveries)
+    def is_failing(self, receiver: str) -> bool:
+        """Whether one of the receiver's integrations is failing."""
+        nflog, clock = self.context.nflog, self.context.clock
+        return any(
+            failing(nflog, delivery.key_of("", receiver)[1:], delivery.attempts, clock)
+            for delivery in self.deliveries
+        )
 
     def wants_blip(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:
         if self.context.can_escalate(labels) or (self.fallback and self.fallback.stands_in(group_key)):

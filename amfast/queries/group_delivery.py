@@ -13,14 +13,13 @@ from amfast.explain.oldest_alerts import OldestAlerts
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.ages import key_of_readings
+from amfast.notify.attempts import UNANSWERED_US
 from amfast.notify.delivery import Delivery
 from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline
 from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 
-UNANSWERED_US: Final = 10_000_000
-"""An attempt without an answer, or a wait for the destination, is reported once it has taken this long."""
 _ERROR_CHARS_MAX: Final = 300
 
 
@@ -145,10 +144,9 @@ def _reason(delivery: Delivery, group: Group, now_us: int, *, is_held: bool) -> 
     """Say why a notification is late. One that ``is_held`` waits in line for its destination."""
     attempt = delivery.attempts.of(group.key)
     if attempt is not None and attempt.began_us is not None:
-        is_overdue = attempt.took_us is None and now_us - attempt.began_us >= UNANSWERED_US
-        return attempt.error or ("no answer" if is_overdue or group.has_failed else "")
+        return attempt.trouble(now_us) or ("no answer" if group.has_failed else "")
     # An integration remembers only a few failing groups, so the error of another one has to do.
-    latest = delivery.attempts.failing(now_us)
+    latest = delivery.attempts.overdue(now_us)
     if latest is not None and (group.has_failed or is_held):
-        return latest.error
+        return latest.trouble(now_us)
     return "it waits in line" if is_held else ""

@@ -33,6 +33,7 @@ RENEWALS_BYTES_MAX: Final = 8 << 20
 CHECKS_BEFORE_SCAN: Final = 2, 64
 """A scan follows when the digests differ at so many checks in a row. The number doubles while scans do not help."""
 
+_DIFFERENCES_MAX: Final = 2 * CHECKS_BEFORE_SCAN[1]
 _RECORD_BYTES_MIN: Final = 14
 _QUIET_US: Final = 1_000_000
 _FAILURES_BEFORE_WARNING: Final = 3
@@ -81,6 +82,9 @@ class Link:
         """Whether the member is going to pull changes without another announcement."""
         self.is_listening = True
         """Whether the member has accepted the last announcement."""
+        self._differences: deque[tuple[int, int]] = deque(maxlen=_DIFFERENCES_MAX)
+        """The last differences of the digests, each with the number of scans before it."""
+        self._scans = 0
         self._context = context
         self._position = Position()
         self._must_pull = True
@@ -93,6 +97,15 @@ class Link:
         self._mismatches, self._mismatches_max = 0, CHECKS_BEFORE_SCAN[0]
         self._has_work = asyncio.Event()
         self._has_news = asyncio.Event()
+
+    @property
+    def stays_different(self) -> bool:
+        """Whether a difference of the firing alerts has outlasted a scan, and no check has found them equal since.
+
+        It has to be the same difference. In a busy cluster some alert is always on its way, but never the same one.
+        """
+        last_scans = dict(self._differences)
+        return any(scans < last_scans[difference] for difference, scans in self._differences)
 
     # What the node asks of the link
 
@@ -213,6 +226,7 @@ class Link:
         page, records = read(Page, await self._ask(pack((PULL, *self._position))))
         await self._merge(records, asked_us)
         context.counts.scans += page.epoch != self._position.epoch
+        self._scans += page.epoch != self._position.epoch
         self._position = Position(page.epoch, page.logged, page.scanned)
         if page.scanned == NO_SCAN and not self.has_learned:
             await context.on_learned(page.running_s)
@@ -226,7 +240,9 @@ class Link:
         least, most = CHECKS_BEFORE_SCAN
         if digest == self._context.reports.digest:
             self._mismatches, self._mismatches_max = 0, least
+            self._differences.clear()
             return
+        self._differences.append((digest ^ self._context.reports.digest, self._scans))
         self._mismatches += 1
         if self._mismatches >= self._mismatches_max:
             self._mismatches, self._mismatches_max = 0, min(2 * self._mismatches_max, most)

@@ -17,6 +17,7 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.cluster.roster import STARTED, LiveMember
 from amfast.model.alert import LEASE_NS
+from amfast.model.cluster_health import SHARING_IS_OFF
 from amfast.model.metric import Family, single
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock, Timer
@@ -231,11 +232,15 @@ class Sharing:
             for member in self._peer.roster.others()
         }
 
+    def differing(self) -> list[str]:
+        """Return the members whose firing alerts stay different from this node's."""
+        return [link.name for link in self._links() if link.stays_different]
+
     def _links(self) -> list[Link]:
         return [running.link for running in self._running.values()]
 
     def _objection(self, member: LiveMember) -> str:
-        return self._policy.objection(member.fields) if self._is_offered else "sharing is off on this node"
+        return self._policy.objection(member.fields) if self._is_offered else SHARING_IS_OFF
 
     def _review_member(self, name: str) -> None:
         """Begin or end the link to a member, after it or the policy has changed."""

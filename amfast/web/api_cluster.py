@@ -71,7 +71,10 @@ def _member(member: MemberHealth) -> dict[str, object]:
         and {
             "configHash": report.config_hash,
             "failingFiles": list(report.failing_files),
-            "failingIntegrations": [one._asdict() for one in report.failing_integrations],
+            "failingIntegrations": [
+                {"error": failing.error, "integration": failing.integration, "receiver": failing.receiver}
+                for failing in report.failing_integrations
+            ],
             "notSharingWith": dict(report.not_sharing_with),
             "peerWaitSeconds": report.peer_wait_ms / 1000,
             "reloadFailed": report.reload_failed,

@@ -127,6 +127,7 @@ def _receiver(name: str, labels: Labels, integrations: Iterable[IntegrationStatu
 def _integration(status: IntegrationStatus) -> dict[str, object]:
     """Return the status under the field names of Grafana's and Mimir's Alertmanagers, where they have any."""
     return {
+        **({"failingSince": _time(status.failing_since_ns)} if status.failing_since_ns else {}),
         "index": status.index,
         "lastNotifyAttempt": _time(status.attempted_at_ns),
         "lastNotifyAttemptDuration": None if status.took_ns is None else format_go_duration(status.took_ns),

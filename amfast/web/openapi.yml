@@ -1036,6 +1036,7 @@ components:
               lastNotifyAttemptDuration: *stringOrNull
               lastNotifyAttemptError: {type: string, description: It is empty unless the attempt failed.}
               nextNotifyAttempt: *timeOrNull
+              failingSince: *timeOrNull
               node: *stringOrNull
               fromLog: *fromLog
     Status:

@@ -264,9 +264,10 @@ class IntegrationStatus:
     node: str | None = None
     """This node made the attempt. It is None if that is not known, or if clustering is off."""
     is_failing: bool = False
-    """Whether the attempt is of a notification that no node has delivered yet."""
+    """See :mod:`amfast.notify.failing`."""
     is_from_log: bool = False
-    """Whether only the notification log shows the attempt, with the time at which it succeeded."""
+    """Whether only the notification log shows the attempt: a success, or the first failure of an outage."""
+    failing_since_ns: int | None = None
 
 
 @dataclass(frozen=True, slots=True)

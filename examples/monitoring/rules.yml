@@ -11,6 +11,14 @@ groups:
       description: >-
         What has changed since is only in memory: a restart would lose silences and notify again. The log names the file and
         the error. The node writes everything as soon as the disk takes it.
+  - alert: AmfastIntegrationFailing
+    expr: max by (job, receiver, integration, index) (amfast_integration_failing_seconds{job="alertmanager"}) > 120
+    labels: {severity: critical}
+    annotations:
+      summary: 'Notifications to {{ $labels.receiver }}/{{ $labels.integration }}[{{ $labels.index }}] are failing'
+      description: >-
+        This goes on until one is delivered, or the integration's configuration changes. amfast-tool cluster shows the
+        error. Route this alert to another service, or it fails too.
   - alert: AmfastNotificationsWait
     expr: max by (job, integration) (amfast_notifications_waiting{job="alertmanager"}) > 0
     for: 6m

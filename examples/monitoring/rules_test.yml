@@ -107,6 +107,21 @@ tests:
     - labels: 'ALERTS{alertname="AlertmanagerConfigurationsDiffer", alertstate="firing", job="alertmanager", severity="critical"}'
       value: 1
 
+- name: a failing integration is one alert for the whole cluster
+  interval: 1m
+  input_series:
+  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="a", receiver="pager", integration="webhook", index="0"}', values: '0+60x10'}
+  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="b", receiver="pager", integration="webhook", index="0"}', values: '0+60x10'}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 1m
+    exp_samples: []
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 4m
+    exp_samples:
+    - labels: 'ALERTS{alertname="AmfastIntegrationFailing", alertstate="firing", index="0", integration="webhook", job="alertmanager", receiver="pager", severity="critical"}'
+      value: 1
+
 - name: notifications fail, alerts are invalid or too many, and the node restarts
   interval: 1m
   input_series:

@@ -153,7 +153,7 @@ def test_a_receiver_is_failing_until_some_node_has_delivered():
         nodes.receivers["page"].mode = "fails"
         nodes.post({"alertname": "Down"})
         nodes.pass_s(5)
-        assert found(nodes, 1) == ("failing", [("receiver", 0)])
+        assert found(nodes, 1) == ("failing", [("receiver", 0, 1)])
         assert "page/webhook[0]: unexpected status code 503" in health(nodes, 1).problems[0].text
         nodes.pass_s(20)
         nodes.receivers["page"].mode = "well"
@@ -213,6 +213,45 @@ def test_each_member_reports_from_whom_it_gets_no_alerts(monkeypatch):
         members = nodes.get("cluster")["members"]
         one, other, odd = (member["name"] for member in members)
         assert [set(member["report"]["notSharingWith"]) for member in members] == [{odd}, {odd}, {one, other}]
+        assert found(nodes) == ("failing", [("sharing", 2)])
+
+
+def test_members_that_all_keep_their_alerts_to_themselves_are_well(monkeypatch):
+    with Nodes(CONFIG, 2) as nodes:
+        for node in nodes.nodes:
+            monkeypatch.setattr(node.app._shared, "_would_expose", lambda: True)
+        nodes.reload()
+        nodes.pass_s(20)
+        assert found(nodes) == ("ok", [])
+
+
+def test_alerts_that_stay_different_are_a_problem_until_they_are_equal(monkeypatch):
+    async def drop(*_):
+        return b""
+
+    with Nodes(CONFIG, 2) as nodes:
+        (link,) = nodes.nodes[1].app.sharing._links()
+        monkeypatch.setattr(link, "_store", drop)
+        nodes.post({"alertname": "Down"}, only=0)
+        nodes.pass_s(16)
+        assert found(nodes) == ("ok", [])
+        nodes.pass_s(60)
+        assert found(nodes) == ("failing", [("alerts", 0, 1)])
+        monkeypatch.undo()
+        nodes.pass_s(300)
+        assert found(nodes) == ("ok", [])
+
+
+def test_the_list_of_receivers_waits_only_briefly_and_once_for_a_frozen_member():
+    async def hanging(_member, _body):
+        await asyncio.Event().wait()
+
+    with Nodes(CONFIG, 2) as nodes:
+        nodes.nodes[1].app.peer.requests.handle("deliveries", hanging)
+        began_s = nodes.now_s
+        answers = [nodes.request("GET", "/receivers")[1] for _ in range(8)]
+        assert nodes.now_s - began_s < 0.6
+        assert {len(receiver["unasked"]) for (receiver,) in answers} == {1}
 
 
 def test_a_thousand_pages_cause_one_round_of_requests_and_none_waits_behind_it():

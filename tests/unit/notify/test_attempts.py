@@ -136,7 +136,7 @@ def test_a_later_peer_retries_after_its_peer_wait() -> None:
         node = Pipeline(clock, webhook, wait_s=15)
         with pytest.raises(NotifyError):
             await node.flush(alert(i="1"), timeout_s=60, later=(alert(i="1"),))
-        shown = node.pipeline.deliveries[0].attempts.shown(clock.monotonic_us())
+        shown = node.pipeline.deliveries[0].attempts.overdue(clock.monotonic_us())
         assert shown is not None
         assert shown.next_us == clock.us_at(75)
 
@@ -150,7 +150,7 @@ def test_a_retry_after_beyond_the_end_of_a_flush_is_left_to_the_next_flush() -> 
         node = Pipeline(clock, webhook)
         flushing = asyncio.ensure_future(node.flush(alert(i="1"), timeout_s=60))
         await clock.sleep(1)
-        shown = node.pipeline.deliveries[0].attempts.shown(clock.monotonic_us())
+        shown = node.pipeline.deliveries[0].attempts.overdue(clock.monotonic_us())
         assert shown is not None
         assert (shown.error, shown.next_us) == ("too many", clock.us_at(60))
         flushing.cancel()
@@ -164,7 +164,7 @@ def test_a_notification_queued_for_a_dead_destination_shows_no_attempt() -> None
         node.jam()
         with pytest.raises(TimeoutError):
             await node.flush(alert(i="1"))
-        assert node.pipeline.deliveries[0].attempts.shown(clock.monotonic_us()) is None
+        assert node.pipeline.deliveries[0].attempts.last is None
 
     run_virtual(main)
 
@@ -211,8 +211,10 @@ def test_no_answer_until_the_flush_is_over_is_a_failure_in_the_words_of_the_log(
 ) -> None:
     async def main(shown: Shown) -> None:
         shown.fire("x", 0)
-        await shown.clock.sleep(60)
+        await shown.clock.sleep(14)
         assert shown.times() == (5, None, "", None)
+        await shown.clock.sleep(46)
+        assert shown.times() == (5, None, "no answer", None)
         await shown.clock.sleep(5.1)
         assert shown.times()[:3] == (65, None, "no answer"), "the next flush has begun"
         assert [vars(one)["attrs"]["err"] for one in caplog.records if "cut off" in one.message] == [
@@ -244,7 +246,7 @@ def test_however_many_groups_fail_few_are_remembered() -> None:
         attempts.begin(str(number), attempt, number)
         attempts.fail(str(number), attempt, f"no {number}", None)
     assert len(attempts._failing) == FAILING_MAX
-    shown = attempts.shown(1000)
+    shown = attempts.overdue(1000)
     assert shown is not None
     assert shown.error == "no 999"
 

@@ -1,0 +1,47 @@
+"""Short names for an integration's settings and for its service, which are the same on all nodes and show no secret."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Mapping
+from dataclasses import fields, is_dataclass
+from typing import Final
+
+from amfast.config.kinds import Secret
+from amfast.config.types import IntegrationConfig
+from amfast.config.url import Url
+
+_ADDRESS_KEYS: Final = ("api_url", "url", "webhook_url", "smarthost")
+_HOST: Final = re.compile(r"://(?:[^/?#]*@)?([^/?#]*)")
+_DIGITS: Final = 8
+
+
+def settings_digest(config: IntegrationConfig) -> str:
+    """Changes with any key. Those at their defaults are left out, so that a version with a new key agrees."""
+    return _digest(_plain(config))
+
+
+def service_digest(config: IntegrationConfig) -> str:
+    """Is the same for the integrations of one kind that reach the same host."""
+    addresses = [
+        _plain(getattr(config, key, None) or getattr(config, f"{key}_file", "")) for key in _ADDRESS_KEYS
+    ]
+    return _digest([config.kind, *(_HOST.findall(str(address))[:1] or address for address in addresses)])
+
+
+def _plain(value: object) -> object:
+    if isinstance(value, Secret | Url):
+        return value.reveal()
+    if is_dataclass(value):
+        keys = [key for key in fields(value) if key.compare and getattr(value, key.name) != key.default]
+        return [(key.name, _plain(getattr(value, key.name))) for key in keys]
+    if isinstance(value, Mapping):
+        return _plain(sorted(value.items()))
+    if isinstance(value, tuple | list):
+        return [_plain(item) for item in value]
+    return value
+
+
+def _digest(value: object) -> str:
+    return hashlib.sha256(ascii(value).encode()).hexdigest()[:_DIGITS]

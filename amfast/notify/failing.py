@@ -1,0 +1,120 @@
+"""When an integration is failing: from the moment a notification is overdue until one is delivered.
+
+A notification is overdue when an attempt has failed, or has had no answer for ten seconds. The health, the summary,
+``/api/v2/receivers``, the metrics and the fallback all go by this.
+
+An example. The pager answers 401 at 03:00, and the alert resolves at 03:02. Nothing is left to send, but the pager is
+still failing at noon, on every node and after a restart, because its outage is an entry of the notification log
+(``failure_log.py``). That ends when any node delivers anything to it, or its configuration changes. If the pager takes
+other messages and refuses only one group's, it is failing for as long as that notification is overdue.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from amfast.config.integration_digests import settings_digest
+from amfast.config.types import IntegrationConfig
+from amfast.notify.attempts import Attempt, Attempts, Known
+from amfast.notify.failure_log import LoggedOutage, begins_outage, end_outage, logged_outage, write_outage
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.pending_resolved import Key
+from amfast.notify.writer import writer_of
+from amfast.runtime.clock import Clock
+
+IntegrationName = tuple[str, str, int]
+"""An integration is named by its receiver, its kind and its index."""
+
+
+class Failing(NamedTuple):
+    """Since when an integration is failing, and why."""
+
+    since_ns: int
+    error: str
+    attempt: Attempt | None = None
+    """This node's latest attempt of a notification that is overdue; None if only the log shows the failure."""
+    node: str = ""
+    """Without an attempt, the node that has written the log's entry."""
+
+
+def failing(
+    nflog: NotificationLog, name: IntegrationName, attempts: Attempts, clock: Clock
+) -> Failing | None:
+    """How an integration is failing; None if it is not."""
+    now_us = clock.monotonic_us()
+    zero_ns = clock.now_ns() - now_us * 1000  # Monotonic time was 0 at this wall time.
+
+    outage = logged_outage(nflog, (b"", *name))
+    attempt = attempts.overdue(now_us, partial(_is_made_good, nflog, name, zero_ns))
+    if attempt is None:
+        return outage and Failing(
+            outage.since_ns, outage.error or "a notification has failed", node=outage.node
+        )
+    since_ns = zero_ns + attempt.first_began_us * 1000
+    return Failing(min(since_ns, outage.since_ns) if outage else since_ns, attempt.trouble(now_us), attempt)
+
+
+def _is_made_good(
+    nflog: NotificationLog, name: IntegrationName, zero_ns: int, group_key: str, attempt: Attempt
+) -> bool:
+    """Whether some node has notified a group since an attempt of this node began."""
+    entry = nflog.peek((group_key.encode(), *name))
+    return entry is not None and writer_of(entry).at_ns > zero_ns + (attempt.began_us or 0) * 1000
+
+
+def note_overdue(
+    nflog: NotificationLog, name: IntegrationName, attempts: Attempts, error: str, began_ns: int, now_ns: int
+) -> None:
+    """Begin an outage at ``began_ns``, unless one is known or a success has followed."""
+    key, config = (b"", *name), attempts.config
+    if begins_outage(nflog, key, began_ns, now_ns):
+        settings = "" if config is None else settings_digest(config)
+        write_outage(
+            nflog, key, LoggedOutage(began_ns, config is None or config.send_resolved, error, settings)
+        )
+
+
+def note_abandoned(
+    nflog: NotificationLog,
+    name: IntegrationName,
+    attempts: Attempts,
+    key: Key,
+    attempt: Attempt,
+    clock: Clock,
+) -> None:
+    """Note that a notification was overdue until its alerts ended or were muted, whatever arrived for other groups."""
+    now_ns = clock.now_ns()
+    zero_ns = now_ns - clock.monotonic_us() * 1000
+    if attempt.error and not (
+        attempt.is_outdated or _is_made_good(nflog, key[1:], zero_ns, key[0].decode(), attempt)
+    ):
+        note_overdue(nflog, name, attempts, attempt.error, now_ns, now_ns)
+
+
+def named(
+    receiver: str, known: Iterable[Known]
+) -> Iterator[tuple[IntegrationName, IntegrationConfig, Attempts]]:
+    """The integrations of a receiver, each with its name."""
+    counts: Counter[str] = Counter()
+    for config, attempts in known:
+        yield (receiver, config.kind, counts[config.kind]), config, attempts
+        counts[config.kind] += 1
+
+
+def follow_configuration(nflog: NotificationLog, receiver: str, known: Sequence[Known]) -> None:
+    """End the outages of the integrations that have changed. One that has only moved takes its outage along."""
+    configs = {(b"", *name): config for name, config, _ in named(receiver, known)}
+    # The last one may have moved up, because one before it was removed.
+    keys = configs.keys() | {(*key[:3], key[3] + 1) for key in configs}
+    outages = {key: outage for key in sorted(keys) if (outage := logged_outage(nflog, key))}
+    settings = {key: settings_digest(config) for key, config in configs.items()} if outages else {}
+    staying = {key for key, outage in outages.items() if outage.settings in ("", settings.get(key))}
+    displaced = {outage.settings: outage for key, outage in outages.items() if key not in staying}
+    for key in sorted(keys - staying):
+        if (outage := displaced.pop(settings.get(key, ""), None)) is not None:
+            write_outage(nflog, key, outage)
+        elif key in outages:
+            end_outage(nflog, key)

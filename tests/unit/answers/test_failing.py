@@ -1,0 +1,122 @@
+"""The health, the list of receivers and the metric agree on when an integration is failing."""
+
+import pytest
+
+from amfast.config.integration_digests import service_digest, settings_digest
+from amfast.config.load import loads
+from tests.support.nodes import Nodes
+
+PAGE = "{url: 'http://page/'}"
+OTHER = "{url: 'http://other/'}"
+CONFIG = f"""\
+route: {{receiver: page, group_by: [i], group_wait: 1s, group_interval: 30s}}
+receivers: [{{name: page, webhook_configs: [{PAGE}]}}]
+"""
+FOUR_KINDS = """
+route: {receiver: all}
+receivers:
+- name: all
+  email_configs: [{to: a@example.org, from: b@example.org, smarthost: 'mail:25', headers: {X-A: b}}]
+  pagerduty_configs: [{routing_key: k, details: {a: {b: [c]}}}]
+  slack_configs: [{api_url: 'http://page/', actions: [{type: button, text: t, url: u}]}]
+  webhook_configs: [{url: 'http://page/', http_config: {basic_auth: {username: u, password: p}}}]
+"""
+ALERT = {"i": "a"}
+
+
+def failing(nodes, node=0):
+    """The indexes of the failing integrations, after checking that all answers have the same."""
+    listed = [
+        status for status in nodes.get("receivers", node)[0]["integrations"] if "failingSince" in status
+    ]
+    assert all(status["lastNotifyAttemptError"] for status in listed)
+    indexes = [status["index"] for status in listed]
+    problems = [
+        problem for problem in nodes.get("cluster", node)["problems"] if problem["kind"] == "receiver"
+    ]
+    assert [f"page/webhook[{index}]" in str(problems) for index in range(2)] == [0 in indexes, 1 in indexes]
+    families = nodes.nodes[node].app._coordinator.metrics()
+    (family,) = (family for family in families if family.name == "amfast_integration_failing_seconds")
+    assert [int(labels[0]) for labels, _ in family.samples] == indexes
+    return indexes
+
+
+def lose_a_page(nodes, mode="fails"):
+    nodes.receivers["page"].mode = mode
+    nodes.post(ALERT, ends_in_s=100)
+    nodes.pass_s(900)
+
+
+@pytest.mark.parametrize("mode", ["fails", "hangs"])
+@pytest.mark.parametrize(("count", "event"), [(1, "reload"), (1, "restart"), (1, "kill"), (2, "replace")])
+def test_an_integration_is_failing_until_it_takes_a_message_although_the_alert_has_ended(count, event, mode):
+    with Nodes(CONFIG, count) as nodes:
+        assert failing(nodes) == []
+        lose_a_page(nodes, mode)
+        for index in range(count):
+            if event == "kill":
+                nodes.crash(index)
+                nodes.start(index)
+            elif event == "reload":
+                nodes.reload()
+            else:
+                getattr(nodes, event)(index)
+            nodes.pass_s(30)
+        assert [failing(nodes, index) for index in range(count)] == [[0]] * count
+        nodes.receivers["page"].mode = "well"
+        nodes.post({"i": "b"})
+        nodes.pass_s(150)
+        assert [failing(nodes, index) for index in range(count)] == [[]] * count
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize(
+    ("before", "after", "indexes"),
+    [
+        (PAGE, "{url: 'http://page/new'}", []),
+        (PAGE, f"{OTHER}, {PAGE}", [1]),
+        (f"{OTHER}, {PAGE}", PAGE, [0]),
+    ],
+    ids=["changed", "moved down", "moved up"],
+)
+def test_only_a_change_of_its_own_settings_ends_the_failure(before, after, indexes, is_restarted):
+    with Nodes(CONFIG.replace(PAGE, before), receivers="page other") as nodes:
+        lose_a_page(nodes)
+        nodes.config = CONFIG.replace(PAGE, after)
+        nodes.restart(0) if is_restarted else nodes.reload()
+        nodes.pass_s(30)
+        assert failing(nodes) == indexes
+
+
+def test_an_attempt_that_a_stop_cuts_off_after_a_moment_is_no_failure():
+    with Nodes(CONFIG) as nodes:
+        nodes.receivers["page"].mode = "hangs"
+        nodes.post(ALERT, ends_in_s=2)
+        nodes.pass_s(1.5)
+        nodes.restart(0)
+        nodes.pass_s(5)
+        assert failing(nodes) == []
+
+
+def test_an_outage_of_one_service_is_one_finding_whatever_receivers_and_nodes_it_hits():
+    config = """
+        route: {receiver: a, routes: [{receiver: a, continue: true}, {receiver: b, continue: true}, {receiver: c}]}
+        receivers:
+        - {name: a, webhook_configs: [{url: 'http://page/a'}]}
+        - {name: b, webhook_configs: [{url: 'http://page/b'}]}
+        - {name: c, webhook_configs: [{url: 'http://other/'}]}"""
+    with Nodes(config, 3, "page other") as nodes:
+        nodes.receivers["other"].mode = "fails"
+        lose_a_page(nodes)
+        texts = [problem["text"].partition(" at ")[2] for problem in nodes.get("cluster")["problems"]]
+    error = "unexpected status code 503"
+    assert texts == [f"a/webhook[0], b/webhook[0]: {error}", f"c/webhook[0]: {error}"]
+
+
+def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
+    def digests():
+        receivers = loads(FOUR_KINDS, "alertmanager.yml").receivers
+        return [(settings_digest(config), service_digest(config)) for config in receivers[0].integrations]
+
+    assert digests() == digests()
+    assert len({service for _, service in digests()}) == len(digests())
