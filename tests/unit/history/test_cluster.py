@@ -104,6 +104,7 @@ def test_what_a_node_learns_after_it_was_away_is_not_shown_again(nodes: Nodes) -
         (one["event"], one.get("member", one["node"])) for one in entries(nodes, "filter=instance=a", 2)
     ]
     assert sorted(around) == [
+        ("damaged", "node0"),
         ("fired", around[-1][1]),
         ("joined", "node0"),
         ("lost", "node0"),
