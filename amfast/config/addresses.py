@@ -11,6 +11,7 @@ from amfast.config.kinds import SECRET_TEXT, Secret, secret_of, text_of
 from amfast.config.schema import JsonSchema, Kind, Place
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url, normal_url, proxy_problem, url_problem
+from amfast.config.variables import with_example_values
 
 _HTTP: Final = "^[hH][tT][tT][pP][sS]?://[^/?#]"
 _VARIABLE: Final = "^[$][{][A-Za-z_][A-Za-z0-9_]*[}]"
@@ -58,7 +59,12 @@ class _SecretUrl(Kind["Secret | None"]):
         return self._checked(place, secret_of(place, may_be_template=False))
 
     def _checked(self, place: Place, secret: Secret | None) -> Secret | None:
-        if secret and secret.reveal() != SECRET_TEXT and (problem := url_problem(secret.reveal())):
+        if secret is None or secret.reveal() == SECRET_TEXT:
+            return secret
+        if secret.parts and place.walk.keeps_variables:
+            if problem := url_problem(with_example_values(secret.reveal())):
+                place.refuse(problem)
+        elif problem := url_problem(secret.reveal()):
             place.refuse(f"{problem}, with the values from the environment" if secret.parts else problem)
         return secret
 

@@ -79,7 +79,7 @@ mails fail. Before an Alertmanager reads the file, also as one member of a clust
 - The hashes of the configuration are those of the files as written, so they do not show that two nodes have different
   values. A process keeps its environment, so a new value needs a restart, not a reload.
 - `check-config`, `config routes`, `receivers test` and `replay` of `amfast-tool` take the flag too, and use their own
-  environment.
+  environment. [`test`](testing.md) needs neither the flag nor the variables.
 """
 
 

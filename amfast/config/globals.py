@@ -18,6 +18,7 @@ from amfast.config.kinds import (
     SECRET_TEMPLATE,
     TEXT,
     Secret,
+    may_equal,
 )
 from amfast.config.schema import Block, Place, key
 from amfast.config.tls import TlsConfig
@@ -121,10 +122,8 @@ class Global(Block):
         place.walk.found[_GLOBAL] = self
         hook = self.slack_api_url or self.slack_api_url_file
         app = self.slack_app_token or self.slack_app_token_file
-        same = (
-            self.slack_api_url is not None
-            and self.slack_app_url is not None
-            and self.slack_api_url.reveal() == self.slack_app_url.reveal()
+        same = self.slack_app_url is not None and may_equal(
+            place, self.slack_api_url, self.slack_app_url.reveal()
         )
         if hook and app and not same:
             place.refuse(

@@ -58,10 +58,18 @@ def secret_of(place: Place, *, may_be_template: bool) -> Secret | None:
     text = text_of(place)
     if text is None:
         return None
+    # The block warns only of its own keys, not of the items of a list.
     if not place.key and place.walk.environment is None and is_variable(text):
-        place.warn(unreplaced("", ()))  # The block warns only of its own keys, not of the items of a list.
+        place.warn(unreplaced(place.walk, "", ()))
     found = expanded(place, text, may_be_template=may_be_template)
     return None if found is None else Secret(*found)
+
+
+def may_equal(place: Place, secret: Secret | None, text: str) -> bool:
+    """Whether a secret is this text, or has a variable whose value is not known."""
+    return secret is not None and (
+        secret.reveal() == text or (place.walk.keeps_variables and bool(secret.parts))
+    )
 
 
 def plain_value(place: Place) -> Any:  # noqa: ANN401 - it is whatever the file says

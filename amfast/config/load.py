@@ -33,13 +33,16 @@ def load(
     template_problem: TemplateProblem = any_template,
     extra: str | Path = "",
     expand_env: bool = False,
+    *,
+    keeps_variables: bool = False,
 ) -> Config:
     """Read and check a configuration file, and with it the file ``extra``, if one is named.
 
     ``mode`` decides which matchers and label names are valid, and ``template_problem`` which texts are templates. With
-    ``expand_env``, secrets may refer to variables of the environment; the hashes stay those of the files. Valid
-    settings that amfast does not support are in :attr:`Config.unsupported`. Raises ConfigError with one line for each
-    problem: file, line, column and reason.
+    ``expand_env``, secrets may refer to variables of the environment; the hashes stay those of the files. With
+    ``keeps_variables`` they may do so too, but no variable is read, so that the configuration is only good for tests.
+    Valid settings that amfast does not support are in :attr:`Config.unsupported`. Raises ConfigError with one line for
+    each problem: file, line, column and reason.
     """
     data = read_bytes(path, "the configuration file")
     return loads(
@@ -50,6 +53,7 @@ def load(
         extra=read_extra_bytes(extra),
         extra_name=str(extra),
         expand_env=expand_env,
+        keeps_variables=keeps_variables,
     )
 
 
@@ -67,17 +71,31 @@ def loads(
     extra: str | bytes | None = None,
     extra_name: str = "amfast.yml",
     expand_env: bool = False,
+    keeps_variables: bool = False,
 ) -> Config:
     """Read and check a configuration given as texts. ``name`` and ``extra_name`` are the names of their files."""
     data = _bytes(text)
-    environment = os.environ if expand_env else None
-    walk = Walk(mode, _folder(name), template_problem, advice=IN_EXTRA, environment=environment)
+    environment = os.environ if expand_env or keeps_variables else None
+    walk = Walk(
+        mode,
+        _folder(name),
+        template_problem,
+        advice=IN_EXTRA,
+        environment=environment,
+        keeps_variables=keeps_variables,
+    )
     with _collector_paused():
         if extra is None:
             return _loads(data, name, walk)[0]
         extra_data = _bytes(extra)
         extra_walk = Walk(
-            mode, _folder(extra_name), template_problem, _folder(extra_name), IN_FIRST, environment
+            mode,
+            _folder(extra_name),
+            template_problem,
+            _folder(extra_name),
+            IN_FIRST,
+            environment,
+            keeps_variables,
         )
         try:
             config, file = _loads(data, name, walk)

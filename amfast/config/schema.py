@@ -235,7 +235,7 @@ def read_rows(place: Place, rows: Rows, *, in_order: bool = False) -> tuple[dict
             kind.is_secret and place.walk.environment is not None and "${" in getattr(node, "text", "")
         )
         if type(node) is Scalar and "$" in node.text and not is_expanded and is_variable(node.text):
-            place.at_key(key_name, node).warn(unreplaced(key_name, by_name))
+            place.at_key(key_name, node).warn(unreplaced(place.walk, key_name, by_name))
         if kind.is_text and type(node) is Scalar:
             values[row.field] = kind.zero if is_null(node) else node.text
             continue
@@ -245,7 +245,7 @@ def read_rows(place: Place, rows: Rows, *, in_order: bool = False) -> tuple[dict
             invalid_keys.add(key_name)
             if type(node) is Scalar and not is_expanded and has_variable(node.text):
                 del problems[known:]
-                place.at_key(key_name, node).refuse(unreplaced(key_name, by_name))
+                place.at_key(key_name, node).refuse(unreplaced(place.walk, key_name, by_name))
     return values, place.with_values(nodes, invalid_keys)
 
 

@@ -14,9 +14,7 @@ _ODD_IN_TEXT = re.compile(rf"\A(?:{_ODD}|[\u2018\u2019\u201c-\u201e])|{_ODD}\Z|(
 _TEMPLATE = re.compile(r"[ -]*(?:[a-z_]+: +)?(\{\{)")
 _LIST_THEN_TEXT = re.compile(r"[ -]*(?:[a-z_]+: +)?(\[).*\]\Z")
 _QUOTED: Final = "needs quotes around it"
-_VARIABLE: Final = (
-    "variables are not replaced: write the value itself, or ${NAME} in quotes for --config.expand-env"
-)
+_VARIABLE: Final = "variables are not replaced: write the value itself, or in a secret ${NAME} in quotes"
 BRACES: Final = f"a text that begins with {{{{ {_QUOTED}"
 _MISSED: Final = ("expected key", "expected '-' indicator")
 """libyaml's errors for a line whose indentation fits no line above it."""

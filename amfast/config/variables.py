@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Container, Mapping
+from collections.abc import Container
 from typing import Final
 
-from amfast.config.places import Place
+from amfast.config.places import Place, Walk
 from amfast.config.template_marks import TEMPLATE_MARK
 
 THE_FLAG: Final = "--config.expand-env replaces ${NAME} in the secrets of alertmanager.yml and amfast.yml"
@@ -35,10 +35,16 @@ def has_variable(text: str) -> bool:
     return re.search(_ANYWHERE, text) is not None
 
 
-def unreplaced(key: str, known: Container[str]) -> str:
+def unreplaced(walk: Walk, key: str, known: Container[str]) -> str:
     """The warning about a variable that is the value of a key."""
     or_file = f", or use {key}_file" if f"{key}_file" in known else ""
-    return f"variables are not replaced: write the value itself{or_file}; {THE_FLAG}"
+    advice = THE_FLAG if walk.environment is None else "only ${NAME} in a secret stands for a variable"
+    return f"variables are not replaced: write the value itself{or_file}; {advice}"
+
+
+def with_example_values(url: str) -> str:
+    """A URL whose variables were kept, with a value for each that is right for a host, a port and a path."""
+    return "https://example.org" if url.startswith("${") else re.sub(rf"\$\{{{_NAME}\}}", "1", url)
 
 
 def expanded(place: Place, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]] | None:
@@ -46,42 +52,50 @@ def expanded(place: Place, text: str, *, may_be_template: bool) -> tuple[str, tu
 
     A value never becomes a part of a template, because errors of templates quote their text.
     """
-    environment, values = place.walk.environment, list[str]()
-    if environment is None or "${" not in text:
+    if place.walk.environment is None or "${" not in text:
         return text, ()
+    try:
+        return _expanded(place.walk, text, may_be_template=may_be_template)
+    except _ExpansionError as error:
+        if place.walk.keeps_variables:  # The file may be meant for a node that takes the text as it is.
+            place.warn(f"a node that replaces variables would refuse this: {error}")
+            return text, ()
+        place.refuse(str(error))
+        return None
+
+
+def _expanded(walk: Walk, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]]:
+    values = list[str]()
     if may_be_template and TEMPLATE_MARK in text:
         if "${" not in re.sub(_ACTION, "", text):
             return text, ()  # Within an action, ${name} is a group of reReplaceAll.
-        place.refuse(
+        raise _ExpansionError(
             "${NAME} is not replaced in a template: put the whole template into the file of this key"
         )
-        return None
 
     def replacement(found: re.Match[str]) -> str:
         if found[0] == "$${":
             return "${"
-        values.append(_value(environment, found[1]))
+        values.append(_value(walk, found[1]))
         return values[-1]
 
-    try:
-        text = re.sub(_REFERENCE, replacement, text)
-    except _ExpansionError as error:
-        place.refuse(str(error))
-        return None
+    text = re.sub(_REFERENCE, replacement, text)
     if may_be_template and TEMPLATE_MARK in text:
-        place.refuse(
+        raise _ExpansionError(
             f"the value from the environment has {TEMPLATE_MARK}, and this key would run it as a template"
         )
-        return None
     return text, tuple(values)
 
 
-def _value(environment: Mapping[str, str], name: str | None) -> str:
+def _value(walk: Walk, name: str | None) -> str:
     """An empty value is an error, because the key would count as unset and inherit somebody else's secret."""
     if name is None:
         raise _ExpansionError(
             "${ begins a variable, which is written ${NAME}; write $${ for these two characters"
         )
+    if walk.keeps_variables:
+        return f"${{{name}}}"
+    environment = walk.environment or {}
     value = environment.get(name, "").strip("\r\n")
     if not value:
         raise _ExpansionError(

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, Self
 
 from amfast.config import unknown_keys
 from amfast.config.containers import MATCHERS, TEXT_MAP, TEXTS, BlockOf, ListOf, Pairs, items
 from amfast.config.documents import schema_of
+from amfast.config.extra import Expectation as Heartbeat
 from amfast.config.files import read_bytes
 from amfast.config.kinds import BOOL, DURATION, DURATION_OR_UNSET, FILE_BESIDE, TEXT, UINT, Text, Word
 from amfast.config.lines import document, lines_of
@@ -18,20 +19,25 @@ from amfast.config.load import load
 from amfast.config.nodes import Scalar
 from amfast.config.schema import Block, JsonSchema, Kind, Place, Shape, Walk, key, read_block, shape_of
 from amfast.config.types import Config
-from amfast.matching.matcher import Matcher, MatcherMode
+from amfast.matching.matcher import Matcher, MatcherMode, format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.errors import ConfigError
+from amfast.model.labels import Labels
+from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
 from amfast.model.schedule import ScheduleError, parse_schedule
 from amfast.model.timestamp import NS, Time, parse_rfc3339
+from amfast.oncall.heartbeats import missing_labels
 from amfast.replay.node import named
 from amfast.template.rendering import problem
 
 START: Final = "2027-01-06T12:00:00Z"
 """A test without a start begins at this noon of a Wednesday, so that its result does not depend on the day."""
 DURATION_MAX_NS: Final = 35 * 24 * 3600 * NS
+AUTHOR: Final = "the test"
 LAST_DAY: Final = "2200-12-31"
 _STARTS_NS: Final = range(parse_rfc3339("2000-01-01T00:00:00Z").ns, parse_rfc3339("2200-01-01T00:00:00Z").ns)
 _TO_CHECK: Final = "receivers and integrations that the configuration must have"
+_KEYS_FOR_FLAGS: Final = {"--config.file": "config", "--config.extra": "extra"}
 _LOOSE_TIME: Final = re.compile(r"^([\d-]{10})[T ]([\d:.]+) ?(?:Z|([+-]\d\d):?(\d\d))$")
 """Libraries for YAML write a blank in place of the T, and ``date`` writes an offset without its colon."""
 
@@ -147,6 +153,11 @@ class Alert(_Span):
         for begin_ns in range(self.from_ns, self.to_ns or end_ns, self.every_ns):
             yield begin_ns, min(begin_ns + self.fires_ns, self.to_ns or end_ns + self.fires_ns)
 
+    @property
+    def first_end_ns(self) -> int | None:
+        """When it is resolved for the first time; None for never."""
+        return next(self.spans_ns(self.from_ns + 1))[1]
+
     def next_episode_end_ns(self, after_ns: int) -> int:
         """If it flaps for ever, the end of the first episode that begins after a time; otherwise that time."""
         if self.fires_ns is None or self.every_ns is None or self.to_ns is not None:
@@ -233,6 +244,7 @@ class Expectation(_Placed):
     def checked(self, place: Place) -> Expectation:
         if self.by_ns is not None and self.by_ns < self.after_ns:
             place.refuse("must not be earlier than after, as both count from the start of the test", "by")
+        place.walk.found.setdefault(Expectation.__name__, []).append(place)
         return _Placed.checked(self, place)
 
 
@@ -286,6 +298,14 @@ class Test(_Placed):
         named_ns = [at_ns or 0 for part in parts for at_ns in part.times_ns()]
         return max((*named_ns, *self.restarts_ns), default=0)
 
+    def heartbeats(self, config: Config) -> tuple[Heartbeat, ...]:
+        """The entries of ``expect`` that an alert of the test reports. The others count as alive."""
+        return tuple(
+            heartbeat
+            for heartbeat in config.extra.expect
+            if any(fulfils(dict(alert.labels), heartbeat.matchers) for alert in self.alerts)
+        )
+
     def times_ns(self) -> tuple[int | None, ...]:
         return self.duration_ns, *self.restarts_ns
 
@@ -323,11 +343,25 @@ def read_tests(path: str, mode: MatcherMode = MatcherMode.FALLBACK) -> tuple[Con
     walk = Walk(mode, posixpath.dirname(path) or ".")
     file = read_block(Tests, Place(walk, document(read_bytes(path, "the file of tests"), path)))
     if not walk.problems:
-        config = load(file.config, mode, problem, file.extra)
+        config = _read_config(file, mode)
         _check_against(config, file, walk)
     if walk.problems:
         raise ConfigError("\n".join(lines_of(path, walk.problems)))
     return config, file.tests
+
+
+def _read_config(file: Tests, mode: MatcherMode) -> Config:
+    """Raises ConfigError if a node would not start with it. Errors name the keys of this file in place of flags."""
+    try:
+        config = load(file.config, mode, problem, file.extra, keeps_variables=True)
+    except ConfigError as error:
+        text = str(error)
+        for flag, name in _KEYS_FOR_FLAGS.items():
+            text = text.replace(flag, f"the key {name} of the tests")
+        raise ConfigError(text) from None
+    if config.unsupported:
+        raise ConfigError("\n".join(config.unsupported))
+    return config
 
 
 def _check_against(config: Config, file: Tests, walk: Walk) -> None:
@@ -339,6 +373,45 @@ def _check_against(config: Config, file: Tests, walk: Walk) -> None:
             place.refuse(f"the configuration has no {name!r}{unknown_keys.meant_name(place, name, known)}")
         elif not known[name]:
             place.refuse(f"{name!r} has no integrations, so it is never notified and never fails")
+    places_of_expectations = iter(walk.found.get(Expectation.__name__, ()))
     for place, test in zip(walk.found[Test.__name__], file.tests, strict=True):
+        for expectation in test.notified or ():
+            entry = next(places_of_expectations)
+            if reason := _why_never_met(expectation, test, config):
+                entry.refuse(f"no alert of the test can meet this, because {reason}")
         if not (test.alerts or test.notified):
             place.refuse("the test says nothing: it has no alerts, and expects no notification")
+
+
+def _why_never_met(expectation: Expectation, test: Test, config: Config) -> str:
+    """Why no routing could give such a notification; empty if one could. With ``count: 0`` it would pass for ever."""
+    if _may_mean_own_alert(expectation.matchers, test, config):
+        return ""
+    alerts = [alert for alert in test.alerts if fulfils(dict(alert.labels), expectation.matchers)]
+    if not alerts:
+        return f"none fulfils {format_matchers(expectation.matchers)}" if test.alerts else "it has none"
+    if expectation.status == "firing":
+        verb, times_ns = "fires", [alert.from_ns for alert in alerts]
+    else:
+        verb, times_ns = "ends", [alert.first_end_ns for alert in alerts if alert.first_end_ns is not None]
+    such = "none that fulfils the matchers" if expectation.matchers else "none"
+    if not times_ns:
+        return f"{such} ends"
+    last_ns = test.duration_ns if expectation.by_ns is None else expectation.by_ns
+    if last_ns is not None and last_ns < min(times_ns):
+        return f"{such} {verb} before {format_duration(min(times_ns))}"
+    return ""
+
+
+def _may_mean_own_alert(matchers: Sequence[Matcher], test: Test, config: Config) -> bool:
+    """Whether the matchers fit an alert that the node may raise: for a heartbeat of the test, or for a silence."""
+    if any(fulfils(missing_labels(heartbeat), matchers) for heartbeat in test.heartbeats(config)):
+        return True
+    reminder = {"alertname": SILENCE_ENDS_SOON, "created_by": AUTHOR}
+    without_id = [matcher for matcher in matchers if matcher.name != SILENCE_LABEL]
+    return bool(test.silences and config.extra.silences.remind_before) and fulfils(reminder, without_id)
+
+
+def fulfils(labels: Labels, matchers: Sequence[Matcher]) -> bool:
+    """Whether labels fulfil all matchers."""
+    return all(matcher.matches_labels(labels) for matcher in matchers)

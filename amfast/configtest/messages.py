@@ -11,7 +11,10 @@ from email import message_from_bytes, policy
 from typing import Any, Final
 from urllib.parse import parse_qsl, urlsplit
 
+from amfast.client import heads
 from amfast.client.answers import Answer
+from amfast.client.errors import HttpError
+from amfast.client.urls import in_parts, target_of
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
 from amfast.config.receivers.email import EmailConfig
@@ -70,8 +73,18 @@ class Messages:
     def check(self, _config: HttpConfig) -> None:
         """Accept all settings, as their files need not exist."""
 
-    async def request(self, method: str, url: str, *, body: bytes | None, **_more: Any) -> Answer:  # noqa: ANN401
-        """Keep the texts of a request, and accept it."""
+    async def request(
+        self,
+        method: str,
+        url: str,
+        *,
+        headers: Mapping[str, str],
+        body: bytes | None,
+        config: HttpConfig,
+        **_more: Any,  # noqa: ANN401
+    ) -> Answer:
+        """Keep the texts of a request, and accept it. Raises HttpError if the real client could not make it."""
+        _check_request(url, headers, config)
         if method != "GET":
             self._texts += _texts_of((body or b"").decode("utf-8", "replace") or urlsplit(url).query)
         return ACCEPTED
@@ -92,19 +105,42 @@ async def _no_pause() -> None:
     """Return at once, because there is no other work to make way for."""
 
 
+def _check_request(url: str, headers: Mapping[str, str], config: HttpConfig) -> None:
+    """Raise HttpError for a URL or a header that cannot be sent."""
+    try:
+        target_of(in_parts(url)[0])
+    except ValueError:
+        raise HttpError("the URL is malformed", retry=False) from None
+    values = list(headers.values())
+    for _, header in config.http_headers or ():
+        values += [*header.values, *(secret.reveal() for secret in header.secrets if secret)]
+    if config.authorization is not None and config.authorization.credentials is not None:
+        values.append(config.authorization.credentials.reveal())
+    heads.joined(values or [""])
+
+
 def _without_secrets(config: Any) -> IntegrationConfig:  # noqa: ANN401 - the keys depend on the kind
     """The configuration with a placeholder for each secret, so that none has to exist or gets into a message."""
     changes: dict[str, object] = {}
     for name in (one.name for one in fields(config)):
         value = getattr(config, name)
         is_in_file = bool(getattr(config, f"{name}_file", ""))
-        if is_in_file or (isinstance(value, Secret) and TEMPLATE_MARK not in value.reveal()):
+        if is_in_file or (isinstance(value, Secret) and _is_plain(value.reveal())):
             changes[name] = _placeholder(config.kind, name)
+            if not is_in_file and "\n" in value.reveal():  # No header can have a line break.
+                changes[name] = Secret("<secret>\n<secret>")
         if is_in_file:
             changes[f"{name}_file"] = ""
-    if config.kind == "sns":  # Without an address, the library of AWS would look for one.
+    if (
+        config.kind == "sns" and not config.api_url
+    ):  # Without an address, the library of AWS would look for one.
         changes["api_url"] = _URL
     return replace(config, **changes)  # type: ignore[no-any-return]
+
+
+def _is_plain(secret: str) -> bool:
+    """A template and a blank text have to stay, because the notification may fail by them."""
+    return bool(secret.strip()) and TEMPLATE_MARK not in secret
 
 
 def _placeholder(kind: str, name: str) -> object:

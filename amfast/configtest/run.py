@@ -10,9 +10,9 @@ from operator import attrgetter, itemgetter
 from typing import Any, Final, cast
 
 from amfast.config.types import Config, IntegrationConfig, Route
-from amfast.configtest import file
+from amfast.configtest import file, pace
 from amfast.configtest.messages import Messages
-from amfast.configtest.verdict import SLACK_NS, Problem, Sent, problems
+from amfast.configtest.verdict import SLACK_NS, Problem, Sent, after, held_back, problems
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
@@ -30,7 +30,6 @@ EXPLAINED_MAX: Final = 10
 """A failure explains at most this many alerts."""
 NOTIFICATIONS_MAX: Final = 10_000
 FLAPS_MAX: Final = 10_000
-_AUTHOR: Final = "the test"
 
 
 @dataclass(slots=True)
@@ -49,18 +48,51 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
     """Run one test. Raises AmfastError only for a defect of amfast."""
     config = _narrowed(config, test)
     end_ns = test.duration_ns or _default_duration_ns(test, config)
-    play = _Play(test, config, messages, end_ns)
-    with play.node:
-        play.until(end_ns + SLACK_NS)
+    played = partial(_played, test, config, messages)
+    play, unpaced = played(end_ns), list[Sent]()
+    if play.paces.kept() and not play.result.problems:
+        unpaced = played(end_ns, pace.without_rates).result.sent
+        if not test.duration_ns and (backlog_ns := play.paces.backlog_ns(play.result.sent, unpaced)):
+            end_ns = min(end_ns + backlog_ns, 2 * file.DURATION_MAX_NS)
+            play, unpaced = played(end_ns), played(end_ns, pace.without_rates).result.sent
     result = play.result
-    result.sent = list(play.sent())
-    result.problems = result.problems or problems(test, result.sent, end_ns)
+    result.problems = result.problems or _verdict(play, unpaced, end_ns)
     if result.problems:
         again = _Play(test, config, messages, end_ns, skips=False)
         with again.node:
             again.until(result.problems[0].at_ns + SLACK_NS)
             result.explained = again.node.call(again.explained())
+    elif exceeded := play.paces.exceeded(result.sent):
+        refused = played(end_ns, pace.after_a_refusal).result.sent
+        for whom, rate in exceeded.items():
+            if any(held_back(test, whom, refused, result.sent, end_ns)):
+                text = f"passes only if the service of {whom} takes more than its pace of {pace.in_words([rate])}"
+                result.warnings[f"{test.name!r} {text}, which a node keeps after a refusal"] = None
     return result
+
+
+def _played(
+    test: file.Test, config: Config, messages: Messages, end_ns: int, pacing: pace.Pacing = pace.as_on_a_node
+) -> _Play:
+    play = _Play(test, config, messages, end_ns, pacing)
+    with play.node:
+        play.until(end_ns + SLACK_NS)
+    play.result.sent = list(play.sent())
+    return play
+
+
+def _verdict(play: _Play, unpaced: Sequence[Sent], end_ns: int) -> list[Problem]:
+    """What is not as expected. Where a pace is the cause, that is said in place of the plain problem."""
+    test, sent = play.result.test, play.result.sent
+    by_pace = [
+        problem._replace(details=[f"The node keeps a pace of {pace.in_words(rates)} for {whom}."])
+        for whom, rates in play.paces.kept().items()
+        for problem in held_back(test, whom, sent, unpaced, end_ns)
+    ]
+    told = {(problem.line, problem.at_ns) for problem in by_pace}
+    return by_pace + [
+        problem for problem in problems(test, sent, end_ns) if (problem.line, problem.at_ns) not in told
+    ]
 
 
 def _default_duration_ns(test: file.Test, config: Config) -> int:
@@ -80,12 +112,12 @@ def _narrowed(config: Config, test: file.Test) -> Config:
         children = (
             narrowed(child, taken)
             for child in route.routes
-            if (taken := [one for one in alerts if _fulfils(one, child.matchers)])
+            if (taken := [one for one in alerts if file.fulfils(one, child.matchers)])
         )
         return replace(route, routes=tuple(children))
 
     alerts = [dict(one.labels) for one in test.alerts]
-    expect = tuple(it for it in config.extra.expect if any(_fulfils(one, it.matchers) for one in alerts))
+    expect = test.heartbeats(config)
     raises_alerts = expect or (test.silences and config.extra.silences.remind_before)
     route = config.route if raises_alerts else narrowed(config.route, alerts)
     used = {one.options.receiver for one in build_routes(route).walk()} | config.notified_without_route
@@ -93,17 +125,23 @@ def _narrowed(config: Config, test: file.Test) -> Config:
     return replace(config, route=route, receivers=receivers, extra=replace(config.extra, expect=expect))
 
 
-def _fulfils(labels: Labels, matchers: Sequence[Matcher]) -> bool:
-    return all(one.matches_labels(labels) for one in matchers)
-
-
 class _Play:
     """One run of a test. Times count from its start."""
 
     def __init__(
-        self, test: file.Test, config: Config, messages: Messages, end_ns: int, *, skips: bool = True
+        self,
+        test: file.Test,
+        config: Config,
+        messages: Messages,
+        end_ns: int,
+        pacing: pace.Pacing = pace.as_on_a_node,
+        *,
+        skips: bool = True,
     ) -> None:
         self.result = Result(test)
+        self.paces = pace.Paces(messages.templates, pacing)
+        self._broken: set[str] = set()
+        """The integrations that could not be notified by a fault of their configuration."""
         self._test = test
         self._messages = messages
         self._begin_ns = test.begin.ns
@@ -117,6 +155,7 @@ class _Play:
             config,
             self._begin_ns,
             deliver=self._deliver,
+            find_destination=self.paces.find_destination,
             templates=messages.templates,
             skips=skips,
             records_listed=True,
@@ -199,13 +238,15 @@ class _Play:
         specs = tuple(MatcherSpec(one.type.value, one.name, one.value) for one in wish.matchers)
         comment = f"line {wish.line}"
         self.node.app.silences.set(
-            Silence("", (specs,), starts_ns, ends_ns, 0, _AUTHOR, comment, annotations)
+            Silence("", (specs,), starts_ns, ends_ns, 0, file.AUTHOR, comment, annotations)
         )
 
     def _acknowledge(self, wish: file.Acknowledgement) -> None:
         async def acknowledge() -> None:
             on_call, comment = self.node.app.on_call, f"line {wish.line}"
-            if not await on_call.acknowledge(AlertFilter(wish.matchers), _AUTHOR, comment, wish.at_most_ns):
+            if not await on_call.acknowledge(
+                AlertFilter(wish.matchers), file.AUTHOR, comment, wish.at_most_ns
+            ):
                 raise SilenceRefused("no such alert fires at that time")
 
         self._refusing(wish, wish.at_ns, acknowledge())
@@ -233,10 +274,19 @@ class _Play:
         try:
             message = self._messages.render(whom, config, notification)
         except NotifyError as error:
-            result.warnings[f"{whom} cannot be notified: {error}"] = None
+            if whom not in self._broken:
+                self._broken.add(whom)
+                text = f"{whom} cannot be notified at {after(at_ns)}: {error}"
+                result.problems.append(Problem(self._test.line, text, at_ns))
             raise
         except AmfastError as error:
             result.warnings[f"the messages of {whom} are not known: {error}"] = None
+            if not result.problems and any(
+                expectation.contains and expectation.receiver in (notification.receiver, whom)
+                for expectation in self._test.notified or ()
+            ):
+                text = f"contains cannot be judged, as the messages of {whom} are not known"
+                result.problems.append(Problem(self._test.line, text, at_ns))
             return ""
         if trouble := notification.trouble or (FAILED in message and "a template has failed"):
             result.warnings[f"{whom} is notified, but not all of it works: {trouble}"] = None

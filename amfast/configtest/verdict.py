@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Final, NamedTuple
 
 from amfast.configtest.file import Expectation, Test
@@ -50,6 +51,21 @@ def problems(test: Test, sent: Sequence[Sent], end_ns: int) -> list[Problem]:
             text = f"{one.whom} was notified at {after(one.at_ns)}, and is not listed under notified"
             found.append(Problem(test.line, text, one.at_ns))
     return found
+
+
+def held_back(
+    test: Test, whom: str, sent: Sequence[Sent], unpaced: Sequence[Sent], end_ns: int
+) -> Iterator[Problem]:
+    """The expectations that an integration would meet by itself, as ``unpaced`` shows, but for its pace.
+
+    It does not help that another integration of the receiver is on time, as other people may read that one.
+    """
+    expected = test.notified or ()
+    for expectation in expected:
+        if expectation.receiver in (whom, whom.rpartition("/")[0]):
+            own = replace(expectation, receiver=whom)
+            if not any(_unmet(own, expected, unpaced, end_ns)):
+                yield from _unmet(own, expected, sent, end_ns)
 
 
 def after(at_ns: int) -> str:

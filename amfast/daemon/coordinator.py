@@ -28,7 +28,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
-from amfast.model.notification import WITH_ONE_INCIDENT, Integration, Notification
+from amfast.model.notification import WITH_ONE_INCIDENT, Notification
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
@@ -86,8 +86,8 @@ class Parts:
     """The monotonic time of the first flush (``--dispatch.start-delay``)."""
     run: RunInThread = _at_once
     """Runs in a thread what takes long for a large configuration: reading it and indexing its matchers."""
-    stand_ins: Callable[[Receiver], Sequence[Integration]] | None = None
-    """A replay builds the integrations with this. They keep no service's pace."""
+    stand_ins: Callable[[Receiver], Sequence[Target]] | None = None
+    """A replay builds the integrations with this."""
     on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
     """See :attr:`amfast.dispatch.group.GroupContext.on_flushed`."""
 
@@ -378,10 +378,10 @@ class Coordinator:
                 attrs = {"receiver": receiver.name}
                 self._parts.log.info("Receiver not built, no route uses it", extra={"attrs": attrs})
                 continue
-            target = partial(Target, only_changes=receiver.extra.only_changes)
             if self._parts.stand_ins is not None:
-                targets[receiver.name] = list(map(target, self._parts.stand_ins(receiver)))
+                targets[receiver.name] = list(self._parts.stand_ins(receiver))
                 continue
+            target = partial(Target, only_changes=receiver.extra.only_changes)
             try:
                 integrations = build(receiver, self._parts.http, self._parts.mail, templates, pause)
             except AmfastError as error:

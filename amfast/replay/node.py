@@ -27,7 +27,9 @@ from amfast.model.alert import Alert
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
 from amfast.model.notification import Integration, Notification
+from amfast.model.pace import DestinationOf
 from amfast.model.timestamp import NS, Time, format_nano
+from amfast.notify.delivery import Target
 from amfast.receivers.only_changes import OnlyChanges
 from amfast.replay.checks import Checks
 from amfast.replay.past import Change, Past
@@ -74,6 +76,8 @@ class Record:
 
 Deliver = Callable[[str, IntegrationConfig, Notification], str]
 """Makes an attempt for an integration such as ``team/slack[0]``, and gives the message. Raises NotifyError."""
+FindDestination = Callable[[str, IntegrationConfig, Receiver], DestinationOf | None]
+"""Gives the destination of such an integration, whose pace is then kept; None for one of its own without a pace."""
 
 
 def named(receiver: Receiver) -> Iterator[tuple[str, int, IntegrationConfig]]:
@@ -134,12 +138,13 @@ class Node:
     whole group, as the history does. With ``has_disk`` it keeps its files in memory, and can be restarted.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - all but two have defaults
         self,
         config: Config,
         begin_ns: int,
         *,
         deliver: Deliver = lambda _whom, _config, _notification: "",
+        find_destination: FindDestination = lambda _whom, _config, _receiver: None,
         templates: Renderer | None = None,
         skips: bool = True,
         records_listed: bool = False,
@@ -148,6 +153,7 @@ class Node:
     ) -> None:
         self.record = Record()
         self.deliver = deliver
+        self._find_destination = find_destination
         self._records_listed = records_listed
         self._config = config
         self._begin_ns = begin_ns
@@ -219,11 +225,15 @@ class Node:
             on_flushed=None if self._skipping is None else self._skipping.on_flushed,
         )
 
-    def _stand_ins(self, receiver: Receiver) -> list[Integration]:
-        stand_ins: list[Integration] = [_StandIn(self, *integration) for integration in named(receiver)]
-        if self._records_listed and receiver.extra.only_changes:
-            return [OnlyChanges(stand_in) for stand_in in stand_ins]
-        return stand_ins
+    def _stand_ins(self, receiver: Receiver) -> list[Target]:
+        targets, only_changes = [], receiver.extra.only_changes
+        for whom, index, config in named(receiver):
+            stand_in: Integration = _StandIn(self, whom, index, config)
+            if self._records_listed and only_changes:
+                stand_in = OnlyChanges(stand_in)
+            destination = self._find_destination(whom, config, receiver)
+            targets.append(Target(stand_in, destination=destination, only_changes=only_changes))
+        return targets
 
     async def _collect(self) -> None:
         """Forget as a running node does, or a test could pass by an acknowledgement that is long gone."""

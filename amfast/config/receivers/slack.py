@@ -18,6 +18,7 @@ from amfast.config.kinds import (
     TEMPLATE,
     Secret,
     join,
+    may_equal,
 )
 from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.schema import Block, Place, key
@@ -132,7 +133,7 @@ class SlackConfig(HttpIntegration):
 
     def checked(self, place: Place) -> SlackConfig:
         for name in ("update_message", "post_updates_to_thread"):
-            if getattr(self, name) and (self.api_url is None or self.api_url.reveal() != _UPDATES_AT):
+            if getattr(self, name) and not may_equal(place, self.api_url, _UPDATES_AT):
                 place.refuse(f"needs {_UPDATES_AT} as api_url", name)
         config = replace(self, app_url=self.app_url or global_of(place).slack_app_url)
         if config.app_url is None:

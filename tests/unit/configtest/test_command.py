@@ -95,12 +95,15 @@ def test_a_failure_has_the_line_the_notifications_and_the_sentences_of_explain(r
             "came at 30s, and must not come before 1m",
         ),
         ([WARNING, "notified: [{receiver: chat, by: 29s}]"], "came only at 30s, and must come by 29s"),
-        ([WARNING, "notified: [{receiver: chat, status: resolved}]"], "a resolution to chat did not come"),
+        (
+            [WARNING.replace("}}", "}, to: 20s}"), "notified: [{receiver: chat, status: resolved}]"],
+            "a resolution to chat did not come",
+        ),
         ([WARNING, "notified: [{receiver: chat, by: 5h, count: 1}]"], "came 2 times by 5h, and count is 1"),
         ([WARNING, "notified: [{receiver: chat, count: 0}]"], "came once by the end of the test at 5m30s"),
         (
-            [WARNING, "notified: [{receiver: chat, matchers: [instance=db2]}]"],
-            'of {instance="db2"} to chat did not',
+            [WARNING, "notified: [{receiver: pager, matchers: [instance=db1]}]"],
+            'of {instance="db1"} to pager did not',
         ),
         ([WARNING, "notified: [{receiver: chat, contains: runbook}]"], "got this at 30s:"),
         ([WARNING, "silences: [{matchers: [instance=db1]}]", "notified: [{receiver: chat}]"], "(line 6)"),
@@ -396,3 +399,179 @@ def test_an_acknowledgement_is_forgotten_after_the_retention_as_on_a_running_nod
     silence = f"silences: [{{matchers: [severity=page], from: 10m, to: {muted_until}}}]"
     notified = f"notified: [{', '.join(['{receiver: a}'] * pages)}]"
     assert run("duration: 7d", PAGE, "acknowledgements: [{at: 5m}]", silence, notified, config=config)[0] == 0
+
+
+def receiver_with(keys: str, route: str = "group_by: [alertname], group_wait: 1s") -> str:
+    return f"route: {{receiver: team, {route}}}\nreceivers: [{{name: team, {keys}}}]"
+
+
+SLACK = "slack_configs: [{api_url: 'http://slack.invalid/'}]"
+TEAMS = "msteamsv2_configs: [{webhook_url_file: gone}]"
+PASSED = 0, "t.yml: 1 passed, 0 failed\n"
+
+
+@pytest.mark.parametrize("notified", ["[{receiver: team}]", "[{receiver: 'team/slack[0]'}]"])
+@pytest.mark.parametrize(
+    ("keys", "reason"),
+    [
+        ("pagerduty_configs: [{routing_key: '{{ .CommonLabels.key }}'}]", "routing_key is empty"),
+        ("pagerduty_configs: [{routing_key: ' '}]", "routing_key is empty"),
+        ("webhook_configs: [{url: '{{ .CommonLabels.instance }}'}]", "must start with http"),
+        (
+            "email_configs: [{to: '{{ .CommonLabels.to }}', from: a@b.example, smarthost: 'm:25'}]",
+            "no address",
+        ),
+        ('opsgenie_configs: [{api_key: "hunter2\\nhunter3"}]', "line break"),
+        (
+            'webhook_configs: [{url_file: gone, http_config: {authorization: {credentials: "hunter2\\nb"}}}]',
+            "line break",
+        ),
+    ],
+)
+def test_a_receiver_fails_if_one_of_its_integrations_cannot_be_notified(
+    run: Run, keys: str, reason: str, notified: str
+) -> None:
+    status, out = run(WARNING, f"notified: {notified}", config=receiver_with(f"{SLACK}, {keys}"))
+    assert status == 1, out
+    assert f"t.yml:4: team/{keys.partition('_')[0]}[0] cannot be notified at 1s: " in out
+    assert reason in out
+    assert "hunter" not in out
+
+
+def test_a_receiver_that_cannot_be_notified_does_not_pass_for_one_that_is_left_alone(run: Run) -> None:
+    config = receiver_with("pagerduty_configs: [{routing_key: '{{ .CommonLabels.key }}'}]")
+    status, out = run(WARNING, "notified: []", config=config)
+    assert status == 1
+    assert out.count("cannot be notified at") == 1
+
+
+def test_a_configuration_with_which_no_node_starts_cannot_be_run(run: Run) -> None:
+    keys = "webhook_configs: [{url_file: gone, http_config: {authorization: {credentials_ref: vault}}}]"
+    status, out = run(WARNING, "notified: [{receiver: team}]", config=receiver_with(keys))
+    assert status == 1
+    assert "secret manager" in out
+
+
+def storm(count: int, severity: str = "warning") -> str:
+    return f"alerts: {[{'labels': {'alertname': f'A{n}', 'severity': severity}} for n in range(count)]}"
+
+
+@pytest.mark.parametrize("keys", [TEAMS, f"{SLACK}, {TEAMS}"])
+def test_messages_that_wait_for_the_pace_of_a_service_are_not_on_time(run: Run, keys: str) -> None:
+    status, out = run(
+        storm(30), "notified: [{receiver: team, by: 10s, count: 30}]", config=receiver_with(keys)
+    )
+    assert status == 1
+    assert out.startswith("""FAILED  it
+  t.yml:6: a notification to team/msteamsv2[0] came 20 times by 10s, and count is 30
+    The node keeps a pace of 25 in 5m for team/msteamsv2[0].
+  Notified:
+""")
+
+
+def test_critical_alerts_use_the_reserve_of_a_pace(run: Run) -> None:
+    notified = "notified: [{receiver: team, by: 10s, count: 25}]"
+    assert run(storm(30, "critical"), notified, config=receiver_with(TEAMS)) == PASSED
+
+
+def test_the_pace_of_a_receiver_is_kept_and_can_be_turned_off(run: Run) -> None:
+    lines = storm(30), "notified: [{receiver: team, by: 10s, count: 30}]"
+    assert run(*lines, config=receiver_with(TEAMS), extra="receivers: {team: {pace: off}}") == PASSED
+    status, out = run(*lines, config=receiver_with(SLACK), extra="receivers: {team: {pace: 10/1m}}")
+    assert status == 1
+    assert "a pace of 10 in 1m for team/slack[0]" in out
+
+
+def test_a_test_without_a_duration_lasts_until_a_pace_has_let_all_through(run: Run) -> None:
+    files = {"config": receiver_with(TEAMS), "extra": "receivers: {team: {pace: 1/10m}}"}
+    assert run(storm(4), "notified: [{receiver: team, count: 4}]", **files) == PASSED
+
+
+@pytest.mark.parametrize(("second", "status"), [("${ONE}", 1), ("${OTHER}", 0)])
+def test_integrations_with_one_address_share_its_pace(run: Run, second: str, status: int) -> None:
+    keys = f"msteamsv2_configs: [{{webhook_url: '${{ONE}}'}}, {{webhook_url: '{second}'}}]"
+    notified = "notified: [{receiver: team, by: 10s, count: 15}]"
+    assert run(storm(15), notified, config=receiver_with(keys))[0] == status
+
+
+def test_a_test_that_needs_more_than_a_service_promises_passes_with_a_warning(run: Run) -> None:
+    config = receiver_with(SLACK)
+    assert run(storm(30), "notified: [{receiver: team, by: 1m, count: 30}]", config=config) == PASSED
+    status, out = run(storm(30), "notified: [{receiver: team, by: 10s, count: 30}]", config=config)
+    assert status == 0
+    assert (
+        "Warning: 'it' passes only if the service of team/slack[0] takes more than its pace of 1 in 1s" in out
+    )
+
+
+@pytest.mark.parametrize("count", ["", ", count: 0"])
+@pytest.mark.parametrize(
+    ("alerts", "keys", "reason"),
+    [
+        (WARNING, "matchers: [instnace=db1]", 'none fulfils {instnace="db1"}'),
+        (WARNING, "matchers: [alertname=HeartbeatMissing]", "none fulfils"),
+        (WARNING, "status: resolved", "none ends"),
+        ("alerts: [{labels: {a: b}, from: 5m}]", "by: 4m", "none fires before 5m"),
+        (
+            "alerts: [{labels: {a: b}, fires: 5m, every: 9m}]",
+            "by: 4m, status: resolved",
+            "none ends before 5m",
+        ),
+        (
+            "alerts: [{labels: {a: b}, to: 1m}, {labels: {a: c}}]",
+            "matchers: [a=c], status: resolved",
+            "none that fulfils the matchers ends",
+        ),
+        ("alerts: []", "by: 1m", "it has none"),
+    ],
+)
+def test_an_expectation_that_no_alert_can_meet_is_an_error(
+    run: Run, alerts: str, keys: str, reason: str, count: str
+) -> None:
+    extra = (EXAMPLES / "amfast.yml").read_text()
+    status, out = run(alerts, f"notified: [{{receiver: chat, {keys}{count}}}]", extra=extra)
+    assert status == 1
+    assert f"t.yml:6:14: tests[0].notified[0]: no alert of the test can meet this, because {reason}" in out
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "webhook_configs: [{url: '${HOOK}'}]",
+        "webhook_configs: [{url: '${HOOK}/path?token=${TOKEN}'}]",
+        "webhook_configs: [{url: 'https://user:${TOKEN}@${HOOK}:${PORT}/'}]",
+        "slack_configs: [{api_url: '${HOOK}', update_message: true}]",
+        "pagerduty_configs: [{routing_key: '${HOOK}'}]",
+        "webhook_configs: [{url_file: gone, http_config: {http_headers: {X-Key: {secrets: ['${HOOK}']}}}}]",
+    ],
+)
+@pytest.mark.parametrize("value", [None, "{{ no URL"])
+def test_no_variable_has_to_exist_and_none_is_read(
+    run: Run, monkeypatch: pytest.MonkeyPatch, keys: str, value: str | None
+) -> None:
+    monkeypatch.setenv("HOOK", value or "")
+    if value is None:
+        monkeypatch.delenv("HOOK")
+    extra = "receivers: {team: {wecom_configs: [{url: '${HOOK}'}]}}"
+    assert run(WARNING, "notified: [{receiver: team}]", config=receiver_with(keys), extra=extra) == PASSED
+
+
+@pytest.mark.parametrize(
+    ("keys", "extra", "status", "said"),
+    [
+        ("webhook_configs: [{url: 'ftp://${HOST}/'}]", "", 1, "must start with http"),
+        ("webhook_configs: [{url: $MY_HOOK}]", "", 1, "only ${NAME} in a secret stands for a variable"),
+        ("webhook_configs: [{url: ${HOOK}}]", "", 1, "${NAME} in quotes"),
+        ("slack_configs: [{api_url_file: gone, channel: '${C}'}]", "", 0, "variables are not replaced"),
+        ("pagerduty_configs: [{routing_key: 'a${b'}]", "", 0, "a node that replaces variables would refuse"),
+        (f"{SLACK}, min_age: 5m", "", 1, "the file of the key extra"),
+        (SLACK, "route: {}", 1, "the file of the key config"),
+    ],
+)
+def test_no_message_recommends_a_flag_that_the_command_lacks(
+    run: Run, keys: str, extra: str, status: int, said: str
+) -> None:
+    actual, out = run(WARNING, "notified: [{receiver: team}]", config=receiver_with(keys), extra=extra)
+    assert actual == status, out
+    assert said in out
+    assert "--" not in out

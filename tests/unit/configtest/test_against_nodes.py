@@ -1,0 +1,277 @@
+"""``amfast-tool test`` sees the notifications that a whole node sends, for random configurations and alerts.
+
+The whole node skips no flush, has all routes, runs the real webhooks, and gets its alerts again each minute as from
+Prometheus. ``AMFAST_SEEDS="$(seq 500)"`` tries more.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Callable, Iterator
+from contextlib import closing
+from functools import partial
+from operator import itemgetter
+from pathlib import Path
+from random import Random
+from typing import Any, NamedTuple
+from urllib.parse import quote
+
+import pytest
+
+from amfast.configtest.file import read_tests
+from amfast.configtest.messages import Messages
+from amfast.configtest.run import run_test
+from amfast.model.timestamp import NS, Time, format_nano
+from amfast.sim.contract.loop import START_NS
+from amfast.sim.contract.receiver import Receiver
+from tests.support.nodes import Nodes
+
+SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "0 1 2 3 4 5 6 7").split()]
+BEGIN_S = 180
+"""The cold start of the whole node is over by then."""
+DURATION_S = 3600
+GRID_S = 30
+"""All waits are multiples of this."""
+RECOVERY_S = 16
+"""A service recovers this far into the grid, so that the retry at a random time comes before anything else happens."""
+RECEIVERS = "chat", "pager", "lead", "sms"
+MATCHERS = "severity=critical", "severity=warning", "team=a", "team!=a", "alertname=~A|B"
+
+
+class Message(NamedTuple):
+    """What an integration has got. Alerts are named by their label ``id``."""
+
+    whom: str
+    firing: list[str]
+    resolved: list[str]
+    at_s: float
+
+
+def random_config(random: Random) -> tuple[dict[str, Any], dict[str, Any]]:
+    """The contents of the two files."""
+
+    def route(depth: int) -> dict[str, Any]:
+        choices = {
+            "receiver": RECEIVERS[:3],
+            "group_by": (["alertname"], ["team"], ["..."]),
+            "group_wait": ("0s", "30s", "2m"),
+            "group_interval": ("1m", "90s", "5m"),
+            # A repeat that is due at the very time of a flush may come with it or with the next.
+            "repeat_interval": ("10m29s900ms", "25m29s900ms", "4h"),
+        }
+        keys = {
+            key: random.choice(values)
+            for key, values in choices.items()
+            if not depth or random.random() < 0.6
+        }
+        if depth:
+            keys |= {"matchers": [random.choice(MATCHERS)], "continue": random.random() < 0.5}
+            if random.random() < 0.25:
+                keys[random.choice(("mute_time_intervals", "active_time_intervals"))] = ["break"]
+        return keys | {
+            "routes": [route(depth + 1) for _ in range(random.randint(0, 3 - depth) * (depth < 2))]
+        }
+
+    def webhooks(name: str) -> list[dict[str, Any]]:
+        count = random.choice((1, 1, 2))
+        return [{"url": f"http://{name}-{n}/", "send_resolved": random.random() < 0.7} for n in range(count)]
+
+    rule = {
+        "source_matchers": ["severity=critical"],
+        "target_matchers": ["severity=warning"],
+        "equal": ["team"],
+    }
+    times = [{"times": [{"start_time": "08:20", "end_time": "08:35"}]}]
+    config = {
+        "route": route(0),
+        "receivers": [{"name": name, "webhook_configs": webhooks(name)} for name in RECEIVERS],
+        "inhibit_rules": [rule] * random.randint(0, 1),
+        "time_intervals": [{"name": "break", "time_intervals": times}],
+    }
+    extras = {
+        "chat": {"pace": random.choice(("1/2m", "2/5m")), "only_changes": True},
+        "pager": {"fallback": "sms", "pace": "3/2m"},
+        "lead": {"min_age": random.choice(("3m", "10m"))},
+    }
+    return config, {
+        "receivers": {
+            name: {key: value for key, value in keys.items() if random.random() < 0.5}
+            for name, keys in extras.items()
+        }
+    }
+
+
+def random_test(random: Random) -> dict[str, Any]:
+    """A test without its expectations. No two events have the same place in the grid, so none meets a flush."""
+    offsets_ms = random.sample(range(500, 15_000, 500), 29)
+
+    def moment(first_s: int, last_s: int) -> int:
+        return random.randrange(first_s // GRID_S + 1, last_s // GRID_S) * GRID_S * 1000 + offsets_ms.pop()
+
+    def span(first_s: int = -GRID_S, last_s: int = 1500) -> dict[str, int]:
+        from_ms = moment(first_s, last_s)
+        return {
+            "from": from_ms,
+            "to": moment(from_ms // 1000, from_ms // 1000 + random.choice((120, 600, 1200))),
+        }
+
+    alerts = []
+    for number in range(random.randint(2, 6)):
+        labels = {
+            "id": str(number),
+            "alertname": random.choice("ABC"),
+            "team": random.choice("ab"),
+            "severity": random.choice(("critical", "warning")),
+        }
+        first = span()
+        again = span(first["to"] // 1000, first["to"] // 1000 + 600)
+        episodes = random.choice(([first], [{"from": first["from"]}], [first, again]))
+        alerts += [{"labels": labels, **episode} for episode in episodes]
+    lasting = [alert for alert in alerts if "to" not in alert][: random.randint(0, 1)]
+    down_ms = random.randrange(40) * GRID_S * 1000 + RECOVERY_S * 1000
+    failure = {"from": down_ms, "to": down_ms + random.choice((60_000, 600_000))}
+    return {
+        "alerts": alerts,
+        "silences": [{"matchers": [random.choice(MATCHERS[:3])], **span()}] * random.randint(0, 1),
+        "acknowledgements": [
+            {
+                "at": moment(alert["from"] // 1000, 2000),
+                "matchers": [f"id={alert['labels']['id']}"],
+                "at_most": 630_000,
+            }
+            for alert in lasting
+        ],
+        "failing": [{"receiver": random.choice(RECEIVERS[:2]), **failure}] * random.randint(0, 1),
+        "restarts": [moment(0, 2400)] * (random.random() < 0.3),
+    }
+
+
+def with_units(value: Any) -> Any:
+    """The test as its file has it, where all numbers are milliseconds."""
+    if isinstance(value, dict):
+        return {key: with_units(member) for key, member in value.items()}
+    if isinstance(value, list):
+        return list(map(with_units, value))
+    return f"{value}ms" if isinstance(value, int) else value
+
+
+class Prompt(Receiver):
+    """A webhook that answers at once, as those of a test do."""
+
+    def __init__(self, whom: str, node: WholeNode) -> None:
+        super().__init__(whom, lambda: 0, Random(0))
+        self._node = node
+
+    async def take(self, _node: int, body: bytes) -> int:
+        if self.mode == "fails":
+            return 503
+        alerts = json.loads(body)["alerts"]
+        firing, resolved = (
+            sorted(alert["labels"]["id"] for alert in alerts if alert["status"] == status)
+            for status in ("firing", "resolved")
+        )
+        self._node.got.append(Message(self.name, firing, resolved, self._node.now_s - BEGIN_S))
+        return 200
+
+
+class WholeNode(Nodes):
+    """Plays a test."""
+
+    def __init__(self, config: dict[str, Any], extra: dict[str, Any], test: dict[str, Any]) -> None:
+        hosts = " ".join(f"{name}-{n}" for name in RECEIVERS for n in range(2))
+        super().__init__(json.dumps(config), receivers=hosts, extra=json.dumps(extra))
+        self.got: list[Message] = []
+        self.has_refused = False
+        self._test = test
+
+    def _receiver(self, name: str) -> Receiver:
+        return Prompt(f"{name[:-2]}/webhook[{name[-1]}]", self)
+
+    def play(self) -> None:
+        for at_ms, step in sorted(self._steps(), key=itemgetter(0)):
+            if at_ms < DURATION_S * 1000:
+                self.until(BEGIN_S + at_ms / 1000)
+                step()
+        self.until(BEGIN_S + DURATION_S)
+
+    def _steps(self) -> Iterator[tuple[int, Callable[[], object]]]:
+        test = self._test
+        for alert in test["alerts"]:
+            for at_ms in range(alert["from"], alert.get("to", DURATION_S * 1000), 60_000):
+                yield at_ms, partial(self._report, alert, 240)
+            if "to" in alert:
+                yield alert["to"], partial(self._report, alert, 0)
+        for silence in test["silences"]:
+            from_s, for_s = silence["from"] / 1000, (silence["to"] - silence["from"]) / 1000
+            yield 0, partial(self.silence, *silence["matchers"], from_s=from_s, for_s=for_s)
+        for wish in test["acknowledgements"]:
+            yield wish["at"], partial(self._acknowledge, wish)
+        for failure in test["failing"]:
+            for host in (f"{failure['receiver']}-{n}" for n in range(2)):
+                yield failure["from"], partial(setattr, self.receivers[host], "mode", "fails")
+                yield failure["to"], partial(setattr, self.receivers[host], "mode", "well")
+        for at_ms in test["restarts"]:
+            yield at_ms, partial(self._restart, at_ms)
+
+    def _report(self, alert: dict[str, Any], ends_in_s: float) -> None:
+        self.post(alert["labels"], ends_in_s=ends_in_s, began_s=self.now_s - BEGIN_S - alert["from"] / 1000)
+
+    def _acknowledge(self, wish: dict[str, Any]) -> None:
+        body = {"createdBy": "ada", "atMost": f"{wish['at_most']}ms"}
+        status, answer = self.request("POST", f"/acknowledgements?filter={quote(wish['matchers'][0])}", body)
+        self.has_refused = status != 200 or not answer
+
+    def _restart(self, at_ms: int) -> None:
+        node = self.nodes[0]
+        self.loop.at(self.loop.now_us, node.stop, node.start)
+        self.pass_s(0.001)
+        while not node.serving:
+            self.pass_s(0.01)
+        for alert in self._test["alerts"]:
+            if alert["from"] <= at_ms < alert.get("to", at_ms + 1):
+                self._report(alert, 240)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_test_sees_what_a_whole_node_sends(seed: int, tmp_path: Path) -> None:
+    random = Random(seed)
+    (config, extra), test = random_config(random), random_test(random)
+    with WholeNode(config, extra, test) as node:
+        node.play()
+    slack_s = 12 if test["failing"] else 1
+    receivers = sorted({message.whom for message in node.got})
+    head = {"name": "it", "start": format_nano(Time(START_NS + BEGIN_S * NS)), "duration": f"{DURATION_S}s"}
+    notified = [
+        {
+            "receiver": whom,
+            "status": "firing" if first.firing else "resolved",
+            "by": f"{round(first.at_s) + slack_s}s",
+        }
+        for whom in receivers
+        for first in [next(message for message in node.got if message.whom == whom)]
+    ]
+    tests = {
+        "config": "am.yml",
+        "extra": "x.yml",
+        "tests": [head | with_units(test) | {"notified": notified}],
+    }
+    for name, content in (("am.yml", config), ("x.yml", extra), ("t.yml", tests)):
+        (tmp_path / name).write_text(json.dumps(content))
+
+    loaded, (read,) = read_tests(str(tmp_path / "t.yml"))
+    with closing(Messages(loaded)) as messages:
+        result = run_test(read, loaded, messages)
+
+    seen = sorted(
+        Message(
+            sent.whom,
+            *(sorted(labels["id"] for labels in alerts) for alerts in (sent.firing, sent.resolved)),
+            sent.at_ns / NS,
+        )
+        for sent in result.sent
+    )
+    assert seen == [
+        message._replace(at_s=pytest.approx(message.at_s, abs=slack_s)) for message in sorted(node.got)
+    ]
+    assert bool(result.problems) == node.has_refused, result.problems
