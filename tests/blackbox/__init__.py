@@ -17,6 +17,8 @@ message to arrive whenever there is room, and ``order`` wants none that matters 
 resolve at 200 s without having arrived, ``true`` forbids to announce it as firing, and the chat is owed the news that
 it is over.
 
+``health_truth.py`` asks the nodes while a plan runs, and holds what they say to the record.
+
 Alertmanager cannot run on virtual time, so ``test_go_member.py`` makes a record with real processes.
 
 Steps 3 and 4 import nothing of amfast. Their numbers come from the manual and from the documents of the services.

@@ -96,6 +96,8 @@ class _Node(Node):
             request.body = b"" if call.body is None else json.dumps(call.body).encode()
             answer = self.app._answer(request)
             response = answer if isinstance(answer, Response) else await answer
+            if response.on_sent is not None:
+                response.on_sent()
             then(response.status, bytes(response.body))
 
         self.process.spawn(exchange())

@@ -1,0 +1,20 @@
+"""What the health says of integrations agrees with what the services got."""
+
+import pytest
+
+from amfast.notify import failing
+from tests.blackbox.health_truth import check
+
+
+@pytest.mark.parametrize(
+    ("scenario", "seed"), [("outages", 1), ("outages", 16), ("oncall", 1), ("oncall", 2)]
+)
+def test_the_health_names_the_integrations_that_fail_and_no_others(scenario, seed):
+    untruths, verdicts = check(scenario, seed)
+    assert untruths == []
+    assert verdicts["unknown"] < verdicts.total() / 10
+
+
+def test_the_check_notices_a_node_that_forgets_outages(monkeypatch):
+    monkeypatch.setattr(failing, "logged_outage", lambda *_: None)
+    assert any("does not say so" in untruth for untruth in check("oncall", 2)[0])
