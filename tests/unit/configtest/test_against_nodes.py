@@ -22,6 +22,7 @@ import pytest
 from amfast.configtest.file import read_tests
 from amfast.configtest.messages import Messages
 from amfast.configtest.run import run_test
+from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.receiver import Receiver
@@ -40,12 +41,16 @@ MATCHERS = "severity=critical", "severity=warning", "team=a", "team!=a", "alertn
 
 
 class Message(NamedTuple):
-    """What an integration has got. Alerts are named by their label ``id``."""
+    """What an integration has got. Alerts are named by their label ``id``, and the node's own by their names."""
 
     whom: str
     firing: list[str]
     resolved: list[str]
     at_s: float
+
+
+def name_of(labels: Labels) -> str:
+    return labels.get("id", labels["alertname"])
 
 
 def random_config(random: Random) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -95,16 +100,19 @@ def random_config(random: Random) -> tuple[dict[str, Any], dict[str, Any]]:
         "lead": {"min_age": random.choice(("3m", "10m"))},
     }
     return config, {
+        "expect": [{"name": "beat", "matchers": ["id=beat"], "within": "5m"}] * random.randint(0, 1),
+        "silences": {"remind_before": "3m"} if random.random() < 0.5 else {},
         "receivers": {
             name: {key: value for key, value in keys.items() if random.random() < 0.5}
             for name, keys in extras.items()
-        }
+        },
     }
 
 
 def random_test(random: Random) -> dict[str, Any]:
     """A test without its expectations. No two events have the same place in the grid, so none meets a flush."""
-    offsets_ms = random.sample(range(500, 15_000, 500), 29)
+    # None is a whole second, at which the node checks heartbeats and reminders.
+    offsets_ms = random.sample(range(450, 15_000, 400), 37)
 
     def moment(first_s: int, last_s: int) -> int:
         return random.randrange(first_s // GRID_S + 1, last_s // GRID_S) * GRID_S * 1000 + offsets_ms.pop()
@@ -128,11 +136,16 @@ def random_test(random: Random) -> dict[str, Any]:
         again = span(first["to"] // 1000, first["to"] // 1000 + 600)
         episodes = random.choice(([first], [{"from": first["from"]}], [first, again]))
         alerts += [{"labels": labels, **episode} for episode in episodes]
+    beat = {
+        "labels": {"id": "beat", "alertname": "Watchdog"},
+        "from": moment(-GRID_S, 60),
+        "to": moment(60, 2400),
+    }
     lasting = [alert for alert in alerts if "to" not in alert][: random.randint(0, 1)]
     down_ms = random.randrange(40) * GRID_S * 1000 + RECOVERY_S * 1000
     failure = {"from": down_ms, "to": down_ms + random.choice((60_000, 600_000))}
     return {
-        "alerts": alerts,
+        "alerts": [*alerts, beat],
         "silences": [{"matchers": [random.choice(MATCHERS[:3])], **span()}] * random.randint(0, 1),
         "acknowledgements": [
             {
@@ -168,7 +181,7 @@ class Prompt(Receiver):
             return 503
         alerts = json.loads(body)["alerts"]
         firing, resolved = (
-            sorted(alert["labels"]["id"] for alert in alerts if alert["status"] == status)
+            sorted(name_of(alert["labels"]) for alert in alerts if alert["status"] == status)
             for status in ("firing", "resolved")
         )
         self._node.got.append(Message(self.name, firing, resolved, self._node.now_s - BEGIN_S))
@@ -266,7 +279,7 @@ def test_a_test_sees_what_a_whole_node_sends(seed: int, tmp_path: Path) -> None:
     seen = sorted(
         Message(
             sent.whom,
-            *(sorted(labels["id"] for labels in alerts) for alerts in (sent.firing, sent.resolved)),
+            *(sorted(name_of(labels) for labels in alerts) for alerts in (sent.firing, sent.resolved)),
             sent.at_ns / NS,
         )
         for sent in result.sent
