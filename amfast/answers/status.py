@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from amfast.answers.in_force import InForce
 from amfast.answers.peer_notifications import PeerNotifications
 from amfast.cluster.peer import Peer
+from amfast.config.secret_digests import digests
 from amfast.dispatch.route import Route
 from amfast.matching.budget import Budget
 from amfast.model.labels import Labels
@@ -36,6 +38,8 @@ class StatusQueries:
         self._in_force = in_force
         self._peer = peer
         self._uptime = uptime
+        self._digests: dict[int, asyncio.Future[dict[str, str]]] = {}
+        """This has at most one entry, under the hash of the configuration that was last asked for."""
         self._clock = clock
 
     @property
@@ -48,6 +52,13 @@ class StatusQueries:
     def extra_config_text(self) -> str:
         printed = self._in_force.config.printed_extra
         return "" if printed is None else printed.text
+
+    async def secret_digests(self) -> dict[str, str]:
+        """They are slow to make, so all requests share one result for each configuration."""
+        config = self._in_force.config
+        if config.hash_of_both not in self._digests:
+            self._digests = {config.hash_of_both: asyncio.ensure_future(asyncio.to_thread(digests, config))}
+        return await asyncio.shield(self._digests[config.hash_of_both])
 
     def resolve_timeout_ns(self) -> int:
         return self._in_force.resolve_timeout_ns

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -58,12 +58,14 @@ class Difference:
     """The alerts whose resolution is due, and which the reload would keep from being notified."""
     moved: Sequence[Case] = ()
     """The alerts that are repeated soon, with the reload or without it, but not at the same time in both cases."""
+    shifted: int = 0
+    """How many notifications would have come at another time, or with other alerts."""
 
     @property
     def is_one(self) -> bool:
         """Whether anything changes."""
         return (
-            bool(self.cases or self.caused or self.unresolved or self.moved)
+            bool(self.cases or self.caused or self.unresolved or self.moved or self.shifted)
             or len(set(self.notifications)) > 1
         )
 
@@ -173,7 +175,21 @@ def _difference(
         [_caused(one, reloaded, end_ns) for one in unusual],
         sorted((before.case(one, before.first_ns(one), None) for one in unresolved), key=_order),
         sorted((side.case(one, side.first_ns(one), None) for one, side in moved.items()), key=_order),
+        max(_shifted(before, after, end_ns, near_ns), _shifted(after, before, end_ns, near_ns)),
     )
+
+
+def _shifted(own: _Notified, other: _Notified, end_ns: int, near_ns: int) -> int:
+    """Count the notifications up to the end, and the resolutions that are due then, which the other replay lacks.
+
+    The keys of groups are ignored, as a new route with the same effect has other ones.
+    """
+    due = [
+        notification._replace(group="")
+        for notification in own.notifications
+        if notification.at_ns <= (near_ns if notification.resolved else end_ns)
+    ]
+    return len(list(_without(due, (notification._replace(group="") for notification in other.notifications))))
 
 
 def _resolved(notifications: Iterable[RecordedNotification]) -> set[int]:
@@ -183,15 +199,18 @@ def _resolved(notifications: Iterable[RecordedNotification]) -> set[int]:
 def _without(
     some: Iterable[RecordedNotification], others: Iterable[RecordedNotification]
 ) -> Iterator[RecordedNotification]:
-    """The notifications that the others do not have at the same time."""
+    """The notifications that the others, which are in order, do not have at the same time."""
     times_ns = defaultdict(list)
-    for one in others:
-        times_ns[one.group, one.firing, one.resolved].append(one.at_ns)
-    for one in some:
-        if all(
-            abs(at_ns - one.at_ns) > TOLERANCE_NS for at_ns in times_ns[one.group, one.firing, one.resolved]
-        ):
-            yield one
+    for other in others:
+        times_ns[_content(other)].append(other.at_ns)
+    for notification in some:
+        alike_ns, at_ns = times_ns[_content(notification)], notification.at_ns
+        if bisect_left(alike_ns, at_ns - TOLERANCE_NS) == bisect_right(alike_ns, at_ns + TOLERANCE_NS):
+            yield notification
+
+
+def _content(notification: RecordedNotification) -> object:
+    return notification.group, frozenset(notification.firing), frozenset(notification.resolved)
 
 
 def _unusual(

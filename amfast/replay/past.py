@@ -29,3 +29,5 @@ class Past:
     end_ns: int
     changes: Sequence[Change]
     silences: Sequence[Silence] = field(default=())
+    gaps: Sequence[str] = ()
+    """Why alerts of the time that was asked for may be missing, in sentences; empty if none are."""

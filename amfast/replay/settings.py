@@ -1,19 +1,33 @@
-"""Compares the keys of integrations. A changed address sends the same notifications to somebody else."""
+"""Compares what replayed alerts cannot show. A changed address sends the same notifications to somebody else."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any, Final, NamedTuple
 
-from amfast.config.kinds import SECRET_TEXT
+import yaml
+
+from amfast.config.containers import BlockOf
+from amfast.config.emit import Tree
+from amfast.config.extra import Expectation
+from amfast.config.kinds import Secret
 from amfast.config.pace import PACE
+from amfast.config.receivers.robots import ROBOTS
 from amfast.config.schema import Block, rows_of
+from amfast.config.secret_digests import EXTRA_FILE, FIRST_FILE, secrets_in
 from amfast.config.types import Config, Receiver
+from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
 from amfast.replay.node import named
+from amfast.replay.routing import routes_by_receiver
 
-_MASKS: Final = SECRET_TEXT, ":xxxxx@"
+INTEGRATION: Final = "integration"
+"""This stands for a key if the whole integration is added or removed. Its value is the kind."""
+REACHED: Final = "reached"
+"""This stands for a key if a receiver gets its first route or loses its last. Being a fallback counts as a route."""
+_OAUTH2: Final = "smtp_oauth2."
+_FILE_KEYS: Final = "_file", "files", "path", "templates"
 
 
 class Setting(NamedTuple):
@@ -33,37 +47,114 @@ class Settings(NamedTuple):
 
 
 class _Value(NamedTuple):
-    value: object
-    shown: str
+    shown: Tree = ""
+    secrets: Mapping[str, Secret] = {}
+
+    @property
+    def text(self) -> str:
+        if isinstance(self.shown, str):
+            return self.shown
+        return json.dumps(self.shown, ensure_ascii=False, default=str)
 
 
-def compare_settings(old: Config, new: Config, *, is_masked: bool) -> Mapping[str, Settings]:
-    """Compare the integrations that both configurations have. Their file names must not have a folder put in front.
+_Keys = dict[str, _Value]
+
+
+def compare_settings(old: Config, new: Config, *, is_masked: bool) -> dict[str, Settings]:
+    """Compare each integration of either configuration. Their file names must not have a folder put in front.
 
     With ``is_masked``, the old one is what a node has printed: without secrets, and with its own folder in file names.
     """
-    before = dict(_keys(old))
-    found = {}
-    for whom, after in _keys(new):
-        if whom in before:
-            values = before[whom], after
-            found[whom] = settings = Settings([], [])
-            for key in {**values[0], **values[1]}:
-                one, other = (side.get(key, _Value(None, "")) for side in values)
-                if not _is_same(key, one, other, is_masked=is_masked):
-                    settings.changed.append(Setting(key, one.shown, other.shown))
-                elif one.value != other.value and any(mask in one.shown for mask in _MASKS):
-                    settings.hidden.append(key)
-    return found
+    before, after = dict(_integrations(old)), dict(_integrations(new))
+    settings = {}
+    for whom in {**before, **after}:
+        if whom in before and whom in after:
+            settings[whom] = _compared(before[whom], after[whom], is_masked=is_masked)
+        else:
+            kinds = (side[whom][INTEGRATION].text if whom in side else "" for side in (before, after))
+            settings[whom] = Settings([Setting(INTEGRATION, *kinds)], [])
+    return settings
 
 
-def _keys(config: Config) -> Iterator[tuple[str, dict[str, _Value]]]:
+def compare_general(old: Config, new: Config, *, is_masked: bool) -> list[Setting]:
+    """Compare the keys that bear on notifications and belong to no receiver."""
+    return _compared(_general(old), _general(new), is_masked=is_masked).changed
+
+
+def prints_as(config: Config, printed: str) -> bool:
+    """Whether a node with this configuration would print that text. Not every such text can be read again."""
+    try:
+        trees = [yaml.load(text, yaml.CBaseLoader) for text in (printed, config.original)]  # noqa: S506 - only texts
+    except yaml.YAMLError:
+        return False
+    return _is_printed_as("", *trees)
+
+
+def file_of(whom: str, key: str) -> str:
+    """The file that a key of an integration stands in."""
+    kind = whom.rpartition("/")[2].partition("[")[0]
+    return EXTRA_FILE if kind in ROBOTS or key.startswith(_OAUTH2) else FIRST_FILE
+
+
+def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> Settings:
+    settings = Settings([], [])
+    for key in {**before, **after}:
+        old, new = before.get(key, _Value()), after.get(key, _Value())
+        looks_same = _is_printed_as(key, old.shown, new.shown) if is_masked else old.text == new.text
+        if looks_same and old.secrets == new.secrets:
+            continue
+        if looks_same and is_masked:
+            settings.hidden.append(key)
+        else:
+            settings.changed.append(Setting(key, old.text, new.text))
+    return settings
+
+
+def _is_printed_as(key: str, printed: Tree, written: Tree) -> bool:
+    """Whether a node would print a value so. It puts its own folder, which is not known, before names of files."""
+    if isinstance(printed, dict) and isinstance(written, dict):
+        return list(printed) == list(written) and all(
+            map(_is_printed_as, map(str, printed), printed.values(), written.values())
+        )
+    if isinstance(printed, list) and isinstance(written, list):
+        return len(printed) == len(written) and all(
+            _is_printed_as(key, *items) for items in zip(printed, written, strict=True)
+        )
+    if isinstance(printed, str) and isinstance(written, str) and key.endswith(_FILE_KEYS):
+        is_relative = bool(written) and not written.startswith("/")
+        return printed == written or (is_relative and printed.endswith(f"/{written.rpartition('../')[2]}"))
+    return _Value(printed).text == _Value(written).text
+
+
+def _general(config: Config) -> _Keys:
+    keys = {"templates": _Value(list(config.templates))} if config.templates else {}
+    if remind_before_ns := config.extra.silences.remind_before:
+        keys["silences.remind_before"] = _Value(format_duration(remind_before_ns))
+    for heartbeat in config.extra.expect:
+        keys[f"expect.{heartbeat.name}"] = _Value(BlockOf(lambda: Expectation).show(heartbeat))
+    return keys
+
+
+def _integrations(config: Config) -> Iterator[tuple[str, _Keys]]:
+    routes = routes_by_receiver(config)
     for receiver in config.receivers:
+        own_routes = routes.get(receiver.name, ())
+        is_reached = bool(own_routes) or receiver.name in config.notified_without_route
+        shared = {REACHED: _Value(is_reached)} | _route_labels(own_routes) | _extras(receiver)
         for whom, _, integration in named(receiver):
-            yield whom, dict(_values(integration.used())) | _extras(receiver)
+            keys = {INTEGRATION: _Value(integration.kind)} | dict(_values(integration.used())) | shared
+            if integration.kind == "email" and receiver.extra.smtp_oauth2 is not None:
+                keys.update(_values(receiver.extra.smtp_oauth2, _OAUTH2))
+            yield whom, keys
 
 
-def _extras(receiver: Receiver) -> dict[str, _Value]:
+def _route_labels(routes: Collection[Route]) -> _Keys:
+    """The labels of routes go into messages, which a replay does not render."""
+    labels = {f"{name}={value}" for route in routes for name, value in route.options.labels.items()}
+    return {"route.labels": _Value(", ".join(sorted(labels)))}
+
+
+def _extras(receiver: Receiver) -> _Keys:
     """No receiver fails, waits or gets a text in a replay, so a change of these settings shows only in the keys."""
     extra, texts = receiver.extra, {}
     if extra.fallback:
@@ -72,15 +163,7 @@ def _extras(receiver: Receiver) -> dict[str, _Value]:
         texts["pace"] = str(PACE.show(extra.pace))
     if extra.only_changes:
         texts["only_changes"] = "true"
-    return {name: _Value(text, text) for name, text in texts.items()}
-
-
-def _is_same(key: str, old: _Value, new: _Value, *, is_masked: bool) -> bool:
-    if not is_masked:
-        return old.value == new.value
-    if key.endswith(("_file", ".files")) and new.shown:
-        return old.shown == new.shown or old.shown.endswith(f"/{new.shown.lstrip('./')}")
-    return old.shown == new.shown
+    return {name: _Value(text) for name, text in texts.items()}
 
 
 def _values(block: Any, path: str = "") -> Iterator[tuple[str, _Value]]:  # noqa: ANN401 - any block
@@ -90,6 +173,4 @@ def _values(block: Any, path: str = "") -> Iterator[tuple[str, _Value]]:  # noqa
         if isinstance(value, Block):
             yield from _values(value, f"{path}{row.name}.")
         elif row.kind is not None and not row.kind.empty(value):
-            shown = row.kind.show(value)
-            text = shown if isinstance(shown, str) else json.dumps(shown, ensure_ascii=False, default=str)
-            yield f"{path}{row.name}", _Value(value, text)
+            yield f"{path}{row.name}", _Value(row.kind.show(value), dict(secrets_in(value)))

@@ -5,14 +5,17 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import pairwise
 from operator import attrgetter
 from typing import Any, Final
 
+from amfast.model.coverage import Coverage
 from amfast.model.errors import AmfastError
 from amfast.model.labels import make_labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING, reminded_of
 from amfast.model.silence import RELEASED, MatcherSpec, Silence
-from amfast.model.timestamp import parse_rfc3339
+from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.replay.past import Change, Past
 from amfast.template.quoting import unquote
 
@@ -21,6 +24,13 @@ _QUOTED: Final = r'"(?:[^"\\]|\\.)*+"'
 _MATCHER: Final = re.compile(rf"[{{,]({_QUOTED}|.*?)(=~|!=|!~|=|\?)({_QUOTED})(?=,|}}$)", re.DOTALL)
 """This finds a matcher as the history writes it. A name such as ``service name`` may stand there without quotes."""
 _SPACE: Final = re.compile(r"[\s\ufeff]*")
+_RESEND_NS: Final = 300 * NS
+"""Prometheus repeats every firing alert within this time."""
+_NO_COVERAGE: Final = "The history does not say whether it is complete."
+_NO_SNAPSHOT: Final = (
+    "The file may lack alerts that fired all the time. "
+    "amfast-tool history --limit=0 --output=json adds them, unless it is given a filter or --until."
+)
 _Labels = tuple[tuple[str, str], ...]
 
 
@@ -68,13 +78,12 @@ class _Timeline:
             self._changes.append(Change(until_ns, dict(key), starts_ns, until_ns))
 
     def past(self, begin_ns: int, end_ns: int) -> Past:
-        """Everything that was read. Raises AmfastError if there is nothing."""
+        """Everything that was read."""
         for key in list(self._fires):
             self._time_out(key, end_ns)
         changes = sorted((one for one in self._changes if not _is_own(one.labels)), key=attrgetter("at_ns"))
-        if not changes:
-            raise AmfastError("no alert is known to have fired in that time")
-        return Past(begin_ns, max(end_ns, changes[-1].at_ns), changes, tuple(self.silences.values()))
+        end_ns = max(end_ns, changes[-1].at_ns) if changes else end_ns
+        return Past(begin_ns, end_ns, changes, tuple(self.silences.values()))
 
 
 def _is_own(labels: Mapping[str, str]) -> bool:
@@ -86,7 +95,7 @@ def _is_own(labels: Mapping[str, str]) -> bool:
 def of_node(
     entries: Sequence[Any], alerts: Sequence[Any] | None, silences: Iterable[Any], begin_ns: int, end_ns: int
 ) -> Past:
-    """Read the API of a node: the history, the latest entry first, and its silences. Raises AmfastError.
+    """Read the API of a node: the history, the latest entry first, and its silences.
 
     ``alerts`` are those that fire now, if they are known. They correct a history that has gaps.
     """
@@ -94,12 +103,66 @@ def of_node(
     for labels, starts_ns in _firing_before(entries):
         timeline.fires(begin_ns, labels, min(starts_ns, begin_ns))
     _add_entries(timeline, entries)
-    if alerts is not None:
+    if alerts is None:
+        _add_mentioned(timeline, entries, begin_ns)
+    else:
         timeline.end_with([(alert["labels"], _ns(alert["startsAt"])) for alert in alerts], begin_ns, end_ns)
     for silence in silences:
         specs = tuple(MatcherSpec(*_spec(one)) for one in silence["matchers"])
         _add_silence(timeline, silence, (specs,))
-    return timeline.past(begin_ns, end_ns)
+    return replace(timeline.past(begin_ns, end_ns), gaps=tuple(_unnamed(entries)))
+
+
+def of_history(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: Coverage | None) -> Past:
+    """Read a history with the ``snapshot`` of :func:`amfast.tool.history.snapshot`, and note what is missing.
+
+    The replay begins where the history does, if that is later than was asked for.
+    """
+    begin_ns, end_ns = _ns(snapshot["since"]), _ns(snapshot["at"])
+    oldest_ns = _ns(entries[-1]["at"]) if entries else end_ns
+    begin_ns = min(max(begin_ns, coverage.since_ns) if coverage else begin_ns, oldest_ns)
+    past = of_node(entries, snapshot["alerts"], snapshot["silences"], begin_ns, end_ns)
+    return _with_gaps(past, _uncovered(coverage))
+
+
+def _with_gaps(past: Past, gaps: Iterable[str]) -> Past:
+    return replace(past, gaps=tuple(dict.fromkeys((*past.gaps, *gaps))))
+
+
+def _uncovered(coverage: Coverage | None) -> Iterator[str]:
+    if coverage is None:
+        yield _NO_COVERAGE
+    elif not coverage.is_complete:
+        yield coverage.sentence()
+
+
+def _unnamed(entries: Iterable[Any]) -> Iterator[str]:
+    changes = [entry for entry in entries if entry["event"] in ("fired", "ended") and "total" in entry]
+    if missing := sum(entry["total"] - len(entry["alerts"]) for entry in changes):
+        yield f"{missing} changes of alerts are left out, as the entries of the history do not name them."
+
+
+def _add_mentioned(timeline: _Timeline, entries: Sequence[Any], begin_ns: int) -> None:
+    """Add the alerts that neither began nor ended within the time, but were notified or muted in it, or inhibited."""
+    changed = {
+        tuple(sorted(alert["labels"].items()))
+        for entry in entries
+        if entry["event"] in ("fired", "ended")
+        for alert in entry["alerts"]
+    }
+    seen: set[_Labels] = set()
+    for entry in reversed(entries):
+        at_ns, source = _ns(entry["at"]), [entry["by"]] if entry["event"] == "inhibited" else []
+        for alert in (*entry.get("alerts", ()), *source):
+            labels = alert["labels"]
+            if not labels or (key := tuple(sorted(labels.items()))) in changed:
+                continue
+            if alert.get("state") == "resolved":
+                timeline.ended(at_ns, labels, at_ns)
+            else:
+                starts_ns = at_ns if key in seen else begin_ns
+                timeline.fires(starts_ns, labels, starts_ns)
+            seen.add(key)
 
 
 def _firing_before(entries: Sequence[Any]) -> list[tuple[Mapping[str, str], int]]:
@@ -169,14 +232,10 @@ def of_file(data: bytes, warn: Callable[[str], object] = id) -> Past:
     Editors, shells and jq may have changed the encoding, the layout and the nesting. Raises AmfastError.
     """
     try:
-        values = list(_items(_json_values(data.decode(json.detect_encoding(data), "replace"), warn)))
-        if not values:
-            raise AmfastError("there is nothing in it")
-        if "@timestamp" in values[0]:
+        values = list(_unpacked(_json_values(data.decode(json.detect_encoding(data), "replace"), warn)))
+        if values and "@timestamp" in values[0]:
             return _of_events(sorted(values, key=lambda event: _ns(event["@timestamp"])))
-        entries = sorted(values, key=lambda entry: (_ns(entry["at"]), _number(entry)), reverse=True)
-        warn_of_missing(entries, warn)
-        return of_node(entries, None, (), _ns(entries[-1]["at"]), _ns(entries[0]["at"]) + 1)
+        return _of_exports(values)
     except json.JSONDecodeError as error:
         raise AmfastError(
             f"line {error.lineno}, column {error.colno}: this is not JSON: {error.msg}"
@@ -185,11 +244,25 @@ def of_file(data: bytes, warn: Callable[[str], object] = id) -> Past:
         raise AmfastError(f"this is neither a history nor a file of events ({error!r})") from None
 
 
-def warn_of_missing(entries: Iterable[Any], warn: Callable[[str], object]) -> None:
-    """Warn if entries of the history name fewer alerts than they count."""
-    changes = [entry for entry in entries if entry["event"] in ("fired", "ended")]
-    if missing := sum(entry.get("total", 0) - len(entry["alerts"]) for entry in changes if "total" in entry):
-        warn(f"{missing} changes of alerts are left out, as the entries of the history do not name them")
+def _of_exports(values: Sequence[Any]) -> Past:
+    """Read whole exports, pages of the API, and bare entries. Only the first say all that a replay needs."""
+    entries = [entry for value in values for entry in value.get("entries", (value,))]
+    entries.sort(key=lambda entry: (_ns(entry["at"]), _number(entry)), reverse=True)
+    if values and all("snapshot" in value for value in values):
+        exports = sorted(values, key=lambda export: _ns(export["snapshot"]["at"]))
+        snapshots = [export["snapshot"] for export in exports]
+        coverages = [Coverage.from_json(export.get("coverage")) for export in exports]
+        past = of_history(entries, snapshots[-1] | {"since": snapshots[0]["since"]}, coverages[0])
+        between = (
+            f"The file has nothing from {earlier['at']} to {later['since']}."
+            for earlier, later in pairwise(snapshots)
+            if _ns(earlier["at"]) < _ns(later["since"])
+        )
+        return _with_gaps(past, (*between, *(gap for coverage in coverages for gap in _uncovered(coverage))))
+    if not entries:
+        raise AmfastError("there is nothing in it")
+    past = of_node(entries, None, (), _ns(entries[-1]["at"]), _ns(entries[0]["at"]) + 1)
+    return _with_gaps(past, (_NO_SNAPSHOT,))
 
 
 def _number(entry: Any) -> int:  # noqa: ANN401 - JSON
@@ -212,11 +285,11 @@ def _json_values(text: str, warn: Callable[[str], object]) -> Iterator[Any]:
         yield value
 
 
-def _items(values: Iterable[Any]) -> Iterator[Any]:
-    """The entries or events, out of their lists and pages."""
+def _unpacked(values: Iterable[Any]) -> Iterator[Any]:
+    """The exports, entries or events, out of their lists."""
     for value in values:
-        if isinstance(value, list) or "entries" in value:
-            yield from _items(value if isinstance(value, list) else value["entries"])
+        if isinstance(value, list):
+            yield from _unpacked(value)
         else:
             yield value
 
@@ -233,7 +306,20 @@ def _of_events(events: Sequence[Any]) -> Past:
             if kind in data:
                 silence = {"createdBy": "", "comment": "", **data[kind]["silence"]}
                 _add_silence(timeline, silence, tuple(_recorded_sets(silence)))
-    return timeline.past(_ns(events[0]["@timestamp"]), _ns(events[-1]["@timestamp"]) + 1)
+    past = timeline.past(_ns(events[0]["@timestamp"]), _ns(events[-1]["@timestamp"]) + 1)
+    return _with_gaps(past, _unrecorded(events, past))
+
+
+def _unrecorded(events: Sequence[Any], past: Past) -> Iterator[str]:
+    """The recorder has an event for each report of an alert, so only a short file or a restart hides one."""
+    if past.end_ns - past.begin_ns < _RESEND_NS:
+        yield "The file has less than five minutes, in which not every firing alert is reported."
+    for earlier, later in pairwise(events):
+        if (
+            "alertmanagerStartupEvent" in later["data"]
+            and _ns(later["@timestamp"]) - _ns(earlier["@timestamp"]) > _RESEND_NS
+        ):
+            yield f"The file has nothing from {earlier['@timestamp']} to a start at {later['@timestamp']}."
 
 
 def _recorded_sets(silence: Any) -> Iterator[tuple[MatcherSpec, ...]]:  # noqa: ANN401 - JSON

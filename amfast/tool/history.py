@@ -12,11 +12,13 @@ from amfast.cli.declare import flag, words
 from amfast.history.query import KINDS
 from amfast.model.errors import AmfastError
 from amfast.model.json_text import encode_for_html
+from amfast.model.timestamp import ZERO, Time, format_nano
 from amfast.tool import formats, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import command
 from amfast.tool.coverage import Coverage
+from amfast.tool.typed_times import Side
 
 _PAGE: Final = 1000
 ALERTS_MAX: Final = 10_000
@@ -61,7 +63,7 @@ def run(options: Options, call: Call) -> None:
     """Print what happened. Raises AmfastError."""
     coverage = Coverage(call)
     if call.common.output == "json":
-        _export(entries(options, call, ALERTS_MAX, coverage), coverage, call)
+        _export(options, coverage, call)
         return
     day, count = "", 0
     groups: dict[str, str] = {}
@@ -90,13 +92,27 @@ def run(options: Options, call: Call) -> None:
         call.warn(formats.lines(why_no_alert(call.words.matchers(options.matchers), call, needs_near=True)))
 
 
-def _export(found: Iterator[Any], coverage: Coverage, call: Call) -> None:
+def _export(options: Options, coverage: Coverage, call: Call) -> None:
     """Print entries as they come, because all of them together may not fit into memory."""
-    count = 0
-    for count, entry in enumerate(found, 1):
+    count, since = 0, times.given(options.since, Side.SINCE) if options.since else ZERO
+    for count, entry in enumerate(entries(options, call, ALERTS_MAX, coverage), 1):
         call.write(('{"entries":[' if count == 1 else ",") + encode_for_html(entry))
     stated = f',"coverage":{encode_for_html(coverage.of_history.as_json())}' if coverage.of_history else ""
+    if options == Options(since=options.since, limit=0):  # Only such a whole export can be replayed in full.
+        try:
+            stated += f',"snapshot":{encode_for_html(snapshot(since, call))}'
+        except AmfastError as error:
+            call.warn(f"Warning: the alerts that fire now are left out: {error}\n")
     call.write(("]" if count else '{"entries":[]') + f"{stated}}}\n")
+
+
+def snapshot(since: Time, call: Call) -> dict[str, Any]:
+    """What a replay needs beside the entries, which lack alerts and silences that began earlier. Raises AmfastError."""
+    call.api.restart_timeout()
+    with formats.expected():
+        alerts = [{name: alert[name] for name in ("labels", "startsAt")} for alert in call.api.get("/alerts")]
+    period = {"since": format_nano(since), "at": format_nano(times.now())}
+    return period | {"alerts": alerts, "silences": call.api.get("/silences")}
 
 
 def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None = None) -> Iterator[Any]:

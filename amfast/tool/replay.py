@@ -7,22 +7,24 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from difflib import get_close_matches
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from amfast.cli.declare import flag
-from amfast.model.errors import AmfastError
+from amfast.model.errors import AmfastError, ConfigError
 from amfast.tool import formats, history, times
+from amfast.tool.api import ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import EXPAND_ENV, command
+from amfast.tool.coverage import Coverage
 from amfast.tool.typed_times import Side
 
 if TYPE_CHECKING:
     from amfast.config.types import Config
     from amfast.replay.past import Past
 
-CHANGES: Final = 2
-"""The exit status if the other configuration notifies differently, or may do so."""
+_EXIT_STATUS: Final = {"unchanged": 0, "changes": 2, "unknown": 3}
 _BAR: Final = 30
 _NAMES_SHOWN: Final = 10
 _NODES_EXTRA: Final = "the amfast.yml of the node"
@@ -30,8 +32,8 @@ _ABOUT: Final = """\
 Say what another configuration would have notified, and what its reload would send.
 
 The alerts that a node remembers go through the configuration that it has now and through another one, on virtual time.
-Nothing is sent, and the node is only asked. The status is 0 if nothing changes, 2 if something does, 1 after an error.
-The node hides its secrets, so without --present the status is also 2 if one of them may have changed.
+Nothing is sent, and the node is only asked. The status is 0 if nothing changes, 2 if something does, 1 after an error,
+and 3 if no change was found but one cannot be ruled out, as when the history is shorter than --since.
 
   amfast-tool replay --config.file=new.yml --since=7d
   amfast-tool replay --config.file=new.yml --present=old.yml --events=day.json --receivers='team-.*'"""
@@ -67,22 +69,33 @@ def run(options: Options, call: Call) -> int:
     if not options.config_file:
         raise AmfastError("required flag --config.file not provided")
     from amfast.replay.compare import compare  # noqa: PLC0415 - slow to load
-    from amfast.replay.settings import compare_settings  # noqa: PLC0415
-    from amfast.tool.replay_report import Report  # noqa: PLC0415
+    from amfast.replay.verdict import judge  # noqa: PLC0415
+    from amfast.tool import replay_report  # noqa: PLC0415
 
     old, new = _configurations(options, call)
-    wanted = _chosen(options.receivers, [one.name for config in (old, new) for one in config.receivers])
-    is_masked = not options.present
-    settings = {
-        whom: one for whom, one in compare_settings(old, new, is_masked=is_masked).items() if wanted(whom)
-    }
+    names = [receiver.name for config in (old, new) for receiver in config.receivers]
+    is_chosen = _chosen(options.receivers, names)
     past = _past(options, call)
     with _progress() as shown:
-        differences = [one for one in compare(old, new, past, shown) if wanted(one.whom)]
-    report = Report(past, differences, settings)
-    is_json = options.json or call.common.output == "json"
-    call.write(formats.json_line(report.as_json()) if is_json else report.in_words())
-    return CHANGES if report.has_changes else 0
+        differences = compare(old, new, past, shown)
+    digests = None if options.present else partial(_digests, call)
+    verdict = judge(old, new, past, differences, is_chosen=is_chosen, digests=digests)
+    if options.json or call.common.output == "json":
+        call.write(formats.json_line(replay_report.as_json(verdict)))
+    else:
+        call.write(replay_report.in_words(verdict))
+    return _EXIT_STATUS[verdict.outcome]
+
+
+def _digests(call: Call) -> dict[str, str]:
+    """The digests of the node's secrets. Alertmanager and earlier versions give none, and a proxy may refuse them."""
+    call.api.restart_timeout()
+    try:
+        answer = call.api.get("/status/digests")
+    except ApiError:
+        return {}
+    with formats.expected():
+        return {name: str(answer[name]) for name in ("salt", "original", "extra")}
 
 
 def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
@@ -101,12 +114,25 @@ def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
     new = _load(options.config_file, options.config_extra, its_extra, options, call)
     if options.config_extra and _has_read("amfast_config_hash", new.hash_of_both, call):
         return new, new
-    if _has_read("alertmanager_config_hash", new.hash, call):
+    if _has_read("alertmanager_config_hash", new.hash, call) or _means_the_same(new, text, call):
         return _load(options.config_file, "", its_extra, options, call), new
-    old = loads(
-        text, "the configuration of the node", call.words.mode, extra=its_extra, extra_name=_NODES_EXTRA
-    )
-    return old, new
+    name = "the configuration of the node"
+    try:
+        return loads(text, name, call.words.mode, extra=its_extra, extra_name=_NODES_EXTRA), new
+    except ConfigError as error:
+        raise AmfastError(
+            f"{error}\nWhat the node prints cannot be read again. Give its file as --present."
+        ) from None
+
+
+def _means_the_same(new: Config, printed: str, call: Call) -> bool:
+    """Whether the first file differs from that of the node only in how it is written, as in comments."""
+    from amfast.config.secret_digests import FIRST_FILE, digest, secrets_by_file  # noqa: PLC0415 - slow to load
+    from amfast.replay.settings import prints_as  # noqa: PLC0415
+
+    if not prints_as(new, printed) or not (digests := _digests(call)):
+        return False
+    return digest(secrets_by_file(new)[FIRST_FILE], digests["salt"]) == digests[FIRST_FILE]
 
 
 def _load(path: str, extra_path: str, nodes_extra: str | None, options: Options, call: Call) -> Config:
@@ -143,13 +169,11 @@ def _past(options: Options, call: Call) -> Past:
             return sources.of_file(Path(options.events).read_bytes(), warn)
         except (OSError, AmfastError) as error:
             raise AmfastError(f"{options.events}: {getattr(error, 'strerror', error)}") from None
-    begin_ns = times.given(options.since, Side.SINCE).ns
     asked = history.Options(since=options.since, events=("fired", "ended", "silence"), limit=0)
-    entries = list(history.entries(asked, call, history.ALERTS_MAX))
+    since, coverage = times.given(options.since, Side.SINCE), Coverage(call)
+    entries = list(history.entries(asked, call, history.ALERTS_MAX, coverage))
     with formats.expected():
-        sources.warn_of_missing(entries, warn)
-        alerts, silences = call.api.get("/alerts"), call.api.get("/silences")
-        return sources.of_node(entries, alerts, silences, begin_ns, times.now().ns)
+        return sources.of_history(entries, history.snapshot(since, call), coverage.of_history)
 
 
 def _chosen(text: str, names: Sequence[str]) -> Callable[[str], bool]:

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import time
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.replay.compare import Case, Difference
-from amfast.replay.past import Past
-from amfast.replay.settings import Setting, Settings
+from amfast.replay.settings import INTEGRATION, REACHED, Setting
+from amfast.replay.verdict import Finding, Outcome, Verdict, keys_of
 from amfast.tool.formats import printable
 
 _WORDS: Final = {
@@ -22,103 +21,103 @@ _WORDS: Final = {
     "earlier": "would be notified earlier",
 }
 _VALUE_CHARS: Final = 80
-_NO_SETTINGS: Final = Settings([], [])
+_WHOLE: Final = {
+    INTEGRATION: ("the integration is removed", "the integration is added"),
+    REACHED: ("no route leads to it any more", "a route leads to it for the first time"),
+}
+"""The words for what is lost, and for what is gained."""
 
 
-@dataclass(frozen=True, slots=True)
-class Report:
-    """The result of a replay, for the receivers that were asked for."""
-
-    past: Past
-    differences: Sequence[Difference]
-    settings: Mapping[str, Settings]
-
-    @property
-    def has_changes(self) -> bool:
-        """Whether something changes, or a secret may do so."""
-        return any(map(self._has_changes, self._all())) or bool(self._hidden())
-
-    def _all(self) -> list[Difference]:
-        """The integrations that are notified, and the others whose keys change."""
-        found = {whom: Difference(whom) for whom, one in self.settings.items() if one.changed}
-        found |= {one.whom: one for one in self.differences}
-        return [found[whom] for whom in sorted(found)]
-
-    def _settings(self, one: Difference) -> Settings:
-        return self.settings.get(one.whom, _NO_SETTINGS)
-
-    def _has_changes(self, one: Difference) -> bool:
-        return one.is_one or bool(self._settings(one).changed)
-
-    def _hidden(self) -> dict[str, list[str]]:
-        return {whom: one.hidden for whom, one in self.settings.items() if one.hidden}
-
-    def in_words(self) -> str:
-        past, hidden = self.past, self._hidden()
-        fired = sum(change.ends_ns is None for change in past.changes)
-        lines = [f"{_many(fired, 'alert')} fired between {_time(past.begin_ns)} and {_time(past.end_ns)}."]
-        for one in filter(self._has_changes, self._all()):
-            lines += [
-                "",
-                f"{one.whom}: {_many(one.notifications[0], 'notification')}, then {one.notifications[1]}",
-            ]
-            lines += map(_setting, self._settings(one).changed)
-            lines += _lines(one, past.end_ns)
-        same = [one.whom for one in self.differences if not self._has_changes(one)]
-        if known := [whom for whom in same if whom not in hidden]:
-            lines += ["", f"Nothing changes for {', '.join(known)}."]
-        if unknown := [whom for whom in same if whom in hidden]:
-            lines += ["", f"The same alerts would be notified at the same times to {', '.join(unknown)}."]
-        if not self.differences:
-            lines += [
-                "",
-                "None of these alerts would be notified to these receivers, with either configuration.",
-            ]
-        if hidden:
-            lines += ["", *_not_compared(hidden)]
-        return "".join(f"{printable(line)}\n" for line in lines)
-
-    def as_json(self) -> object:
-        return {
-            "from": _moment(self.past.begin_ns),
-            "to": _moment(self.past.end_ns),
-            "receivers": [_as_json(one, self._settings(one)) for one in self._all()],
-            "notCompared": self._hidden(),
-        }
+def in_words(verdict: Verdict) -> str:
+    """The report for people."""
+    return "".join(f"{printable(line)}\n" for line in _report(verdict))
 
 
-def _not_compared(hidden: Mapping[str, Sequence[str]]) -> Iterator[str]:
-    keys = ", ".join(sorted({key for keys in hidden.values() for key in keys}))
-    yield f"Not known: whether {keys} changes for {', '.join(hidden)}."
-    yield "The node hides its secrets, and has read another file. --present=FILE compares them."
+def as_json(verdict: Verdict) -> object:
+    """The report for programs."""
+    return {
+        "outcome": verdict.outcome.value,
+        "from": _moment(verdict.past.begin_ns),
+        "to": _moment(verdict.past.end_ns),
+        "missing": list(verdict.past.gaps),
+        "notKnown": list(verdict.unknown),
+        "receivers": [_as_json(finding) for finding in verdict.findings],
+        "settings": [setting._asdict() for setting in verdict.general],
+        "notCompared": verdict.hidden,
+        "changesSecret": verdict.changes_secret,
+    }
 
 
-def _lines(one: Difference, end_ns: int) -> Iterator[str]:
-    if one.caused:
-        firing = [case for caused in one.caused for case in caused.firing]
-        first_s, last_s = (round((one.caused[at].at_ns - end_ns) / NS) for at in (0, -1))
+def _report(verdict: Verdict) -> Iterator[str]:
+    past = verdict.past
+    fired = sum(change.ends_ns is None for change in past.changes)
+    yield f"{_many(fired, 'alert')} fired between {_time(past.begin_ns)} and {_time(past.end_ns)}."
+    yield from past.gaps
+    if verdict.routes_alike and (past.gaps or not fired):
+        yield "That does not matter here: both configurations route, group and mute all alerts alike."
+    names = defaultdict(list)
+    for finding in verdict.findings:
+        difference = finding.difference
+        names[finding.outcome].append(difference.whom)
+        if finding.outcome is Outcome.CHANGES:
+            before, after = difference.notifications
+            yield from ("", f"{difference.whom}: {_many(before, 'notification')}, then {after}")
+            yield from map(_setting, finding.settings)
+            yield from _lines(difference, past.end_ns)
+    if verdict.general:
+        yield from ("", "For all receivers:", *map(_setting, verdict.general))
+    if same := ", ".join(names[Outcome.UNCHANGED]):
+        yield from ("", f"{'Nothing else' if verdict.general else 'Nothing'} changes for {same}.")
+    if same := ", ".join(names[Outcome.UNKNOWN]):
+        yield from ("", f"These alerts would be notified at the same times to {same}.")
+    if not verdict.findings and fired:
+        yield from (
+            "",
+            "None of these alerts would be notified to these receivers, with either configuration.",
+        )
+    if not verdict.findings and verdict.outcome is Outcome.UNCHANGED:
+        yield from ("", "Nothing changes.")
+    yield from _open_questions(verdict)
+
+
+def _open_questions(verdict: Verdict) -> Iterator[str]:
+    if verdict.unknown or verdict.hidden:
+        yield ""
+    yield from (f"Not known: {question}." for question in verdict.unknown)
+    if verdict.changes_secret:
+        yield f"A secret changes. It may be {keys_of(verdict.hidden)} of {', '.join(verdict.hidden)}."
+    if verdict.hidden:
+        yield "The node hides its secrets. --present=FILE compares them one by one."
+
+
+def _lines(difference: Difference, end_ns: int) -> Iterator[str]:
+    if difference.caused:
+        firing = [case for caused in difference.caused for case in caused.firing]
+        first_s, last_s = (round((difference.caused[at].at_ns - end_ns) / NS) for at in (0, -1))
         when = f"after {_span(first_s)}" if first_s else "at once"
         when = when if first_s == last_s else f"the first {when}, the last after {_span(last_s)}"
-        yield f"  the reload itself would send {_many(len(one.caused), 'notification')}, {when}"
+        yield f"  the reload itself would send {_many(len(difference.caused), 'notification')}, {when}"
         for words, cases in (
             ("notified again", [case for case in firing if case.before_ns is not None]),
             ("notified for the first time", [case for case in firing if case.before_ns is None]),
-            ("notified as resolved", [case for caused in one.caused for case in caused.resolved]),
+            ("notified as resolved", [case for caused in difference.caused for case in caused.resolved]),
         ):
             if cases:
                 yield f"    {_many(len(cases), 'alert')} {words}"
                 yield from (f"  {line}" for line in _by_name(cases))
-    if one.unresolved:
-        yield f"  the reload would drop the resolution of {_many(len(one.unresolved), 'alert')}"
-        yield from _by_name(one.unresolved)
-    if one.moved:
-        yield f"  the reload would move the next repeat of {_many(len(one.moved), 'alert')}"
-        yield from _by_name(one.moved)
-    for kind, found in (one.cases or {}).items():
-        ahead = sum(max(case.before_ns or 0, case.after_ns or 0) > end_ns for case in found)
+    if difference.unresolved:
+        yield f"  the reload would drop the resolution of {_many(len(difference.unresolved), 'alert')}"
+        yield from _by_name(difference.unresolved)
+    if difference.moved:
+        yield f"  the reload would move the next repeat of {_many(len(difference.moved), 'alert')}"
+        yield from _by_name(difference.moved)
+    for kind, changed in (difference.cases or {}).items():
+        ahead = sum(max(case.before_ns or 0, case.after_ns or 0) > end_ns for case in changed)
         assumed = f" (taking {ahead} to go on firing)" if ahead else ""
-        yield f"  {_many(len(found), 'alert')} {_WORDS[kind]}{_by(found)}{assumed}"
-        yield from _by_name(found)
+        yield f"  {_many(len(changed), 'alert')} {_WORDS[kind]}{_by(changed)}{assumed}"
+        yield from _by_name(changed)
+    if difference.shifted and not difference.cases and len(set(difference.notifications)) == 1:
+        yield f"  {_many(difference.shifted, 'notification')} would have come at another time, or with other alerts"
 
 
 def _by_name(cases: Sequence[Case]) -> Iterator[str]:
@@ -126,16 +125,19 @@ def _by_name(cases: Sequence[Case]) -> Iterator[str]:
     by_name = defaultdict(list)
     for case in cases:
         by_name[case.labels.get("alertname", "without a name")].append(case)
-    for name, found in sorted(by_name.items(), key=lambda item: (-len(item[1]), item[0])):
-        first = min(found, key=lambda case: case.fired_ns)
+    for name, alike in sorted(by_name.items(), key=lambda item: (-len(item[1]), item[0])):
+        first = min(alike, key=lambda case: case.fired_ns)
         labels = " ".join(f"{key}={value}" for key, value in first.labels.items() if key != "alertname")
-        yield f"    {len(found)} {name}, {'first ' * (len(found) > 1)}at {_time(first.fired_ns)}  {labels}".rstrip()
+        yield f"    {len(alike)} {name}, {'first ' * (len(alike) > 1)}at {_time(first.fired_ns)}  {labels}".rstrip()
 
 
-def _setting(one: Setting) -> str:
-    if one.before == one.after or max(len(one.before), len(one.after)) > _VALUE_CHARS:
-        return f"  {one.key} changes"
-    return f"  {one.key} changes from {one.before or 'nothing'} to {one.after or 'nothing'}"
+def _setting(setting: Setting) -> str:
+    if setting.key in _WHOLE:
+        lost, gained = _WHOLE[setting.key]
+        return f"  {lost if setting.after in ('', 'false') else gained}"
+    if setting.before == setting.after or max(len(setting.before), len(setting.after)) > _VALUE_CHARS:
+        return f"  {setting.key} changes"
+    return f"  {setting.key} changes from {setting.before or 'nothing'} to {setting.after or 'nothing'}"
 
 
 def _many(count: int, what: str) -> str:
@@ -144,7 +146,9 @@ def _many(count: int, what: str) -> str:
 
 def _by(cases: Sequence[Case]) -> str:
     """Describe how much later or earlier notifications come, by median and maximum."""
-    moved = sorted(abs(one.after_ns - one.before_ns) / NS for one in cases if one.after_ns and one.before_ns)
+    moved = sorted(
+        abs(case.after_ns - case.before_ns) / NS for case in cases if case.after_ns and case.before_ns
+    )
     if not moved:
         return ""
     middle, most = moved[len(moved) // 2], moved[-1]
@@ -163,22 +167,29 @@ def _moment(ns: int | None) -> str | None:
     return None if ns is None else format_ms(Time(ns))
 
 
-def _as_json(one: Difference, settings: Settings) -> object:
-    name, _, integration = one.whom.rpartition("/")
+def _as_json(finding: Finding) -> object:
+    difference = finding.difference
+    name, _, integration = difference.whom.rpartition("/")
     return {
         "name": name,
         "integration": integration,
-        "notifications": {"before": one.notifications[0], "after": one.notifications[1]},
-        "alerts": {"before": one.alerts[0], "after": one.alerts[1]},
-        **{str(kind): _cases(cases) for kind, cases in (one.cases or {}).items()},
-        "settings": [setting._asdict() for setting in settings.changed],
+        "outcome": finding.outcome.value,
+        "notifications": {"before": difference.notifications[0], "after": difference.notifications[1]},
+        "alerts": {"before": difference.alerts[0], "after": difference.alerts[1]},
+        **{str(kind): _cases(cases) for kind, cases in (difference.cases or {}).items()},
+        "shifted": difference.shifted,
+        "settings": [setting._asdict() for setting in finding.settings],
         "reload": {
             "sends": [
-                {"at": _moment(it.at_ns), "firing": _cases(it.firing), "resolved": _cases(it.resolved)}
-                for it in one.caused
+                {
+                    "at": _moment(caused.at_ns),
+                    "firing": _cases(caused.firing),
+                    "resolved": _cases(caused.resolved),
+                }
+                for caused in difference.caused
             ],
-            "dropsResolutions": _cases(one.unresolved),
-            "movesRepeats": _cases(one.moved),
+            "dropsResolutions": _cases(difference.unresolved),
+            "movesRepeats": _cases(difference.moved),
         },
     }
 

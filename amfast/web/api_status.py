@@ -67,6 +67,10 @@ class StatusApi:
             },
         )
 
+    async def get_digests(self, _request: Request) -> Response:
+        """Return the digests by which the tool compares the secrets of a file with those in force."""
+        return json_response(200, await self._status.secret_digests())
+
     def get_receivers(self, request: Request) -> Answer:
         """Return the receivers whose labels satisfy ``receiver_matchers``, with the state of their deliveries."""
         return self._large.answer(partial(self._find_receivers, request), self._show_receivers)

@@ -417,6 +417,22 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/Status'}}}
         <<: *reading
 
+  /api/v2/status/digests:
+    get:
+      operationId: getDigests
+      summary: Show a digest of the secrets of each configuration file, by which a replay compares them.
+      tags: [amfast]
+      responses:
+        '200':
+          description: The digests and their salt. That of a file without secrets is empty.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [salt, original, extra]
+                properties: {salt: {type: string}, original: {type: string}, extra: {type: string}}
+        <<: *reading
+
   /api/v2/cluster:
     get:
       operationId: getCluster

@@ -300,6 +300,10 @@ class StatusReader(Protocol):
         """The same for the file of ``--config.extra``; empty if that sets nothing."""
         ...
 
+    async def secret_digests(self) -> dict[str, str]:
+        """See :func:`amfast.config.secret_digests.digests`."""
+        ...
+
     def cluster(self) -> ClusterStatus: ...
 
     def receivers(self) -> Sequence[tuple[str, Labels]]:

@@ -68,6 +68,7 @@ class V2:
             "/api/v2/history/counts": {"GET": history.get_counts},
             "/api/v2/openapi.json": {"GET": get_document},
             "/api/v2/receivers": {"GET": status.get_receivers},
+            "/api/v2/status/digests": {"GET": status.get_digests},
             "/api/v2/routes": {"GET": status.get_routes},
             "/api/v2/silences": {"GET": silences.get, "POST": silences.post},
             "/api/v2/status": {"GET": status.get},

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 
+from amfast.model.timestamp import Time, format_nano
 from amfast.tool.__main__ import main
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import PostSink
@@ -18,7 +20,7 @@ receivers: [{name: team, webhook_configs: [{url: 'URL'}]}]
 """
 
 
-def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_the_node_hides(
+def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know(
     tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
     def replay(text: str, *flags: str) -> tuple[int, str]:
@@ -37,17 +39,45 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_the_node_hides(
         sink.wait_for(1)
         wait_until(lambda: replay(config)[1].endswith("\nNothing changes for team/webhook[0].\n"))
 
+        assert replay(f"# A comment\n{config}")[0] == 0
         status, out = replay(config.replace("/hook", "/other"))
-        assert (status, "Nothing changes" in out, "whether url changes for team/" in out) == (2, False, True)
+        assert status == 2, out
+        assert "A secret changes. It may be url of team/webhook[0]." in out
+        assert "Nothing changes" not in out
 
         harmless = config.replace("routes: []", "routes: [{matchers: [alertname=Other]}]")
-        status, out = replay(harmless.replace("/hook", "/other"))
-        assert (status, "Nothing changes" in out, "Not known: " in out) == (2, False, True)
+        status, out = replay(harmless, "--since=30d")
+        assert status == 3, out
+        assert "The history begins at" in out
+        assert "Nothing changes" not in out
+        since = f"--since={format_nano(Time(time.time_ns()))}"
+        status, out = replay(harmless, since)
+        assert status == 0, out
         (tmp_path / "amfast.yml").write_text("silences: {max_duration: 30d}")
         assert replay(config, f"--config.extra={tmp_path / 'amfast.yml'}")[0] == 0, "the secrets are the same"
 
         routed = config.replace("routes: []", "routes: [{matchers: [alertname=Disk]}]")
         status, out = replay(routed)
         assert (status, "the reload itself would send 1 notification, at once" in out) == (2, True)
+
+        assert main(["history", f"--alertmanager.url={node.url}", since, "--limit=0", "--output=json"]) == 0
+        (tmp_path / "export").write_bytes(capsysbinary.readouterr().out)
+        events = f"--events={tmp_path / 'export'}"
+        assert replay(harmless, events)[0] == 0
+        assert replay(config.replace("0s", "9s"), events)[0] == 2, "the alert began before the export"
+
         node.reload(routed)
         sink.wait_for(2)
+
+
+def test_a_comment_changes_nothing_even_if_what_the_node_prints_cannot_be_read_again(
+    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+) -> None:
+    config = "route: {receiver: a}\nreceivers: [{name: a, slack_configs: [{app_token: t, channel: c}]}]\n"
+    with closing(OurAlertmanager(tmp_path, config)) as node:
+        words = ["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path / 'new.yml'}"]
+        (tmp_path / "new.yml").write_text(f"# A comment\n{config}")
+        assert main(words) == 0
+        (tmp_path / "new.yml").write_text(config.replace("channel: c", "channel: d"))
+        assert main(words) == 1
+        assert b"Give its file as --present." in capsysbinary.readouterr().err

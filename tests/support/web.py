@@ -101,6 +101,9 @@ class StandIns:
     def extra_config_text(self) -> str:
         return ""
 
+    async def secret_digests(self) -> dict[str, str]:
+        return {"salt": "0", "original": "", "extra": ""}
+
     def cluster(self) -> ClusterStatus:
         return ClusterStatus(None, "disabled", ())
 

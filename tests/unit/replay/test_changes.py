@@ -57,18 +57,37 @@ def silence(matchers: str, from_s: float, to_s: float, **annotations: str) -> di
     }
 
 
-def exported(*entries: object) -> bytes:
-    return json.dumps({"entries": entries[::-1]}, separators=(",", ":"), ensure_ascii=False).encode()
+def exported(*entries: Any, **members: object) -> bytes:
+    """A whole export of the time from the first entry to the last. A member that is None is left out."""
+    firing = {}
+    for logged in entries:
+        for alert in logged["alerts"] if logged["event"] in ("fired", "ended") else ():
+            firing[str(alert["labels"])] = logged["event"] == "fired" and alert
+    since, end = entries[0]["at"], entries[-1]["at"]
+    export = {
+        "entries": entries[::-1],
+        "coverage": {"since": since, "gaps": [], "unasked": [], "complete": True},
+        "snapshot": {
+            "since": since,
+            "at": end,
+            "alerts": list(filter(None, firing.values())),
+            "silences": [],
+        },
+    } | members
+    given = {name: value for name, value in export.items() if value is not None}
+    return json.dumps(given, separators=(",", ":"), ensure_ascii=False).encode()
 
 
 @pytest.fixture
 def tool(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> Iterator[Replay]:
-    def tool(new: str, *entries: object, flags: tuple[str, ...] = ()) -> tuple[int, str]:
-        Path("old.yml").write_text(CONFIG)
+    def tool(
+        new: str, *entries: object, flags: tuple[str, ...] = (), old: str = CONFIG, **members: object
+    ) -> tuple[int, str]:
+        Path("old.yml").write_text(old)
         Path("new.yml").write_text(new)
-        Path("events").write_bytes(exported(*entries))
+        Path("events").write_bytes(exported(*entries, **members))
         status = main(["replay", "--present=old.yml", "--config.file=new.yml", "--events=events", *flags])
         return status, b"".join(capsysbinary.readouterr()).decode()
 
@@ -214,6 +233,166 @@ def test_every_alertname_is_counted(tool: Replay) -> None:
     5 Disk, first at 2026-12-18 09:00:00  instance=0
     1 Rare line, at 2026-12-18 09:00:09
 """)
+
+
+# The three outcomes
+
+OTHER_ROUTE = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Other]}]")
+PAGER = CONFIG.replace("routes: []", "routes: [{matchers: [severity=page], receiver: mail}]")
+STORY = change(0, "Disk"), until(600)
+YOUNG = {"since": at(0), "gaps": [], "unasked": [], "complete": False}
+
+
+def snapshot(*alerts: object, since_s: float = 0) -> dict[str, object]:
+    return {"since": at(since_s), "at": at(600), "alerts": alerts, "silences": []}
+
+
+@pytest.mark.parametrize(
+    ("members", "said"),
+    [
+        ({"coverage": YOUNG}, "The history begins at 2026-12-18T09:00:00Z."),
+        ({"coverage": YOUNG | {"gaps": [{"from": at(1), "to": at(9), "reason": "a crash"}]}}, "a crash"),
+        ({"coverage": YOUNG | {"unasked": ["am-2"]}}, "am-2 could not be asked"),
+        ({"coverage": None}, "The history does not say whether it is complete."),
+        ({"snapshot": None}, "The file may lack alerts that fired all the time."),
+    ],
+)
+def test_beyond_what_the_history_covers_it_is_not_known_whether_a_route_changes_anything(
+    tool: Replay, members: dict[str, object], said: str
+) -> None:
+    status, out = tool(OTHER_ROUTE, *STORY, **members)
+    assert status == 3, out
+    assert said in out
+    assert "Nothing changes" not in out
+    report = json.loads(tool(OTHER_ROUTE, *STORY, flags=("--json",), **members)[1])
+    assert report["outcome"] == report["receivers"][0]["outcome"] == "unknown"
+    assert said in report["missing"][0]
+    assert tool(CONFIG.replace("group_wait: 1s", "group_wait: 9s"), *STORY, **members)[0] == 2
+    assert tool(f"# A comment\n{CONFIG}", *STORY, **members)[0] == 0
+
+
+def test_a_replay_claims_no_time_before_the_history_begins(tool: Replay) -> None:
+    _, out = tool(OTHER_ROUTE, until(600), coverage=YOUNG, snapshot=snapshot(since_s=-30 * 86400))
+    assert out.startswith("0 alerts fired between 2026-12-18 09:00:00 and 2026-12-18 09:10:00.\n")
+
+
+def test_a_time_without_alerts_proves_nothing_and_is_no_error(tool: Replay) -> None:
+    assert tool(OTHER_ROUTE, until(0), until(600))[0] == 3
+    status, out = tool(CONFIG, until(0), until(600))
+    assert status == 0, out
+    assert out.endswith("\nNothing changes.\n")
+
+
+def test_changes_that_the_entries_do_not_name_are_missing(tool: Replay) -> None:
+    status, out = tool(OTHER_ROUTE, change(0, "Disk") | {"total": 4}, until(600))
+    assert status == 3, out
+    assert "3 changes of alerts are left out" in out
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "said"),
+    [
+        (
+            ", email_configs: [{to: a@x.example, from: b@x.example, smarthost: 'x.example:25'}]",
+            "",
+            "the integration is removed",
+        ),
+        ("{name: mail, ", "{name: mail, webhook_configs: [{url: 'http://x/'}], ", "the integration is added"),
+        ("x.example:25", "x.example:26", "smarthost changes"),
+        ("receiver: mail}", "}", "no route leads to it any more"),
+        ("routes: [", "routes: [{matchers: [severity=page]}, ", "no route leads to it any more"),
+        ("routes: [", "routes: [{}, ", "no route leads to it any more"),
+        ("receiver: mail}", "receiver: mail, labels: {a: b}}", "route.labels changes from nothing to a=b"),
+        ("time_intervals: [{name", "templates: [a.tmpl]\ntime_intervals: [{name", "templates changes"),
+    ],
+)
+def test_what_happens_to_a_quiet_pager_is_a_change(tool: Replay, old: str, new: str, said: str) -> None:
+    status, out = tool(PAGER.replace(old, new), *STORY, old=PAGER)
+    assert status == 2, out
+    assert f"\n  {said}" in out
+
+
+@pytest.mark.parametrize(
+    ("extra", "said"),
+    [
+        ("expect: [{name: prod, matchers: [alertname=Disk], within: 20m}]", "expect.prod changes"),
+        ("silences: {remind_before: 1h}", "silences.remind_before changes from 1h to nothing"),
+        (
+            "receivers: {mail: {smtp_oauth2: {client_id: a, client_secret: b, token_url: 'http://t/'}}}",
+            "smtp_oauth2.client_secret changes",
+        ),
+    ],
+)
+def test_losing_a_key_of_the_second_file_that_no_alert_has_needed_is_a_change(
+    tool: Replay, extra: str, said: str
+) -> None:
+    Path("amfast.yml").write_text(extra)
+    Path("empty.yml").touch()
+    status, out = tool(CONFIG, *STORY, flags=("--present.extra=amfast.yml", "--config.extra=empty.yml"))
+    assert status == 2, out
+    assert f"\n  {said}" in out
+
+
+@pytest.mark.parametrize("new", ["[severity=paeg]", "[severity=page], mute_time_intervals: [morning]"])
+def test_another_route_to_a_pager_that_got_no_alert_cannot_be_judged(tool: Replay, new: str) -> None:
+    changed = PAGER.replace("[severity=page]", new)
+    status, out = tool(changed, *STORY, old=PAGER)
+    assert status == 3, out
+    assert (
+        "Nothing changes for team/webhook[0].\n\nNot known: whether anything changes for mail/email[0],"
+        in out
+    )
+    assert tool(changed, *STORY, old=PAGER, flags=("--receivers=team",))[0] == 0
+
+
+def test_another_resolve_timeout_cannot_be_judged(tool: Replay) -> None:
+    assert tool(f"global: {{resolve_timeout: 1h}}{CONFIG}", *STORY)[0] == 3
+
+
+def test_a_resolution_that_would_have_come_later_is_a_change(tool: Replay) -> None:
+    new = CONFIG.replace("routes: []", "group_interval: 9m")
+    status, out = tool(new, change(0, "Disk"), change(60, "Disk", "ended"), until(3000))
+    assert status == 2, out
+    assert out.endswith("  1 notification would have come at another time, or with other alerts\n")
+
+
+def test_the_order_of_a_map_and_a_default_that_is_written_out_change_nothing(tool: Replay) -> None:
+    old = CONFIG.replace("to: a@", "headers: {A: b, C: d}, to: a@")
+    new = old.replace("A: b, C: d", "C: d, A: b").replace("routes: []", "group_interval: 300s")
+    assert tool(new, *STORY, old=old, coverage=None)[0] == 0
+
+
+OLD_ALERT = {"labels": {"alertname": "Old", "severity": "page"}, "startsAt": at(-9000)}
+
+
+@pytest.mark.parametrize(
+    ("mention", "members"),
+    [
+        (until(90), {"snapshot": snapshot(OLD_ALERT)}),
+        (until(90) | {"alerts": [OLD_ALERT | {"state": "firing"}]}, {"snapshot": None}),
+        (until(90) | {"event": "silenced", "alerts": [OLD_ALERT]}, {"snapshot": None}),
+        (until(90) | {"event": "inhibited", "alerts": [], "by": OLD_ALERT}, {"snapshot": None}),
+    ],
+)
+def test_an_alert_that_began_before_the_export_pages_at_the_reload(
+    tool: Replay, mention: object, members: dict[str, object]
+) -> None:
+    status, out = tool(PAGER, until(0), mention, until(600), flags=("--receivers=mail",), **members)
+    assert status == 2, out
+    assert "1 alert notified for the first time\n      1 Old" in out
+
+
+def test_an_alert_that_is_named_only_as_resolved_is_over() -> None:
+    mention = until(90) | {"alerts": [OLD_ALERT | {"state": "resolved"}]}
+    assert of_file(exported(until(0), mention, snapshot=None)).changes == []
+
+
+def test_the_time_between_two_exports_is_missing() -> None:
+    first = exported(change(0, "A"), until(60))
+    assert of_file(first + exported(until(60), until(99))).gaps == ()
+    assert of_file(first + exported(until(70), until(99))).gaps == (
+        f"The file has nothing from {at(60)} to {at(70)}.",
+    )
 
 
 # Files

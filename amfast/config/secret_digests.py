@@ -1,0 +1,66 @@
+"""Lets the tool find out whether a file has the secrets that a node has, which the node never shows.
+
+Whoever knows a digest can test guesses against it. So it is made like a stored password, with a salt and slowly, and
+there is only one for each file: all secrets of the file have to be guessed at once.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from amfast.config.kinds import Secret
+from amfast.config.schema import Block, rows_of
+from amfast.config.types import Config
+from amfast.config.url import Url
+
+FIRST_FILE: Final = "original"
+EXTRA_FILE: Final = "extra"
+"""These two name the files as the status API does."""
+_ROUNDS: Final = 600_000
+_DIGEST_BYTES: Final = 8
+
+
+def secrets_in(value: object, path: str = "") -> Iterator[tuple[str, Secret]]:
+    """The secrets in a value of the configuration, each with a path that the order of a map does not affect."""
+    match value:
+        case Secret() if value.reveal():
+            yield path, value
+        case Url() if value.password():
+            yield path, Secret(value.password())
+        case Block():
+            for row in rows_of(type(value)):
+                if row.kind is not None:
+                    yield from secrets_in(getattr(value, row.field), f"{path}.{row.name}")
+        case tuple():
+            for index, item in enumerate(value):
+                match item:
+                    case (str(name), named):
+                        yield from secrets_in(named, f"{path}.{name}")
+                    case _:
+                        yield from secrets_in(item, f"{path}[{index}]")
+
+
+def secrets_by_file(config: Config) -> dict[str, dict[str, Secret]]:
+    """The secrets that notifications may use, by file and path."""
+    first = dict(secrets_in(config.global_, "global"))
+    for receiver in config.receivers:
+        own = receiver.integrations[: len(receiver.integrations) - len(receiver.extra.robots)]
+        first.update(secrets_in(own, f"receivers.{receiver.name}"))
+    return {FIRST_FILE: first, EXTRA_FILE: dict(secrets_in(config.extra))}
+
+
+def digest(secrets: Mapping[str, Secret], salt: str) -> str:
+    """The digest of the secrets of one file; empty if it has none. This takes a part of a second."""
+    if not secrets:
+        return ""
+    text = json.dumps(sorted((path, secret.reveal()) for path, secret in secrets.items()))
+    return hashlib.pbkdf2_hmac("sha256", text.encode(), salt.encode(), _ROUNDS, _DIGEST_BYTES).hex()
+
+
+def digests(config: Config) -> dict[str, str]:
+    """The digest of each file, and the ``salt``, which is the hash of the files."""
+    salt = f"{config.hash_of_both:012x}"
+    return {"salt": salt} | {file: digest(secrets, salt) for file, secrets in secrets_by_file(config).items()}

@@ -1,0 +1,70 @@
+"""Compares how two configurations route and mute. Where they are alike, the result holds for any alerts."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+
+from amfast.config.types import Config
+from amfast.dispatch.route import Route, build_routes
+from amfast.matching.matcher import Matcher
+
+
+def routes_by_receiver(config: Config) -> Mapping[str, Sequence[Route]]:
+    """The routes that an alert can end at, by the name of their receiver."""
+    routes = defaultdict(list)
+    for route in _ends(build_routes(config.route)):
+        routes[route.options.receiver].append(route)
+    return dict(routes)
+
+
+def routes_alike(old: Config, new: Config) -> bool:
+    """Whether both give every alert to the same receivers at the same times."""
+    return _rules(old) == _rules(new)
+
+
+def rerouted(old: Config, new: Config) -> set[str]:
+    """The receivers that both configurations reach, but by other routes, or at other times."""
+    before, after = _ways_by_receiver(old), _ways_by_receiver(new)
+    return {name for name in before.keys() & after.keys() if before[name] != after[name]}
+
+
+def _ends(route: Route) -> Iterator[Route]:
+    """Leave out a route behind one that asks for no more of an alert, and so takes all that it would get."""
+    # Each set of matchers is filed under its rarest one, so that thousands of routes are not compared in pairs.
+    taken: dict[Matcher | None, list[frozenset[Matcher]]] = defaultdict(list)
+    for child in route.children:
+        matchers = frozenset(child.matchers)
+        if not any(earlier <= matchers for matcher in (None, *matchers) for earlier in taken[matcher]):
+            yield from _ends(child)
+        if not child.goes_on:
+            taken[min(matchers, key=lambda matcher: len(taken[matcher]), default=None)].append(matchers)
+    if all(child.matchers for child in route.children):
+        yield route
+
+
+def _rules(config: Config) -> object:
+    intervals = dict(config.intervals)
+    return (
+        [(route.id, route.goes_on, _way(route, intervals)) for route in build_routes(config.route).walk()],
+        {tuple(map(frozenset, (rule.source, rule.target, rule.equal))) for rule in config.inhibit_rules},
+        {receiver.name: age_ns for receiver in config.receivers if (age_ns := receiver.extra.min_age_ns)},
+    )
+
+
+def _ways_by_receiver(config: Config) -> dict[str, object]:
+    intervals = dict(config.intervals)
+    ages_ns = {receiver.name: receiver.extra.min_age_ns for receiver in config.receivers}
+    return {
+        name: (ages_ns[name], [_way(route, intervals) for route in routes])
+        for name, routes in routes_by_receiver(config).items()
+    }
+
+
+def _way(route: Route, intervals: Mapping[str, object]) -> object:
+    """The key of a route has its matchers and those of the routes above it."""
+    times = [
+        [intervals[name] for name in names]
+        for names in (route.mute_time_intervals, route.active_time_intervals)
+    ]
+    return route.key, route.options, times

@@ -1,0 +1,148 @@
+"""Decides between the three outcomes of a replay: something changes, nothing does, or it is not known.
+
+A change needs one piece of evidence: an alert that is notified otherwise, or a key that differs. "Nothing changes"
+needs more. Either both configurations route alike, so that the past does not matter, or the past is whole and has
+tried each receiver whose routes differ. And no secret may be left uncompared.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+
+from amfast.config.secret_digests import digest, secrets_by_file
+from amfast.config.types import Config
+from amfast.replay.compare import Difference
+from amfast.replay.past import Past
+from amfast.replay.routing import rerouted, routes_alike
+from amfast.replay.settings import Setting, Settings, compare_general, compare_settings, file_of
+
+Hidden = Mapping[str, Sequence[str]]
+"""The keys with a secret that the node hides, by integration."""
+
+
+class Outcome(StrEnum):
+    """The values are those of the JSON."""
+
+    UNCHANGED = "unchanged"
+    CHANGES = "changes"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """The result for one integration."""
+
+    outcome: Outcome
+    difference: Difference
+    settings: Sequence[Setting]
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """The result of a replay, for the receivers that were asked for."""
+
+    past: Past
+    routes_alike: bool
+    findings: Sequence[Finding]
+    """The integrations that are notified, and the others whose keys change, by name."""
+    general: Sequence[Setting]
+    hidden: Hidden
+    changes_secret: bool
+    """Whether a secret is known to change, though not which of the ``hidden`` ones."""
+    unknown: Sequence[str]
+    """The open questions, each of which begins with "whether"."""
+
+    @property
+    def outcome(self) -> Outcome:
+        if (
+            self.general
+            or self.changes_secret
+            or any(finding.outcome is Outcome.CHANGES for finding in self.findings)
+        ):
+            return Outcome.CHANGES
+        return Outcome.UNKNOWN if self.unknown else Outcome.UNCHANGED
+
+
+def judge(
+    old: Config,
+    new: Config,
+    past: Past,
+    differences: Sequence[Difference],
+    *,
+    is_chosen: Callable[[str], bool],
+    digests: Callable[[], Mapping[str, str]] | None,
+) -> Verdict:
+    """Weigh the differences of a replay with what it cannot show.
+
+    ``digests`` is None if ``old`` was read from files. Otherwise a node has printed it, and the function asks that node
+    for the digests of its secrets. The answer is empty if it gives none.
+    """
+    is_masked, is_alike = digests is not None, routes_alike(old, new)
+    settings = compare_settings(old, new, is_masked=is_masked)
+    hidden, changes_secret = _secrets(old, new, settings, is_chosen, digests or dict)
+    notified = {difference.whom: difference for difference in differences if is_chosen(difference.whom)}
+    changed = {whom: keys.changed for whom, keys in settings.items() if keys.changed and is_chosen(whom)}
+    quiet = [whom for whom in settings if is_chosen(whom) and whom not in notified and whom not in changed]
+    doubts = list(_doubts(old, new, past, is_alike=is_alike))
+    findings = []
+    for whom in sorted({*notified, *changed}):
+        difference = notified.get(whom, Difference(whom))
+        outcome = Outcome.UNKNOWN if doubts or whom in hidden else Outcome.UNCHANGED
+        if difference.is_one or whom in changed:
+            outcome = Outcome.CHANGES
+        findings.append(Finding(outcome, difference, changed.get(whom, ())))
+    moved = rerouted(old, new)
+    if untried := [whom for whom in quiet if whom.rpartition("/")[0] in moved]:
+        doubts.append(
+            f"whether anything changes for {', '.join(untried)}, whose routes differ and got no alert"
+        )
+    if hidden and not changes_secret:
+        doubts.append(f"whether {keys_of(hidden)} changes for {', '.join(hidden)}")
+    general = compare_general(old, new, is_masked=is_masked)
+    return Verdict(past, is_alike, findings, general, hidden, changes_secret, doubts)
+
+
+def keys_of(hidden: Hidden) -> str:
+    """The names of the keys, each once."""
+    return ", ".join(sorted({key for keys in hidden.values() for key in keys}))
+
+
+def _doubts(old: Config, new: Config, past: Past, *, is_alike: bool) -> Iterator[str]:
+    """The open questions that concern every integration."""
+    if not is_alike and past.gaps:
+        yield "whether anything changes for the alerts that are missing from this replay"
+    elif not is_alike and not past.changes:
+        yield "whether anything changes when alerts fire, as there were none to replay"
+    if old.global_.resolve_timeout_ns != new.global_.resolve_timeout_ns:
+        yield "whether the new resolve_timeout changes anything, as alerts end in a replay when they did"
+    if new.unsupported and not old.unsupported:
+        yield "whether the reload would succeed, as amfast refuses this file"
+
+
+def _secrets(
+    old: Config,
+    new: Config,
+    settings: Mapping[str, Settings],
+    is_chosen: Callable[[str], bool],
+    ask: Callable[[], Mapping[str, str]],
+) -> tuple[Hidden, bool]:
+    """The secrets of the chosen integrations that may change, and whether one of them is known to."""
+    masked = [(whom, key, file_of(whom, key)) for whom, keys in settings.items() for key in keys.hidden]
+    files = {file for whom, _, file in masked if is_chosen(whom)}
+    digests = ask() if files else {}
+    before, after = secrets_by_file(old), secrets_by_file(new)
+    changes_secret = False
+    for file in files & digests.keys():
+        if digest(after[file], digests["salt"]) == digests[file]:
+            files.remove(file)
+        elif before[file].keys() == after[file].keys():
+            # A reload takes variables from the environment of the node, which may have other values than ours.
+            is_written = not any(secret.parts for secret in after[file].values())
+            changes_secret |= is_written and all(is_chosen(whom) for whom, _, home in masked if home == file)
+    hidden: dict[str, list[str]] = {}
+    for whom, key, file in masked:
+        if file in files and is_chosen(whom):
+            hidden.setdefault(whom, []).append(key)
+    return hidden, changes_secret
