@@ -344,6 +344,8 @@ class App:
             thread=self._explain_thread,
             writer=self._answers.writer,
             history=None if history is None else history.answer,
+            has_history=self._answers.history is not None,
+            loaded_ns=0 if self._coordinator is None else self._coordinator.loaded_ns,
         )
         return await explainer.answer(its_parts, matchers, limit, at_ns)
 

@@ -130,6 +130,11 @@ class Coordinator:
         """See :meth:`amfast.daemon.config_warnings.SafetyNets.holes`."""
 
     @property
+    def loaded_ns(self) -> int:
+        """When the configuration in force was read."""
+        return int(self._succeeded_at_s * NS)
+
+    @property
     def config(self) -> Config:
         """The configuration in force. Raises AmfastError before the first one was read."""
         if self._in_force is None:

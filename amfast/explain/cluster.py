@@ -37,6 +37,7 @@ def merged(
     known = {
         alert["fingerprint"]: alert | {"node": name} for alert in own.alerts if alert["state"] != "absent"
     }
+    remembered = {alert["fingerprint"]: alert for alert in own.alerts if alert["lastFiring"]}
     has_all, total = len(known) >= own.total, own.total
     for node, view in sorted(others.items()):
         for theirs in view.alerts:
@@ -44,6 +45,10 @@ def merged(
                 alert["sentences"] = list(
                     dict.fromkeys([*alert["sentences"], *_differences(alert, node, theirs)])
                 )
+            elif has_all and theirs["state"] == "resolved" and theirs["fingerprint"] in remembered:
+                # This node has read the history of the whole cluster, and the other has not.
+                total += 1
+                known[theirs["fingerprint"]] = remembered[theirs["fingerprint"]] | {"node": name}
             elif has_all:
                 total += 1
                 sentences = [

@@ -44,6 +44,8 @@ class DryNotification(NamedTuple):
     reason: str
     firing: frozenset[int]
     resolved: frozenset[int]
+    known_firing: frozenset[int]
+    """The alerts that the receiver has as firing, and that are no reason for it."""
 
     def has(self, alert_hash: int) -> bool:
         """Whether the notification has this alert, as firing or as resolved."""
@@ -115,9 +117,8 @@ class _DryIntegration:
 
     async def notify(self, notification: Notification) -> None:
         alerts = notification.alerts
-        self.notification = DryNotification(
-            notification.reason, frozenset(alerts.firing), frozenset(alerts.resolved)
-        )
+        hashes = alerts.firing, alerts.resolved, notification.known_firing
+        self.notification = DryNotification(notification.reason, *map(frozenset, hashes))
 
 
 class DryRun:

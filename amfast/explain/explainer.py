@@ -20,13 +20,14 @@ from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.explain import explanation as ex
 from amfast.explain.dry_run import key_of
+from amfast.explain.evidence import AskHistory, Evidence, Inquiry
 from amfast.explain.explanation_json import as_json
 from amfast.explain.fallback import fallback_of
 from amfast.explain.forecast import Forecast, due_us
 from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
-from amfast.explain.past import AskHistory, Remembered, remembered
+from amfast.explain.past import may_have_fired_ns
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
@@ -44,6 +45,7 @@ from amfast.notify.delivery import Delivery
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.receiver_data import WAS_CUT, texts_in
 from amfast.notify.writer import Writer
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
@@ -78,7 +80,11 @@ class Parts:
     thread: SearchThread
     writer: Callable[[EntryFields], Writer]
     """Gives the time of an entry of the log, and the node to name for it."""
-    history: AskHistory | None = None
+    history: AskHistory | None
+    has_history: bool
+    """This is true without ``history`` if another member asks, which reads the history itself."""
+    loaded_ns: int
+    """When the configuration in force was read."""
 
 
 async def explain(
@@ -94,22 +100,25 @@ async def explain(
         await parts.routing.wait_loaded()
         dispatcher = parts.routing.dispatcher
         count, found = await _find(parts, matchers, labels, limit)
-        has_ended = at_ns is None and any(alert.ends_at_ns <= parts.clock.now_ns() for alert in found)
-        history = await remembered(parts.history, matchers) if has_ended or not found else Remembered()
-        gone = [] if found else [its for its, _ in history.alerts.values()]
-        explainer = _Explainer(parts, history, at_ns)
+        lack = (
+            "this member has answered without the history"
+            if parts.has_history
+            else "the history is switched off"
+        )
+        inquiry = Inquiry(parts.history, lack, matchers)
+        gone = [] if found else [of_alert for of_alert, _ in (await inquiry.of_all()).alerts.values()]
+        explainer = _Explainer(parts, inquiry, at_ns)
         explanations = [await explainer.explanation(alert.labels, alert) for alert in found]
         explanations += [
-            await explainer.explanation(its, None)
-            for its in ([labels] if labels and labels in gone else gone[:limit])
+            await explainer.explanation(of_alert, None)
+            for of_alert in ([labels] if labels and labels in gone else gone[:limit])
         ]
         if labels and not explanations:
-            recent = await remembered(parts.history if history.was_asked else None, ())
+            recent = Evidence() if (await inquiry.of_all()).has_failed else await inquiry.of_any()
             near = await near_labels(
-                labels, parts.store, (its for its, _ in recent.alerts.values()), parts.clock
+                labels, parts.store, (of_alert for of_alert, _ in recent.alerts.values()), parts.clock
             )
-            unknown = ex.Unknown(history.was_asked, near)
-            explanations = [replace(await explainer.explanation(labels, None), unknown=unknown)]
+            explanations = [replace(await explainer.explanation(labels, None), unknown=ex.Unknown(near))]
         if parts.routing.dispatcher is dispatcher:  # otherwise a reload has replaced the groups
             return count, explanations
 
@@ -164,9 +173,9 @@ def _passes(matchers: Iterable[Matcher], labels: Labels, budget: Budget | None) 
 class _Explainer:
     """Explains the alerts of one request."""
 
-    def __init__(self, parts: Parts, history: Remembered, at_ns: int | None) -> None:
+    def __init__(self, parts: Parts, inquiry: Inquiry, at_ns: int | None) -> None:
         self._parts = parts
-        self._history = history
+        self._inquiry = inquiry
         self._at_ns = at_ns
         self._now_ns = parts.clock.now_ns()
         """The time at the start of the request, for all alerts."""
@@ -201,27 +210,24 @@ class _Explainer:
         about = _About(
             labels, alert_hash(labels), alert is not None and not self._at_ns, now_ns, silences, stored
         )
-        if not self._at_ns and (alert is None or has_ended):
-            _, past = self._history.alerts.get(fingerprint, (labels, None))
-            if alert is not None and past and past.ends_at_ns and past.ends_at_ns < alert.starts_at_ns:
-                # The history has missed a firing that was very short.
-                is_same_incident = alert.starts_at_ns < min(past.ends_at_ns + QUIET_S * NS, alert.ends_at_ns)
-                past = past.before_blip() if is_same_incident else None
-            firing_ns = ex.firing_of(alert and alert.starts_at_ns, ends_at_ns, past)
-            if (
-                alert is not None
-                and alert.starts_at_ns == ends_at_ns
-                and not past
-                and self._history.was_asked
-            ):
-                firing_ns = alert.starts_at_ns, alert.starts_at_ns  # It has arrived resolved.
-            about = about._replace(is_over=True, past=past, firing_ns=firing_ns)
+        if not self._at_ns:
+            about = about._replace(is_over=alert is None or has_ended, since_ns=self._since_ns(labels, alert))
+        if about.is_over:
+            about = await self._with_past(about, fingerprint, alert)
         groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
+        if about.evidence is None and any(one.doubt for group in groups for one in group.integrations):
+            # The notification log mostly suffices for an alert that fires, which spares the history a search.
+            about = await self._with_past(about, fingerprint, alert)
+            groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
+        evidence = about.evidence or (await self._inquiry.of_all() if alert is None else Evidence())
         return ex.Explanation(
             now_ns=self._at_ns or now_ns,
             is_other_time=self._at_ns is not None,
             past=about.past,
-            history_error=self._history.error if alert is None or has_ended else "",
+            ended_by=self._ended_by(about, alert),
+            coverage=evidence.coverage,
+            no_history=evidence.lack if evidence.has_failed or alert is None else "",
+            was_reloaded=about.firing_ns is not None and about.firing_ns[0] < self._parts.loaded_ns,
             labels=labels,
             fingerprint=fingerprint,
             state="absent" if alert is None else "resolved" if has_ended else "firing",
@@ -233,6 +239,48 @@ class _Explainer:
             groups=tuple(groups),
             turn=self._turn(),
         )
+
+    def _since_ns(self, labels: Labels, alert: StoredAlert | None) -> int | None:
+        """From when a stored alert may have been notified: in this firing, or in its last incident if it is over."""
+        if alert is None:
+            return None
+        began_ns = self._incident_began_ns(labels)
+        if began_ns is None:
+            return alert.starts_at_ns
+        if began_ns < alert.starts_at_ns <= self._now_ns < alert.ends_at_ns:
+            return alert.starts_at_ns
+        return may_have_fired_ns(alert.starts_at_ns, began_ns)
+
+    async def _with_past(self, about: _About, fingerprint: str, alert: StoredAlert | None) -> _About:
+        """Add what the history has of an alert."""
+        evidence = await self._inquiry.of_alert(about.labels, fingerprint)
+        _, past = evidence.alerts.get(fingerprint, (about.labels, None))
+        if alert is not None and past and past.ends_at_ns and past.ends_at_ns < alert.starts_at_ns:
+            # The history has missed a firing that was very short.
+            is_same_incident = alert.starts_at_ns < min(past.ends_at_ns + QUIET_S * NS, alert.ends_at_ns)
+            past = past.before_blip() if is_same_incident else None
+        if not about.is_over:
+            doubt = evidence.doubt(about.since_ns or 0, about.now_ns)
+            return about._replace(evidence=evidence, past=past, doubt=doubt)
+        firing_ns = ex.firing_of(alert and alert.starts_at_ns, alert and alert.ends_at_ns, past)
+        if alert is not None and alert.starts_at_ns == alert.ends_at_ns and not past and evidence.coverage:
+            firing_ns = alert.starts_at_ns, alert.starts_at_ns  # It has arrived resolved.
+        beginnings_ns = about.since_ns, None if past is None else past.since_ns
+        since_ns = min((time_ns for time_ns in beginnings_ns if time_ns is not None), default=None)
+        ends_ns = about.now_ns if firing_ns is None else firing_ns[1]
+        doubt = evidence.doubt(since_ns or 0, ends_ns) if alert is not None or past else ""
+        return about._replace(
+            evidence=evidence, past=past, firing_ns=firing_ns, since_ns=since_ns, doubt=doubt
+        )
+
+    def _ended_by(self, about: _About, alert: StoredAlert | None) -> ex.EndedBy | None:
+        if not about.is_over:
+            return None
+        recorded = None if about.past is None else about.past.ended_by
+        if recorded is not None or alert is None:
+            return recorded
+        _, _, _, _, (reported_ns, _), _, _ = alert.fields()
+        return "sender" if alert.ends_at_ns <= reported_ns else "expiry"
 
     def _incident_began_ns(self, labels: Labels) -> int | None:
         incident = self._parts.store.incidents.of(label_fingerprint(labels))
@@ -262,8 +310,9 @@ class _Explainer:
     def _muted_then(self, route: Route, firing_ns: tuple[int, int] | None) -> tuple[str, ...]:
         if firing_ns is None:
             return ()
-        first, last = ([one.name for one in muting_intervals(route, self._intervals, ns)] for ns in firing_ns)
-        return tuple(name for name in last if name in first)
+        starts_ns, ends_ns = firing_ns
+        muting = muting_intervals(route, self._intervals, starts_ns)
+        return tuple(interval.name for interval in muting if ends_ns <= (interval.until_ns or NEVER_NS))
 
     async def _would_notify_ns(
         self, about: _About, route: Route, pager: PagerTimers, pipeline: FlushPipeline
@@ -335,10 +384,9 @@ class _Explainer:
                 about, route, dispatcher.pager_of(route, routes, self._at_ns), pipeline
             ),
             integrations=tuple(
-                self._integration(
-                    about, (route.group_key(labels), options.receiver), *its, has_alert=has_alert
-                )
+                self._integration(about, route, pipeline, *its, has_alert=has_alert)
                 for its in zip(deliveries, coming, strict=True)
+                if isinstance(pipeline, Pipeline)
             ),
             fallback=fallback_of(pipeline, route.group_key(labels), regular_ns, last, self._attempt)
             if isinstance(pipeline, Pipeline)
@@ -354,28 +402,41 @@ class _Explainer:
     def _integration(
         self,
         about: _About,
-        where: tuple[str, str],
+        route: Route,
+        pipeline: Pipeline,
         delivery: Delivery,
         coming: ex.NextNotification | None,
         *,
         has_alert: bool,
     ) -> ex.Integration:
         integration = delivery.integration
-        key = key_of(*where, integration)
+        group_key = route.group_key(route.group_labels(route.group_values(about.labels)))
+        key = key_of(group_key, route.options.receiver, integration)
         outgoing = delivery.outgoing(key)
         queue = outgoing.queue if outgoing is not None and outgoing.is_in_line else None
         is_paused = queue is not None and queue.paused_until_us > self._parts.clock.monotonic_us()
         last = self._last(about, key, integration.send_resolved)
+        name, past = _name_of(key), about.past or ex.Past()
+        is_unrecorded = (about.is_there or about.past is not None) and name not in past.notified
+        doubt = ""
+        if is_unrecorded and last is not None and last.at_ns is None and name not in past.notified_earlier:
+            # The log also owes a resolution after an attempt that may have arrived.
+            doubt = about.doubt or "an attempt without an answer may have arrived"
+        is_unrecorded &= not (last and last.fires)
+        if is_unrecorded:
+            is_followed = has_alert and integration.send_resolved
+            has_resolution = last is not None and about.is_over
+            if has_resolution or not self._log_is_proof(about, key, route, pipeline, is_followed=is_followed):
+                doubt = about.doubt
         return ex.Integration(
-            has_missed=self._has_missed(
-                about, key, last, is_in_group=has_alert and integration.send_resolved
-            ),
+            has_missed=about.is_over and is_unrecorded and not doubt,
+            doubt=doubt,
             kind=integration.kind,
             index=integration.index,
             send_resolved=integration.send_resolved,
             last=last,
             next=coming,
-            attempt=self._attempt(delivery.attempts.of(where[0]), self._logged(key).writer.at_ns),
+            attempt=self._attempt(delivery.attempts.of(group_key), self._logged(key).writer.at_ns),
             has_waited=about.hash in self._parts.nflog.unannounced.of(key),
             is_refusing=queue is not None and queue.is_dead,
             is_waiting=queue is not None and not queue.is_dead,
@@ -393,6 +454,13 @@ class _Explainer:
             return None  # That was the resolution of an earlier firing.
         if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
             return None  # A resolution is owed only because an attempt without an answer may have arrived.
+        if about.past is None:
+            return last
+        if (last is None or last.at_ns is None) and not about.is_over:
+            return about.past.notified_last.get(_name_of(key), last)
+        resolution = about.past.resolved.get(_name_of(key))
+        if last and not last.fires and resolution and (resolution.at_ns or 0) + NS < (last.at_ns or 0):
+            return resolution
         return last
 
     def _last_of_fallback(
@@ -402,21 +470,32 @@ class _Explainer:
         last = self._last(about, key, send_resolved)
         if last is not None or about.past is None or not about.is_over:
             return last
-        return about.past.told_of_end.get(
-            (notified_and_owner(key.receiver)[0], f"{key.integration}[{key.idx}]")
-        )
+        return about.past.told_of_end.get(_name_of(key))
 
-    def _has_missed(
-        self, about: _About, key: LogKey, last: ex.LastNotification | None, *, is_in_group: bool
+    def _log_is_proof(
+        self, about: _About, key: LogKey, route: Route, pipeline: Pipeline, *, is_followed: bool
     ) -> bool:
-        """Whether it is certain that an integration was not notified while an alert fired that is over."""
-        past, name = about.past, (key.receiver, f"{key[2]}[{key[3]}]")
-        if not about.is_over or (last and last.fires) or (past and name in past.notified):
+        """Whether the notification log alone shows that an integration was not notified of an alert that it lacks.
+
+        It does only for a time that this process has seen. With ``is_followed`` the log keeps a notified alert until
+        its resolution is sent.
+        """
+        since_ns, peer = about.since_ns, self._parts.peer
+        if not about.is_there or since_ns is None or since_ns < pipeline.context.started_ns:
             return False
-        if past is not None and past.is_complete and about.firing_ns:
+        # A member that has ended and come back may have taken the entry of its last notification with it.
+        if peer is not None and (peer.absent() or (about.is_over and len(peer.members()) > 1)):
+            return False
+        logged_ns = self._logged(key).writer.at_ns
+        if 0 < logged_ns < since_ns:
             return True
-        is_log_older = about.firing_ns is not None and self._logged(key).writer.at_ns < about.firing_ns[0]
-        return about.is_there and last is None and (is_in_group or is_log_older)
+        if since_ns < self._parts.loaded_ns:
+            return False  # The group may have had another key.
+        is_first_firing = about.firing_ns is None or about.firing_ns[0] <= since_ns
+        if is_followed and is_first_firing:
+            return True
+        # An entry would not have expired yet.
+        return not logged_ns and about.now_ns - since_ns < route.options.repeat_interval_ns
 
     def _attempt(self, attempt: Attempt | None, notified_ns: int = 0) -> ex.Attempt | None:
         if attempt is None or (began_ns := self._wall_ns(attempt.began_us)) is None:
@@ -434,6 +513,7 @@ class _Logged(NamedTuple):
     firing: frozenset[int]
     resolved: frozenset[int]
     omitted: frozenset[int]
+    is_cut: bool = False
 
     @classmethod
     def of(cls, parts: Parts, key: LogKey) -> Self:
@@ -441,12 +521,13 @@ class _Logged(NamedTuple):
         entry, omitted = parts.nflog.peek(key), parts.nflog.omitted(key)
         if entry is None:
             return cls(Writer("", 0), frozenset(), frozenset(), omitted)
-        return cls(parts.writer(entry), frozenset(entry.firing), frozenset(entry.resolved), omitted)
+        is_cut = WAS_CUT in texts_in(entry.receiver_data)
+        return cls(parts.writer(entry), frozenset(entry.firing), frozenset(entry.resolved), omitted, is_cut)
 
     def last(self, alert: int, *, send_resolved: bool) -> ex.LastNotification | None:
         """The last notification of the alert with this hash."""
         if alert in self.firing or (alert in self.resolved and send_resolved):
-            return ex.LastNotification(alert in self.firing, self.writer.at_ns, self.writer.name)
+            return ex.LastNotification(alert in self.firing, self.writer.at_ns, self.writer.name, self.is_cut)
         return ex.LastNotification(fires=True, at_ns=None) if alert in self.omitted else None
 
 
@@ -465,6 +546,16 @@ class _About(NamedTuple):
     past: ex.Past | None = None
     firing_ns: tuple[int, int] | None = None
     """The start and the end of an alert that is over, if both are known."""
+    since_ns: int | None = None
+    """From when it may have been notified."""
+    evidence: Evidence | None = None
+    doubt: str = "the history was not asked"
+    """Why the history may lack a notification of it; empty if it cannot."""
+
+
+def _name_of(key: LogKey) -> tuple[str, str]:
+    """How the history names the integration of an entry of the log."""
+    return notified_and_owner(key.receiver)[0], f"{key.integration}[{key.idx}]"
 
 
 def _refusals(root: Route, taker: Route, labels: Labels, budget: Budget | None) -> Iterator[ex.Refusal]:

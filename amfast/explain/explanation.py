@@ -9,11 +9,13 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from amfast.matching.matcher import Matcher
+from amfast.model.coverage import Coverage
 from amfast.model.labels import Labels
 from amfast.model.members import shown_name
 
 State = Literal["firing", "resolved", "absent"]
 """``absent`` means that there is no such alert, or none any more."""
+EndedBy = Literal["sender", "expiry"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +79,8 @@ class LastNotification:
     """None if the receiver has had a notification without this alert since, and only its resolution is pending."""
     node: str = ""
     """The node that notified; empty if that is not known, or if there is no other."""
+    is_cut: bool = False
+    """Whether the message has only counted some of its alerts. Which ones is not recorded."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,6 +93,8 @@ class NextNotification:
     reason: str
     earliest_ns: int | None = None
     """The time of the flush before. That one sends this already if it begins some milliseconds late."""
+    is_news: bool = False
+    """Whether the alert itself is a reason for it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,6 +128,8 @@ class Integration:
     """Whether the first notification of the alert has had to wait for its destination, and is not sent yet."""
     has_missed: bool = False
     """Whether the alert is over, and it is certain that the integration was not notified while it fired."""
+    doubt: str = ""
+    """If no notification of the firing is recorded, why there may have been one; empty if there cannot."""
 
     @property
     def name(self) -> str:
@@ -178,7 +186,7 @@ class Group:
     min_age_ns: int = 0
     """The ``min_age`` of the receiver; 0 if it has none."""
     muted_then: tuple[str, ...] = ()
-    """The time intervals that muted the route at both the start and the end of an alert that is over."""
+    """The time intervals that mute the route for all the time that an alert fired that is over."""
     would_notify_ns: int | None = None
     """The first notification of an alert that begins at another time; None if none was found."""
     key: str = ""
@@ -191,27 +199,36 @@ class Past:
 
     starts_at_ns: int | None = None
     ends_at_ns: int | None = None
-    is_complete: bool = False
-    """Whether all entries since the start were read."""
+    ended_by: EndedBy | None = None
+    arrived_ns: int = 0
+    """When the start was recorded."""
+    since_ns: int | None = None
+    """From when its incident may have been notified."""
     notified: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of each integration that had the alert as firing."""
+    notified_last: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
+    resolved: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
+    """The first notification of its resolution after these. The log keeps an alert that later messages leave out."""
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
     ended_in_line: set[tuple[str, str]] = field(default_factory=set)
     """The integrations that got only its resolution, because it ended while the notification waited."""
     told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The last notification of its resolution that each integration has got as a fallback."""
-    mutes: list[str] = field(default_factory=list)
-    """What has muted it, in words such as ``silenced by ada``."""
-    was_muted_earlier: bool = False
-    """Whether an earlier firing was muted. The history does not record the same mute again."""
+    mutes: dict[str, None] = field(default_factory=dict)
+    """What a flush has found to mute it while it fired, in order and in words such as ``silenced by ada``."""
+    was_muted_otherwise: bool = False
+    """Whether a mute was recorded earlier in its incident or after its end, and may have had a part."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """As ``notified``, for the earlier firings of the same incident."""
+    still_open: set[tuple[str, str]] = field(default_factory=set)
+    """Those of these integrations that got no resolution before the last firing began."""
     acknowledged_earlier: list[str] = field(default_factory=list)
     """As ``mutes``, for the acknowledgements during those."""
 
     def before_blip(self) -> Past:
         """The past of a further firing of the incident, which was too short for the history."""
         return Past(
+            since_ns=self.since_ns,
             notified_earlier=self.notified | self.notified_earlier,
             acknowledged_earlier=self.acknowledged_earlier,
         )
@@ -221,7 +238,6 @@ class Past:
 class Unknown:
     """What is known of labels that no alert has."""
 
-    is_not_in_history: bool = False
     near: tuple[tuple[str, str], ...] = ()
     """Labels of alerts that are spelt like the given ones."""
 
@@ -269,8 +285,14 @@ class Explanation:
     past: Past | None = None
     unknown: Unknown | None = None
     """This is set if the labels are those of the question, and not of an alert."""
-    history_error: str = ""
-    """Why the history could not be asked."""
+    ended_by: EndedBy | None = None
+    """What has ended an alert that is over; None if that is not known."""
+    coverage: Coverage | None = None
+    """Of which times the history has a record; None if it was not read."""
+    no_history: str = ""
+    """Why the history could not be read, if it was needed."""
+    was_reloaded: bool = False
+    """Whether the configuration was read after an alert that is over began, so that another may have held then."""
     is_other_time: bool = False
     """Whether this is about an alert that would begin to fire at ``now_ns``, which lies ahead."""
 

@@ -11,12 +11,16 @@ from amfast.model.timestamp import Time, format_ms
 def as_json(about: ex.Explanation) -> dict[str, object]:
     """The JSON of one alert's explanation."""
     return {
+        "coverage": about.coverage and about.coverage.as_json(),
+        "endedBy": about.ended_by,
         "endsAt": _time(about.ends_at_ns),
         "fingerprint": about.fingerprint,
         "groups": [_group(about, group) for group in about.groups],
         "incidentBeganAt": _time(about.incident_began_ns),
         "inhibitedBy": about.inhibited and _inhibited(about.inhibited),
         "labels": dict(about.labels),
+        "lastFiring": about.past
+        and {"endsAt": _time(about.past.ends_at_ns), "startsAt": _time(about.past.starts_at_ns)},
         "sentences": sentences(about),
         "silencedBy": [_silence(silence) for silence in about.silences],
         "startsAt": _time(about.starts_at_ns),
@@ -109,7 +113,8 @@ def _integration(about: ex.Explanation, group: ex.Group, one: ex.Integration) ->
         "index": one.index,
         "lastTold": last
         and {"at": _time(last.at_ns), "state": _state(fires=last.fires)}
-        | ({"node": last.node} if last.node else {}),
+        | ({"node": last.node} if last.node else {})
+        | ({"cut": True} if last.is_cut else {}),
         "name": one.kind,
         "nextTold": coming
         and {
@@ -118,6 +123,7 @@ def _integration(about: ex.Explanation, group: ex.Group, one: ex.Integration) ->
             "reason": coming.reason,
             "state": _state(fires=coming.fires),
         },
+        "notKnown": one.doubt or None,
         "sendResolved": one.send_resolved,
         "sentence": sentence(about, group, one),
     }

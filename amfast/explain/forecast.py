@@ -75,7 +75,13 @@ class Forecast:
             at_ns, notifications, earliest_ns = self._flushes[number]
             for index, one in enumerate(notifications):
                 if found[index] is None and one is not None and one.has(alert_hash):
-                    found[index] = NextNotification(alert_hash in one.firing, at_ns, one.reason, earliest_ns)
+                    found[index] = NextNotification(
+                        alert_hash in one.firing,
+                        at_ns,
+                        one.reason,
+                        earliest_ns,
+                        alert_hash not in one.known_firing,
+                    )
             if None not in found:
                 break
         return found

@@ -1,132 +1,145 @@
-"""Reads from the history how the last firing of alerts went."""
+"""Follows an alert through entries of the history, by its fingerprint, back to the beginning of its last incident."""
 
 from __future__ import annotations
 
-import json
-from collections import defaultdict
-from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass, field
-from typing import Any, Final
+from collections.abc import Sequence
+from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import LastNotification, Past
-from amfast.history.query import HistoryQuery, NoHistory, TooMuch
-from amfast.matching.matcher import Matcher
 from amfast.model.incident import QUIET_S
-from amfast.model.labels import Labels, make_labels
-from amfast.model.members import NONSENSE
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.notify.missed import AS_FALLBACK, ENDED_IN_LINE, NEVER_ARRIVED
+from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED
 
-AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
-
-_KINDS: Final = ("fired", "ended", "notified", "failed", "silenced", "inhibited", "damaged")
-_ENTRIES: Final = 100
-_ALERTS: Final = 100
-"""One page with so many entries, each with so many alerts, is read. What lies beyond it counts as unknown."""
+MUTES: Final = ("silenced", "inhibited")
+_QUIET_NS: Final = QUIET_S * NS
+_BATCH_NS: Final = 6 * NS
+"""The mutes of one write share an entry, whose time is that of the first and may be this much too early for others."""
 
 
-@dataclass(frozen=True, slots=True)
-class Remembered:
-    """The alerts of the history by their fingerprints, the latest first."""
+class Mention(NamedTuple):
+    """An entry of the history, and one alert as the entry has it."""
 
-    alerts: dict[str, tuple[Labels, Past]] = field(default_factory=dict)
-    was_asked: bool = False
-    error: str = ""
-    """Why the history could not be asked."""
+    at_ns: int
+    entry: Any
+    alert: Any
 
-
-async def remembered(ask: AskHistory | None, matchers: Sequence[Matcher]) -> Remembered:
-    """Ask the history, if there is one, for the alerts that fulfil the matchers."""
-    if ask is None:
-        return Remembered()
-    try:
-        page = json.loads(await ask(HistoryQuery(matchers, kinds=_KINDS, limit=_ENTRIES, alerts=_ALERTS)))
-        return Remembered(_last_firings(page["entries"]), was_asked=True)
-    except NoHistory as error:
-        return Remembered(error=str(error))
-    except TooMuch:
-        return Remembered(error="the search takes too long")
-    except NONSENSE:
-        return Remembered(error="an entry cannot be read")
+    @property
+    def kind(self) -> str:
+        return str(self.entry["event"])
 
 
-def _last_firings(entries: Sequence[Any]) -> dict[str, tuple[Labels, Past]]:
-    found: dict[str, tuple[Labels, Past]] = {}
-    began_ns: dict[str, int] = {}
-    """How far back the last incident of each alert is known to reach. It is dropped at a gap that ends one."""
-    mutes: dict[str, list[Any]] = defaultdict(list)
-    """The entries of the mutes of each alert's last firing."""
-    is_whole = True
-    for entry in entries:
-        kind = entry["event"]
-        count = entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0))
-        is_whole &= kind != "damaged" and (kind in ("fired", "ended") or count <= len(entry["alerts"]))
-        for alert in entry["alerts"]:
-            if (fingerprint := alert["fingerprint"]) not in found:
-                found[fingerprint] = make_labels(alert["labels"]), Past()
-            past = found[fingerprint][1]
-            if past.starts_at_ns is not None:
-                past.was_muted_earlier |= kind in ("silenced", "inhibited")
-                if fingerprint in began_ns:
-                    _note_earlier(past, entry, alert, began_ns)
-            elif kind == "fired":
-                past.starts_at_ns = began_ns[fingerprint] = min(_ns(alert["startsAt"]), _ns(entry["at"]))
-                past.is_complete = is_whole
-            elif kind in ("silenced", "inhibited"):
-                mutes[fingerprint].append(entry)
-            else:
-                _note(past, entry, alert)
-    for fingerprint, its_mutes in mutes.items():
-        past = found[fingerprint][1]
-        past.mutes = _mutes_before(past.ends_at_ns, its_mutes)
-    return found
+def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
+    """From when a record is needed of an alert that has arrived with an older start.
+
+    A node that is new gets alerts that its predecessor has notified. One that has gone without an alert for as long as
+    ends an incident takes it for new, whatever start the sender names.
+    """
+    return min(max(starts_ns, arrived_ns - _QUIET_NS), arrived_ns)
 
 
-def _mutes_before(ends_at_ns: int | None, entries: Sequence[Any]) -> list[str]:
-    """The mutes that began before an alert's end, the earliest first. A flush also records those of its resolution."""
-    words = (
-        _mute(entry["event"], entry["by"])
-        for entry in reversed(entries)
-        # Earlier versions have not recorded when a mute began.
-        if ends_at_ns is None or "startsAt" not in entry["by"] or _ns(entry["by"]["startsAt"]) < ends_at_ns
-    )
-    return list(dict.fromkeys(words))
+def past_of(mentions: Sequence[Mention]) -> Past:
+    """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
+    past = Past()
+    last, *earlier = _firings([mention for mention in mentions if mention.kind not in MUTES])
+    for mention in last:
+        _note(past, mention)
+    was_told_of_end = set()
+    for mention in (mention for firing in earlier for mention in firing):
+        if mention.kind == "fired":
+            _note_start(past, mention)
+        elif mention.kind == "notified" and mention.alert["state"] != "firing":
+            was_told_of_end.add(_integration(mention))
+        elif mention.kind == "notified":
+            _note_notified(past.notified_earlier, mention)
+            if _integration(mention) not in was_told_of_end:
+                past.still_open.add(_integration(mention))
+    _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
+    return past
 
 
-def _note(past: Past, entry: Any, alert: Any) -> None:  # noqa: ANN401 - JSON
-    """Add an entry to a firing. Entries come the latest first."""
-    kind = entry["event"]
-    if kind == "ended":
-        past.ends_at_ns = past.ends_at_ns or _ns(alert["endsAt"])
+def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
+    """Split mentions into the firings of the last incident. Each reaches from a start to just before the next."""
+    firings: list[list[Mention]] = [[]]
+    began_ns: int | None = None
+    """This is set from a firing's start until the firing before it is reached."""
+    for mention in mentions:
+        # Several nodes, or several lives of one, may each have recorded the start of one firing.
+        if began_ns is not None and (mention.kind == "ended" or mention.at_ns < began_ns):
+            fired_until_ns = _ns(mention.alert["endsAt"]) if mention.kind == "ended" else mention.at_ns
+            if began_ns - fired_until_ns >= _QUIET_NS:
+                break
+            if mention.kind in ("ended", "fired"):
+                began_ns = None
+            if not firings[-1] or firings[-1][-1].kind == "fired":
+                firings.append([])
+        firings[-1].append(mention)
+        if mention.kind == "fired":
+            began_ns = may_have_fired_ns(_ns(mention.alert["startsAt"]), mention.at_ns)
+    return firings
+
+
+def _note(past: Past, mention: Mention) -> None:
+    """Add an entry of the last firing."""
+    entry, alert = mention.entry, mention.alert
+    if mention.kind == "fired":
+        past.starts_at_ns, past.arrived_ns = min(_ns(alert["startsAt"]), mention.at_ns), mention.at_ns
+        _note_start(past, mention)
+    elif mention.kind == "ended":
+        if past.ends_at_ns is None:
+            past.ends_at_ns, past.ended_by = _ns(alert["endsAt"]), alert.get("endedBy")
     elif alert["state"] != "firing":
-        if entry.get("reason", "").endswith(ENDED_IN_LINE):
-            past.ended_in_line.add(_integration(entry))
-        elif kind == "notified" and AS_FALLBACK in entry.get("reason", ""):
-            past.told_of_end.setdefault(
-                _integration(entry), LastNotification(fires=False, at_ns=_ns(entry["at"]))
-            )
-    elif kind == "failed":
-        past.errors.setdefault(_integration(entry), entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
+        if mention.kind == "notified" and _integration(mention) not in past.notified:
+            past.resolved[_integration(mention)] = _notification(mention)
+        if ENDED_IN_LINE in entry.get("reason", ""):
+            past.ended_in_line.add(_integration(mention))
+        elif mention.kind == "notified" and AS_FALLBACK in entry.get("reason", ""):
+            past.told_of_end.setdefault(_integration(mention), _notification(mention))
+    elif mention.kind == "failed":
+        past.errors.setdefault(_integration(mention), entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
     else:
-        past.notified[_integration(entry)] = LastNotification(fires=True, at_ns=_ns(entry["at"]))
+        _note_notified(past.notified, mention)
+        past.notified_last.setdefault(_integration(mention), _notification(mention))
 
 
-def _note_earlier(past: Past, entry: Any, alert: Any, began_ns: dict[str, int]) -> None:  # noqa: ANN401 - JSON
-    """Add an entry from before the last firing, as long as it is of the same incident."""
-    kind, fingerprint = entry["event"], alert["fingerprint"]
-    if kind == "fired":
-        began_ns[fingerprint] = _ns(entry["at"])
-    elif kind == "ended" and began_ns[fingerprint] - _ns(alert["endsAt"]) >= QUIET_S * NS:
-        del began_ns[fingerprint]
-    elif kind == "silenced" and "acknowledgedAt" in entry["by"]:
-        past.acknowledged_earlier = past.acknowledged_earlier or [_mute(kind, entry["by"])]
-    elif kind == "notified" and alert["state"] == "firing":
-        past.notified_earlier[_integration(entry)] = LastNotification(fires=True, at_ns=_ns(entry["at"]))
+def _note_start(past: Past, fired: Mention) -> None:
+    past.since_ns = may_have_fired_ns(_ns(fired.alert["startsAt"]), fired.at_ns)
 
 
-def _integration(entry: Any) -> tuple[str, str]:  # noqa: ANN401 - JSON
-    integration = entry["integration"]
-    return entry["group"]["receiver"]["name"], f"{integration['name']}[{integration['index']}]"
+def _note_notified(notified: dict[tuple[str, str], LastNotification], mention: Mention) -> None:
+    """Keep the first notification that has listed the alert for certain, or else the first."""
+    earlier, later = _notification(mention), notified.get(_integration(mention))
+    if later is None or later.is_cut or not earlier.is_cut:
+        notified[_integration(mention)] = earlier
+
+
+def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
+    """Add the mutes that a flush has found while the alert fired. They come the earliest first."""
+    if past.since_ns is None:
+        return
+    for mention in mutes:
+        by = mention.entry["by"]
+        # Earlier versions have not recorded when a mute began.
+        began_ns = max(mention.at_ns, _ns(by["startsAt"])) if "startsAt" in by else mention.at_ns
+        is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns
+        was_over = "endsAt" in by and _ns(by["endsAt"]) <= past.arrived_ns
+        if mention.at_ns < past.since_ns - _BATCH_NS or was_over:
+            continue
+        if mention.at_ns >= past.arrived_ns - _BATCH_NS and not is_too_late:
+            past.mutes[_mute(mention.kind, by)] = None
+            continue
+        past.was_muted_otherwise = True
+        if "acknowledgedAt" in by and not is_too_late:
+            past.acknowledged_earlier = [_mute(mention.kind, by)]
+
+
+def _notification(mention: Mention) -> LastNotification:
+    is_cut = mention.entry.get("reason", "").endswith(CUT)
+    return LastNotification(mention.alert["state"] == "firing", mention.at_ns, is_cut=is_cut)
+
+
+def _integration(mention: Mention) -> tuple[str, str]:
+    integration = mention.entry["integration"]
+    return mention.entry["group"]["receiver"]["name"], f"{integration['name']}[{integration['index']}]"
 
 
 def _mute(kind: str, by: Any) -> str:  # noqa: ANN401 - JSON

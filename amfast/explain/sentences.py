@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.explain.explanation import (
     Attempt,
@@ -30,12 +30,19 @@ from amfast.model.goquote import quote
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time, format_nano
+from amfast.notify.dedup import MORE_FIRING, REPEAT, SOME_RESOLVED
 
 _CLOCKS_NS: Final = 5 * NS
 """A start that lies this little ahead comes from the sender's clock, and needs no explanation."""
 _ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
 _LABELS_SHOWN: Final = 5
+_ENDED: Final = {"sender": "Resolved by its sender", "expiry": "Expired", None: "Ended"}
+_EXPIRED: Final = (
+    "Its sender did not resolve it: it expired because nobody repeated it, so the problem may go on."
+)
+_NO_REASON: Final = "the reason is not recorded"
+_CUT: Final = " in a cut message, which may only have counted this alert"
 
 
 def sentences(about: Explanation) -> list[str]:
@@ -84,12 +91,11 @@ def sentence(about: Explanation, group: Group, one: Integration) -> str:
         return _firing(about, group, one, name)
     if about.state == "resolved":
         then = "" if one.has_missed and not (one.next or one.last) else f"; {_resolution(one, name)}"
-        return f"Ended at {_time(about.ends_at_ns or about.now_ns)}{then}."
+        return f"{_ENDED[about.ended_by]} at {_time(about.ends_at_ns or about.now_ns)}{then}."
     if one.last is None:
         return ""
-    return (
-        f"{name} was notified{_at(one.last)} that such an alert {'fires' if one.last.fires else 'has ended'}."
-    )
+    what = "fires" if one.last.fires else "has ended"
+    return f"{name} was notified{_at(one.last, f' that such an alert {what}')}."
 
 
 # Which alert this is
@@ -98,16 +104,21 @@ def sentence(about: Explanation, group: Group, one: Integration) -> str:
 def _which_alert(about: Explanation) -> Iterator[str]:
     past, unknown = about.past, about.unknown
     if unknown is not None:
-        nor = ", and the history has none" if unknown.is_not_in_history else ""
+        nor = "" if about.coverage is None else ", and the history has none"
         yield f"This node knows no alert with these labels{nor}."
+        if about.coverage is not None:
+            yield about.coverage.sentence()
     elif about.state == "absent" and past is not None:
         since = "" if past.starts_at_ns is None else f" from {_time(past.starts_at_ns)}"
         to = "; the history has no end" if past.ends_at_ns is None else f" to {_time(past.ends_at_ns)}"
-        yield f"This node does not have this alert now. It last fired{since}{to}."
+        by = ", when its sender resolved it" if about.ended_by == "sender" else ""
+        yield f"This node does not have this alert now. It last fired{since}{to}{by}."
     elif about.state == "firing" and (about.starts_at_ns or 0) > about.now_ns + _CLOCKS_NS:
         yield f"It fires already, although its sender has put its start at {_time(about.starts_at_ns or 0)}."
-    if about.history_error:
-        yield f"The history cannot be asked: {about.history_error}."
+    if about.no_history and unknown is not None:
+        yield f"It is not known whether one has fired before: {about.no_history}."
+    elif about.no_history:
+        yield f"{about.no_history[0].upper()}{about.no_history[1:]}."
     if unknown is None:
         return
     if unknown.near:
@@ -152,52 +163,86 @@ def _other_time(about: Explanation) -> Iterator[str]:
 
 
 def _past(about: Explanation) -> Iterator[str]:
-    """Who was notified while the alert fired, and why the others were not."""
+    """Who was notified while the alert fired, why the others were not, and of whom that is not known."""
+    if about.ended_by == "expiry":
+        yield _EXPIRED
     past = about.past or Past()
-    integrations = [(group, one) for group in about.groups for one in group.integrations]
     for (receiver, name), first in past.notified.items():
-        yield f"{receiver}/{name} was notified{_at(first)} that it fired."
-    missed = {
-        f"{group.receiver}/{one.name}": _why_not(about, past, group, one)
+        yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}."
+    integrations = [(group, one) for group in about.groups for one in group.integrations]
+    unrecorded = {
+        (group.receiver, one.name): _Unrecorded(_why_not(about, past, group, one), one.doubt)
         for group, one in integrations
-        if one.has_missed and not (one.next and one.next.fires)
+        if (one.has_missed or one.doubt) and not (one.next and one.next.fires)
+    }
+    still_open = past.still_open & {
+        (group.receiver, one.name) for group, one in integrations if one.send_resolved
     }
     for (receiver, name), first in past.notified_earlier.items():
         if (receiver, name) not in past.notified:
-            why = missed.pop(f"{receiver}/{name}", "")
-            but = f", but not of its last firing: {why}" if why else ""
-            yield f"{receiver}/{name} was notified{_at(first)} that it fired{but}."
-    was_notified = past.notified or past.notified_earlier
-    if len(missed) == len(integrations) and len(set(missed.values())) == 1 and not was_notified:
-        yield f"Nobody was notified that it fired: {missed.popitem()[1]}."
+            but = _of_last_firing(
+                unrecorded.pop((receiver, name), None), is_open=(receiver, name) in still_open
+            )
+            yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}{but}."
+    is_alike = len(unrecorded) == len(integrations) and len(set(unrecorded.values())) == 1
+    if is_alike and not (past.notified_earlier or _may_others_know(about)):
+        yield _not_notified(None, unrecorded.popitem()[1])
     else:
-        yield from (f"{name} was not notified that it fired: {why}." for name, why in missed.items())
+        yield from (_not_notified("/".join(name), lack) for name, lack in unrecorded.items())
+
+
+class _Unrecorded(NamedTuple):
+    """No notification of a firing is recorded. Either text is empty if there is none."""
+
+    reason: str
+    doubt: str
+
+
+def _may_others_know(about: Explanation) -> bool:
+    """Whether a fallback, or a receiver of an earlier configuration, has got the alert."""
+    fallbacks = [one for group in about.groups if group.fallback for one in group.fallback.integrations]
+    # The log has only the last word, and a resolution may have followed a firing.
+    has_fallen_back = any(one.last and (one.last.fires or about.past is None) for one in fallbacks)
+    return has_fallen_back or bool(about.past and about.past.notified)
+
+
+def _not_notified(name: str | None, lack: _Unrecorded) -> str:
+    """Without a name, this is said of everybody."""
+    if lack.doubt:
+        known = f" No notification is recorded: {lack.reason}." if lack.reason else ""
+        return f"It is not known whether {name or 'anybody'} was notified that it fired: {lack.doubt}.{known}"
+    who = "Nobody was" if name is None else f"{name} was not"
+    return f"{who} notified that it fired: {lack.reason or _NO_REASON}."
+
+
+def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
+    """What follows the notification of an earlier firing of the incident."""
+    if lack is None:
+        return ""
+    if lack.doubt:
+        return f"; whether also of its last firing is not known: {lack.doubt}"
+    if is_open:
+        return ", and got no resolution before it fired again"
+    return f", but not of its last firing: {lack.reason or _NO_REASON}"
 
 
 def _why_not(about: Explanation, past: Past, group: Group, one: Integration) -> str:
+    """What is known to have kept a firing from an integration; empty if nothing is."""
     if error := past.errors.get((group.receiver, one.name)):
         return f"{one.name} failed ({error})"
     if one.has_waited or (group.receiver, one.name) in past.ended_in_line:
         return "it ended while its notification waited in line"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
-    if mutes := past.mutes or (_earlier_acknowledgements(about, past) if group.min_age_ns else ()):
+    if mutes := list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else ()):
         return f"it was {_names(mutes[:_LABELS_SHOWN])}"
     if group.muted_then:
-        return f"the time interval {', '.join(group.muted_then)} muted its route"
-    return _too_short(about, past, group) or "the reason is not recorded"
+        muted = f"the time interval {', '.join(group.muted_then)} muted its route"
+        return f"by the present configuration, {muted}" if about.was_reloaded else muted
+    return _too_short(about, past, group, one)
 
 
-def _earlier_acknowledgements(about: Explanation, past: Past) -> list[str]:
-    """Those from before the last firing. The history notes each once, and not for every firing of the incident."""
-    return past.acknowledged_earlier or [
-        f"acknowledged by {silence.created_by}" if silence.created_by else "acknowledged"
-        for silence in about.silences
-        if about.firing_ns and 0 < (silence.acknowledged_at_ns or 0) <= about.firing_ns[0]
-    ]
-
-
-def _too_short(about: Explanation, past: Past, group: Group) -> str:
+def _too_short(about: Explanation, past: Past, group: Group, one: Integration) -> str:
     """The wait that an alert has not outlasted; empty if none is known."""
     if about.firing_ns is None:
         return ""
@@ -211,7 +256,8 @@ def _too_short(about: Explanation, past: Past, group: Group) -> str:
         return f"{short if is_one_firing else young}, less than the min_age of {format_duration(group.min_age_ns)}"
     if length_ns < group.group_wait_ns and not group.min_age_ns:
         return f"{short}, less than the group_wait of {format_duration(group.group_wait_ns)}"
-    was_unmuted = past.is_complete and not past.was_muted_earlier and not _is_muted(about, group)
+    is_all_known = past.starts_at_ns is not None and not one.doubt
+    was_unmuted = is_all_known and not past.was_muted_otherwise and not _is_muted(about, group)
     if length_ns < group.group_interval_ns and was_unmuted:
         return f"{short}, and changes of its group are sent every {format_duration(group.group_interval_ns)}"
     return ""
@@ -269,27 +315,56 @@ def _is_muted(about: Explanation, group: Group) -> bool:
 def _firing(about: Explanation, group: Group, one: Integration, name: str) -> str:
     last = one.last if one.last is not None and one.last.fires else None
     coming = one.next
+    if last is not None and one.doubt:
+        then = "" if coming is None else f" Its next notification is at {_when(coming)}."
+        return f"It is not known whether {name} has been notified: {one.doubt}.{then}"
     if coming is None:
         return "" if last is None else f"{name} was notified{_at(last)}."
     trouble = _trouble(about, group, one)
-    if last is None and _is_muted(about, group) and not (trouble and coming.at_ns <= about.now_ns):
-        return f"{name} is notified at {_when(coming)}, if the alert fires then."
-    if last is None and group.min_age_ns and not (trouble or one.attempt) and coming.at_ns > about.now_ns:
-        return f"{group.receiver} is notified at {_when(coming)} unless somebody acknowledges."
     if last is None:
-        is_alone = len(about.groups) == len(group.integrations) == 1
-        who = "Nobody has" if is_alone and not trouble else f"{name} has not"
-        fails = "" if trouble or one.attempt is None else f"; at present {name} {_attempt(one.attempt)}"
-        return f"{who} been notified yet: {trouble or _waits(about, group, coming)}{fails}."
+        return _not_yet(about, group, one, coming, trouble)
     if trouble:
         return f"{name} was notified{_at(last)}; the next notification has not arrived yet: {trouble}."
     return f"{name} was notified{_at(last)}{_again(coming)}."
 
 
+def _not_yet(
+    about: Explanation, group: Group, one: Integration, coming: NextNotification, trouble: str
+) -> str:
+    """No notification of an alert that fires is recorded."""
+    name = f"{group.receiver}/{one.name}"
+    if _is_muted(about, group) and not (trouble and coming.at_ns <= about.now_ns):
+        return f"{name} is notified at {_when(coming)}, if the alert fires then."
+    if group.min_age_ns and not (trouble or one.attempt) and coming.at_ns > about.now_ns:
+        return f"{group.receiver} is notified at {_when(coming)} unless somebody acknowledges."
+    fails = "" if one.attempt is None else f"; at present {name} {_attempt(one.attempt)}"
+    why = trouble or _waits(about, group, coming) + fails
+    if one.doubt:
+        return f"It is not known whether {name} has been notified: {one.doubt}. No notification is recorded: {why}."
+    is_alone = len(about.groups) == len(about.groups[0].integrations) == 1
+    if trouble or not is_alone or _may_others_know(about):
+        return f"{name} has not been notified yet: {why}."
+    starts_ns = min(about.starts_at_ns or 0, about.now_ns)
+    has_fired_before = (about.incident_began_ns or about.now_ns) + _CLOCKS_NS < starts_ns
+    return f"Nobody has been notified {'of this firing ' if has_fired_before else ''}yet: {why}."
+
+
 def _again(coming: NextNotification) -> str:
-    if coming.reason == "repeat interval elapsed":
-        return f"; this repeats at {_when(coming)}"
-    return f", and is again at {_when(coming)}, as the group has changed"
+    """The next notification of an alert that was notified, with the reason that the dry run has given."""
+    again = f", and is again at {_when(coming)}"
+    if not coming.fires:
+        return f", and gets its resolution at {_when(coming)}"
+    if coming.reason == REPEAT:
+        return (
+            f"{again}, as its acknowledgement is over then"
+            if coming.is_news
+            else f"; this repeats at {_when(coming)}"
+        )
+    if coming.is_news:
+        return again
+    if coming.reason == MORE_FIRING:
+        return f"{again}, with another alert of the group that is new to it"
+    return f"{again}, with the resolution of another alert" if coming.reason == SOME_RESOLVED else again
 
 
 def _waits(about: Explanation, group: Group, coming: NextNotification) -> str:
@@ -358,7 +433,7 @@ def _fallback(about: Explanation, group: Group, fallback: Fallback, one: Integra
     if one.attempt is not None:
         return f"The {name} {_attempt(one.attempt)}."
     if one.last is not None and (one.last.fires or about.state != "firing"):
-        return f"The {name} was notified{_at(one.last)}{'' if one.last.fires else ' of the resolution'}."
+        return f"The {name} was notified{_at(one.last, '' if one.last.fires else ' of the resolution')}."
     if fallback.due_at_ns is None or about.state != "firing" or _is_muted(about, group):
         return ""
     when = f"by {_time(fallback.due_at_ns)}" if fallback.due_at_ns > about.now_ns else "with the next attempt"
@@ -423,9 +498,11 @@ def _turn(about: Explanation, turn: Turn) -> Iterator[str]:
 # Wording
 
 
-def _at(last: LastNotification) -> str:
+def _at(last: LastNotification, what: str = "") -> str:
+    """The words after "was notified"."""
     by = f" by {last.node}" if last.node else ""
-    return " before" if last.at_ns is None else f" at {_time(last.at_ns)}{by}"
+    when = " before" if last.at_ns is None else f" at {_time(last.at_ns)}{by}"
+    return f" of its group{when}{_CUT}" if last.is_cut else f"{when}{what}"
 
 
 def _names(members: Sequence[Member | str]) -> str:

@@ -89,6 +89,8 @@ class Notification:
     """The rate limit that the service has named in its answer. Its period is 0 if the answer does not show it."""
     has_left_out: bool = False
     """Whether the message has listed only changes, so that it does not count as a repeat of the other alerts."""
+    is_cut: bool = False
+    """Whether the message had no room for all its alerts, and has only counted some."""
     whole_group: Alerts | None = None
     """All alerts, if ``alerts`` has only those that have changed."""
 

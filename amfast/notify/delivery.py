@@ -21,6 +21,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failing import note_abandoned
 from amfast.notify.missed import (
     AS_FALLBACK,
+    CUT,
     ENDED_IN_LINE,
     MISSED_LABEL,
     Missed,
@@ -36,6 +37,7 @@ from amfast.notify.receiver_data import (
     ACKNOWLEDGED_AT,
     ALL_LISTED_AT,
     KEY_SUFFIX,
+    WAS_CUT,
     acknowledged_ns,
     all_listed_ns,
     texts_in,
@@ -585,6 +587,8 @@ class Delivery:
             kept = {**kept, ACKNOWLEDGED_AT: str(flush.now_ns)}
         if key_suffix := self._key_suffix_of(due):
             kept = {**kept, KEY_SUFFIX: key_suffix}
+        if notification.is_cut:
+            kept = {**kept, WAS_CUT: "true"}
         at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us, sent_us)
         if notification.alerts:
             self._record(flush, due, notification, at_ns)
@@ -593,7 +597,7 @@ class Delivery:
     def _notification(self, flush: Flush, due: Due) -> Notification:
         data = _receiver_data(due)
         kept = texts_in(data) if data else {}
-        for name in (ALL_LISTED_AT, ACKNOWLEDGED_AT, KEY_SUFFIX):
+        for name in (ALL_LISTED_AT, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT):
             kept.pop(name, None)
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:
@@ -722,7 +726,9 @@ class Delivery:
                 reason += AS_FALLBACK + flush.fallback_for
             elif due.missed:
                 reason += ENDED_IN_LINE
-            resolved = due.resolved if integration.send_resolved else tuple(sorted(due.missed))
+            if notification.is_cut:
+                reason += CUT
+            resolved = due.sent_alerts.resolved if integration.send_resolved else tuple(sorted(due.missed))
             attempt = self.attempts.of(flush.group_key)
             whom, attempts = (integration.kind, integration.index), 1 if attempt is None else attempt.number
             recording.keep(Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns))

@@ -34,6 +34,8 @@ ENDED_IN_LINE: Final = ", with alerts that ended while it waited in line"
 """The history has this after the reason of a notification, and explain looks for it."""
 AS_FALLBACK: Final = ", as the fallback of "
 """The same for a notification of a fallback. The name of the receiver that has failed follows."""
+CUT: Final = ", cut to fit"
+"""The same, at the very end, for a message that has only counted some of its alerts."""
 MISSED_LABEL: Final = "amfast_ended_unnotified"
 """This route label counts the alerts of a message that have ended before the receiver was notified of them."""
 _NOTHING: Final[frozenset[int]] = frozenset()

@@ -18,6 +18,8 @@ ACKNOWLEDGED_AT: Final = "amfast.acknowledged_ns"
 """When a message took some of its alerts for acknowledged. Its entry is written only after the answer."""
 KEY_SUFFIX: Final = "fallback.key_suffix"
 """What the messages of an open incident have behind the key of their group. A reload must not change that."""
+WAS_CUT: Final = "amfast.cut"
+"""An entry has this text if its message has only counted some of the alerts."""
 _TIME_DIGITS_MAX: Final = 20
 _FIELD: Final = b"\x42"
 """The tag of each field of the entry."""

@@ -20,6 +20,7 @@ async def listing_of(notification: Notification, most: int, pause: Pause) -> Lis
     alerts = notification.alerts
     if not most or len(alerts) <= most:
         return uncut(notification)
+    notification.is_cut = True
     news, firing, hashes = news_in(notification), set(alerts.firing), alerts.hashes
     standings = [
         Standing(alert_hash in news, alert_hash in firing, urgency, notification.need_of(alert_hash))

@@ -42,6 +42,7 @@ class OnlyChanges:
         finally:
             # The other notes of an attempt are containers, which the copy shares.
             notification.trouble, notification.announced_rate = changes.trouble, changes.announced_rate
+            notification.is_cut = changes.is_cut
 
     def _changes(self, notification: Notification) -> Notification:
         if not self.send_resolved:

@@ -99,8 +99,9 @@ class Texts:
         return Texts(self.templates, data, self.notification)
 
     def left_out(self, shown: int) -> str:
-        """Return the words of the note in a text that lists only so many alerts."""
+        """Return the words of the note in a text that lists only so many alerts, and mark the message as cut."""
         total = len(self.data.alerts)
+        self.notification.is_cut |= shown < total
         return omitted(self.notification, total - shown, total)
 
     def rendered(self, template: str, *, html: bool = False) -> str:

@@ -933,6 +933,12 @@ components:
         startsAt: *timeOrNull
         endsAt: *timeOrNull
         incidentBeganAt: {<<: *timeOrNull, description: When the last incident of the alert began.}
+        endedBy: {type: [string, 'null'], enum: [sender, expiry, null]}
+        lastFiring:
+          type: [object, 'null']
+          description: The last firing that the history has.
+          properties: {startsAt: *timeOrNull, endsAt: *timeOrNull}
+        coverage: {oneOf: [{$ref: '#/components/schemas/HistoryCoverage'}, {type: 'null'}]}
         node: *string
         sentences: {<<: *texts, description: 'The answer for people, the most important first.'}
         groups: {type: array, items: {$ref: '#/components/schemas/ExplainedGroup'}}
@@ -1004,7 +1010,8 @@ components:
           type: [object, 'null']
           description: The last notification about the alert by any node.
           required: [at, state]
-          properties: {at: *timeOrNull, state: *alertState, node: *string}
+          properties: {at: *timeOrNull, state: *alertState, node: *string, cut: *boolean}
+        notKnown: {<<: *stringOrNull, description: Why there may have been a notification that is not recorded.}
         nextTold:
           type: [object, 'null']
           description: The next notification about the alert. It is null if none is due.

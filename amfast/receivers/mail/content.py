@@ -19,7 +19,7 @@ from amfast.receivers.limits import Limit, most_alerts
 from amfast.receivers.mail.client import Format
 from amfast.receivers.mail.mime import body, header, header_address
 from amfast.receivers.requests import cut_to_chars
-from amfast.receivers.texts import Texts, firing_labels
+from amfast.receivers.texts import Texts, firing_labels, omitted
 from amfast.template.gotime import Time
 from amfast.template.zones import Zone
 
@@ -95,7 +95,8 @@ class Content:
     def _texts_of_first(self, count: int) -> Texts:
         """Return the texts of some alerts, with the figures of all as route labels for the default HTML."""
         figures = firing_labels(self._texts.notification.group_alerts)
-        figures |= {"amfast_alerts": str(self._total), "amfast_omitted": self._texts.left_out(count)}
+        words = omitted(self._texts.notification, self._total - count, self._total)
+        figures |= {"amfast_alerts": str(self._total), "amfast_omitted": words}
         return self._texts.of_first(count, figures)
 
     def _parts(self, fallback: FallbackTexts) -> Parts:
@@ -141,6 +142,7 @@ class Content:
             return fallback.html(template, _HTML)
         too_large = 2 * DEFAULT_BYTES_MAX
         listed = count > 1 and most_alerts(min(count, _ROWS_MAX + 1), too_large, DEFAULT_BYTES_MAX, size)
+        self._texts.notification.is_cut |= 0 < listed < count
         return default_of_first(listed) if listed else None
 
     def _size_with(self, page: str) -> int:

@@ -23,6 +23,8 @@ time_intervals:
 """
 HOST_A = {"alertname": "HostDown", "instance": "a", "rack": "7"}
 HOST_B = {"alertname": "HostDown", "instance": "b", "rack": "8"}
+NOT_KNOWN = "It is not known whether anybody was notified that it fired: the history is switched off."
+NO_PAST = "It is not known whether one has fired before: the history is switched off."
 RACK = {"alertname": "RackDown", "rack": "7"}
 
 
@@ -78,7 +80,8 @@ def test_an_alert_that_joins_a_group_waits_for_its_next_flush_which_notifies_the
             "Nobody has been notified yet: changes of the group are sent every 5m, next at 08:06:00Z."
         ]
         assert explained(nodes, "a") == [
-            "page/webhook[0] was notified at 08:01:00Z, and is again at 08:06:00Z, as the group has changed."
+            "page/webhook[0] was notified at 08:01:00Z, and is again at 08:06:00Z, "
+            "with another alert of the group that is new to it."
         ]
 
 
@@ -87,9 +90,14 @@ def test_a_resolution_is_notified_with_the_next_flush():
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.post(HOST_A, ends_in_s=0)
-        assert explained(nodes) == ["Ended at 08:01:30Z; page/webhook[0] is notified at 08:06:00Z."]
+        assert explained(nodes) == [
+            "Resolved by its sender at 08:01:30Z; page/webhook[0] is notified at 08:06:00Z."
+        ]
         nodes.pass_s(300)
-        assert explained(nodes) == ["Ended at 08:01:30Z; page/webhook[0] was notified at 08:06:00Z."]
+        assert explained(nodes) == [
+            "Resolved by its sender at 08:01:30Z; page/webhook[0] was notified at 08:06:00Z.",
+            NOT_KNOWN,
+        ]
 
 
 def test_an_alert_that_resolves_before_its_first_notification_is_never_notified():
@@ -98,7 +106,7 @@ def test_an_alert_that_resolves_before_its_first_notification_is_never_notified(
         nodes.pass_s(10)
         nodes.post(HOST_A, ends_in_s=0)
         assert explained(nodes) == [
-            "Ended at 08:00:40Z.",
+            "Resolved by its sender at 08:00:40Z.",
             "Nobody was notified that it fired: it fired for only 10s, less than the group_wait of 30s.",
         ]
 
@@ -111,7 +119,10 @@ def test_a_resolution_that_the_log_no_longer_names_has_no_notification_to_come()
         nodes.pass_s(300)
         nodes.post({"alertname": "HostDown", "instance": "c"})
         nodes.pass_s(300)
-        assert explained(nodes) == ["Ended at 08:01:30Z; page/webhook[0] has no notification to come."]
+        assert explained(nodes) == [
+            "Resolved by its sender at 08:01:30Z; page/webhook[0] has no notification to come.",
+            NOT_KNOWN,
+        ]
 
 
 def test_a_reload_changes_no_sentence():
@@ -152,8 +163,8 @@ def test_without_send_resolved_no_resolution_is_notified():
         nodes.pass_s(60)
         nodes.post(HOST_A, ends_in_s=0)
         assert explained(nodes) == [
-            "Ended at 08:01:30Z; team/webhook[0] is notified at 08:06:00Z.",
-            "Ended at 08:01:30Z; team/webhook[1] gets no notifications of ends.",
+            "Resolved by its sender at 08:01:30Z; team/webhook[0] is notified at 08:06:00Z.",
+            "Resolved by its sender at 08:01:30Z; team/webhook[1] gets no notifications of ends.",
         ]
 
 
@@ -218,7 +229,7 @@ def test_the_resolution_of_a_notified_alert_is_pending_until_the_silence_is_over
         nodes.pass_s(600)
         assert explained(nodes) == [
             "Silenced until 09:01:30Z by ops@example.org (node drain).",
-            "Ended at 08:01:30Z; page/webhook[0] is notified at 09:06:00Z.",
+            "Resolved by its sender at 08:01:30Z; page/webhook[0] is notified at 09:06:00Z.",
         ]
 
 
@@ -244,7 +255,7 @@ def test_an_alert_that_resolves_while_it_is_inhibited_is_notified_later():
         nodes.post(HOST_A, ends_in_s=0)
         assert explained(nodes) == [
             'Inhibited as long as RackDown{rack="7"} fires, by the rule racks.',
-            "Ended at 08:01:30Z; page/webhook[0] is notified when nothing mutes the alert any more.",
+            "Resolved by its sender at 08:01:30Z; page/webhook[0] is notified when nothing mutes the alert any more.",
         ]
 
 
@@ -309,7 +320,9 @@ def test_an_alert_that_resolves_before_a_failing_receiver_got_it_is_explained():
         nodes.pass_s(60)
         nodes.post(HOST_A, ends_in_s=0)
         (sentence,) = explained(nodes)
-        assert sentence.startswith("Ended at 08:01:30Z; page/webhook[0] fails (unexpected status code 503)")
+        assert sentence.startswith(
+            "Resolved by its sender at 08:01:30Z; page/webhook[0] fails (unexpected status code 503)"
+        )
         assert sentence.endswith("so it does not know yet that the alert fired.")
 
 
@@ -370,7 +383,8 @@ def test_a_node_that_knows_nothing_from_before_waits_for_what_may_inhibit():
         nodes.post(HOST_A, began_s=3600)
         incident = "Its incident began at 08:00:30Z, when the cluster first had it as firing."
         assert explained(nodes) == [
-            "Nobody has been notified yet: until 08:02:00Z, this node waits for alerts that may inhibit it.",
+            "It is not known whether page/webhook[0] has been notified: the history is switched off. "
+            "No notification is recorded: until 08:02:00Z, this node waits for alerts that may inhibit it.",
             incident,
         ]
         nodes.pass_s(100)
@@ -451,12 +465,14 @@ def test_an_alert_that_is_not_there_has_a_way_that_it_would_go():
         _total, (alert,) = nodes.explain('alertname="HostDown"', 'rack="7"')
         assert without_date(alert["sentences"]) == [
             "This node knows no alert with these labels.",
+            NO_PAST,
             'What follows assumes no other labels than {alertname="HostDown", rack="7"}.',
             "One would be sent to page 30s after it arrives.",
         ]
         _total, (alert,) = nodes.explain('alertname="HostDown"', 'rack="8"')
         assert without_date(alert["sentences"]) == [
             "This node knows no alert with these labels.",
+            NO_PAST,
             'What follows assumes no other labels than {alertname="HostDown", rack="8"}.',
             "One would go to nobody, which has no integrations and notifies nobody.",
         ]
@@ -466,7 +482,7 @@ def test_an_alert_that_is_not_there_would_be_silenced():
     with started() as nodes:
         nodes.silence('rack="7"', for_s=3600)
         _total, (alert,) = nodes.explain('alertname="HostDown"', 'rack="7"')
-        assert without_date(alert["sentences"])[2:3] == [
+        assert without_date(alert["sentences"])[3:4] == [
             "Silenced until 09:00:30Z by ops@example.org (node drain).",
         ]
 
@@ -481,6 +497,7 @@ def test_the_log_knows_what_was_notified_of_an_alert_that_is_forgotten():
         assert (total, alert["state"]) == (0, "absent")
         assert without_date(alert["sentences"]) == [
             "This node knows no alert with these labels.",
+            NO_PAST,
             'What follows assumes no other labels than {alertname="HostDown", instance="a", rack="7"}.',
             "One would be sent to page 30s after it arrives.",
             "page/webhook[0] was notified at 08:06:00Z that such an alert has ended.",

@@ -72,11 +72,11 @@ def fire(nodes: Nodes, labels: dict[str, str], for_s: float) -> None:
 
 
 @pytest.mark.parametrize("mute", ["silenced by", "inhibited by"])
-@pytest.mark.parametrize(("mute_s", "is_blamed"), [(5, True), (15, False)])
-def test_a_mute_is_blamed_only_if_it_began_before_the_end(
-    nodes: Nodes, mute: str, mute_s: int, is_blamed: bool
+@pytest.mark.parametrize(("mute_s", "lasts_s", "is_blamed"), [(5, 40, True), (5, 10, False), (15, 10, False)])
+def test_a_mute_is_blamed_only_if_a_flush_has_found_it_before_the_end(
+    nodes: Nodes, mute: str, mute_s: int, lasts_s: int, is_blamed: bool
 ) -> None:
-    nodes.post(PAGE, ends_in_s=10)
+    nodes.post(PAGE, ends_in_s=lasts_s)
     nodes.pass_s(mute_s)
     if mute == "silenced by":
         nodes.silence("alertname=HostDown", for_s=100)
@@ -115,11 +115,12 @@ def test_assumed_labels_and_near_names_are_named(nodes: Nodes) -> None:
     nodes.post({"alertname": "DiskFull", "instance": "db1"})
     assert said(nodes, "filter=alertname=hostdown") == [
         "This node knows no alert with these labels, and the history has none.",
+        "The history begins at 08:00:00Z.",
         'Did you mean alertname="HostDown"?',
         'What follows assumes no other labels than {alertname="hostdown"}; routes also ask for severity and team.',
         "One would be sent to chat 30s after it arrives.",
     ]
-    assert said(nodes, "filter=alertname=DiskFull&filter=instanse=db1")[1] == 'Did you mean instance="db1"?'
+    assert said(nodes, "filter=alertname=DiskFull&filter=instanse=db1")[2] == 'Did you mean instance="db1"?'
 
 
 # Why nobody was notified
@@ -139,7 +140,10 @@ def test_that_needs_no_history(later_s: int) -> None:
     with Nodes(CONFIG, 1, "chat pager lead") as nodes:
         fire(nodes, PAGE, 10)
         nodes.pass_s(later_s)
-        assert said(nodes) == ["Ended at 08:00:40Z.", f"Nobody was notified that it fired: {WAIT}."]
+        assert said(nodes) == [
+            "Resolved by its sender at 08:00:40Z.",
+            f"Nobody was notified that it fired: {WAIT}.",
+        ]
 
 
 @pytest.mark.parametrize("later_s", [0, 100])
@@ -154,7 +158,10 @@ def test_the_notification_of_an_earlier_firing_does_not_count(nodes: Nodes) -> N
     nodes.pass_s(300)
     fire(nodes, PAGE, 10)
     nodes.pass_s(60)
-    assert said(nodes) == ["Ended at 08:06:40Z.", f"Nobody was notified that it fired: {WAIT}."]
+    assert said(nodes) == [
+        "Resolved by its sender at 08:06:40Z.",
+        f"Nobody was notified that it fired: {WAIT}.",
+    ]
 
 
 def test_an_alert_that_fires_between_two_flushes_says_so(nodes: Nodes) -> None:
@@ -163,7 +170,7 @@ def test_an_alert_that_fires_between_two_flushes_says_so(nodes: Nodes) -> None:
     fire(nodes, PAGE, 120)
     nodes.pass_s(400)
     assert said(nodes, "filter=instance=a") == [
-        "Ended at 08:03:10Z; pager/webhook[0] was notified at 08:06:00Z.",
+        "Resolved by its sender at 08:03:10Z; pager/webhook[0] was notified at 08:06:00Z.",
         "Nobody was notified that it fired: it fired for only 2m, and changes of its group are sent every 5m.",
     ]
 

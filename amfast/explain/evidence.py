@@ -1,0 +1,157 @@
+"""Reads the history for one request of explain, and says what its silence proves.
+
+An entry proves that somebody was notified. That nobody was is proved only by a record without holes, from the beginning
+of the alert's incident until its last notification can have been answered. :meth:`Evidence.doubt` names the first hole.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+from amfast.explain.explanation import Past
+from amfast.explain.past import MUTES, Mention, past_of
+from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.model.coverage import Coverage
+from amfast.model.incident import QUIET_S
+from amfast.model.labels import Labels, make_labels
+from amfast.model.members import NONSENSE
+from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
+
+AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
+
+_INTERRUPTIONS: Final = ("started", "stopped", "lost")
+_KINDS: Final = ("fired", "ended", "notified", "failed", *MUTES, *_INTERRUPTIONS)
+_SHARED_SIZE: Final = 100
+"""The page that all alerts of a request share has so many entries, each with so many alerts."""
+_OWN_SIZE: Final = 1000
+"""The same for the page of one alert, which is read if others have filled the shared one."""
+_OWN_PAGES_MAX: Final = 10
+_ANSWER_NS: Final = 60 * NS
+"""A notification may be answered this long after its alert's end, and a member be missed as long after its death."""
+
+
+@dataclass(slots=True)
+class Evidence:
+    """One page of the history, or why there is none."""
+
+    alerts: dict[str, tuple[Labels, Past]] = field(default_factory=dict)
+    """The alerts by their fingerprints, the latest first."""
+    coverage: Coverage | None = None
+    """This is None if the history was not read."""
+    lack: str = ""
+    """Why it was not."""
+    has_failed: bool = False
+    unread_ns: int = 0
+    """Of the entries up to this time, or of their alerts, some are not on the page."""
+    interruptions: list[tuple[int, str]] = field(default_factory=list)
+    """When a node has ended or begun, with words for that."""
+
+    def is_too_short(self, since_ns: int) -> bool:
+        """Whether the page may lack entries of an incident that is known back to a time."""
+        return self.unread_ns > max(since_ns - QUIET_S * NS, 0)
+
+    def doubt(self, since_ns: int, ends_ns: int) -> str:
+        """Why a notification of an alert that fired between two times may be missing here; empty if none can."""
+        if self.coverage is None:
+            return self.lack
+        if self.is_too_short(since_ns):
+            return "the history has more entries for these labels than explain reads"
+        until_ns = ends_ns + _ANSWER_NS
+        if hole := _hole_in(self.coverage, since_ns, until_ns):
+            return hole
+        # The other nodes go on recording, but they learn of a notification only after its answer.
+        for at_ns, words in reversed(self.interruptions):
+            if since_ns < at_ns <= until_ns:
+                return f"{words} at {_time(at_ns)}, and a notification under way may have left no record"
+        return ""
+
+
+def _hole_in(coverage: Coverage, since_ns: int, until_ns: int) -> str:
+    """The first thing that a coverage lacks of a period, in words; empty if it lacks nothing."""
+    if since_ns < coverage.since_ns:
+        return f"the history begins only at {_time(coverage.since_ns)}"
+    for gap in coverage.gaps_within(since_ns, until_ns):
+        return f"the history has no record from {_time(gap.since_ns)} to {_time(gap.until_ns)} ({gap.reason})"
+    return f"{', '.join(coverage.unasked)} could not be asked" if coverage.unasked else ""
+
+
+class Inquiry:
+    """Asks the history when that is first needed. Without ``ask``, ``lack`` says why there is no history."""
+
+    def __init__(self, ask: AskHistory | None, lack: str, matchers: Sequence[Matcher]) -> None:
+        self._ask = ask
+        self._lack = lack
+        self._matchers = matchers
+        self._shared: Evidence | None = None
+        self._own_pages = 0
+
+    async def of_all(self) -> Evidence:
+        """The page of the alerts that fulfil the matchers."""
+        if self._shared is None:
+            self._shared = await self._read(self._matchers, _SHARED_SIZE)
+        return self._shared
+
+    async def of_alert(self, labels: Labels, fingerprint: str) -> Evidence:
+        """A page that reaches back to the beginning of an alert's last incident, if one can."""
+        shared = await self.of_all()
+        _, past = shared.alerts.get(fingerprint, (labels, Past()))
+        if not shared.is_too_short(past.since_ns or 0) or self._own_pages >= _OWN_PAGES_MAX:
+            return shared
+        self._own_pages += 1
+        own = await self._read([Matcher(MatchType.EQUAL, *label) for label in labels.items()], _OWN_SIZE)
+        return shared if own.has_failed else own
+
+    async def of_any(self) -> Evidence:
+        """The latest page, whatever the labels."""
+        return await self._read((), _SHARED_SIZE)
+
+    async def _read(self, matchers: Sequence[Matcher], size: int) -> Evidence:
+        if self._ask is None:
+            return Evidence(lack=self._lack)
+        try:
+            query = HistoryQuery(matchers, kinds=_KINDS, limit=size, alerts=size)
+            return _evidence_in(json.loads(await self._ask(query)))
+        except NoHistory as error:
+            why = str(error)
+        except TooMuch:
+            why = "the search takes too long"
+        except NONSENSE:
+            why = "an entry cannot be read"
+        return Evidence(lack=f"the history cannot be asked: {why}", has_failed=True)
+
+
+def _evidence_in(page: Any) -> Evidence:  # noqa: ANN401 - JSON
+    evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
+    mentions: dict[str, list[Mention]] = defaultdict(list)
+    at_ns = 0
+    for entry in page["entries"]:
+        at_ns = parse_rfc3339(entry["at"]).ns
+        if entry["event"] in _INTERRUPTIONS:
+            evidence.interruptions.append((at_ns, _interruption(entry)))
+            continue
+        if entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0)) > len(entry["alerts"]):
+            evidence.unread_ns = max(evidence.unread_ns, at_ns)
+        for alert in entry["alerts"]:
+            mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert))
+    if page["next"]:
+        evidence.unread_ns = max(evidence.unread_ns, at_ns or LAST_NS)
+    for fingerprint, of_alert in mentions.items():
+        evidence.alerts[fingerprint] = make_labels(of_alert[0].alert["labels"]), past_of(of_alert)
+    return evidence
+
+
+def _interruption(entry: Any) -> str:  # noqa: ANN401 - JSON
+    if entry["event"] == "lost":
+        return f"{entry['member']} was lost"
+    return (
+        f"{entry.get('node') or 'the node'} {'stopped' if entry['event'] == 'stopped' else 'started again'}"
+    )
+
+
+def _time(time_ns: int) -> str:
+    return format_nano(Time(time_ns // NS * NS))

@@ -1,0 +1,192 @@
+"""Explain says "nobody" only where there is a record, and otherwise what is not known and why."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.explain.test_explain_past import CONFIG, PAGE, answer, fire, said
+
+NOT_KNOWN = "It is not known whether anybody was notified that it fired: "
+PAGED = "pager/webhook[0] was notified at 08:01:00Z that it fired"
+
+
+@pytest.fixture
+def nodes(tmp_path: Path) -> Iterator[Nodes]:
+    with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        yield nodes
+
+
+def of_notifications(nodes: Nodes, query: str = "filter=alertname=HostDown") -> list[str]:
+    return [sentence for sentence in said(nodes, query) if "that it fired" in sentence]
+
+
+# Flapping
+
+
+def test_an_alert_that_pauses_between_two_flushes_stays_open_at_its_receiver(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 60)
+    nodes.pass_s(20)
+    fire(nodes, PAGE, 600)
+    nodes.pass_s(400)
+    assert of_notifications(nodes) == [f"{PAGED}, and got no resolution before it fired again."]
+
+
+def test_without_a_history_a_short_relapse_does_not_deny_the_first_page() -> None:
+    with Nodes(CONFIG, 1, "chat pager lead") as nodes:
+        fire(nodes, PAGE, 320)
+        nodes.pass_s(30)
+        fire(nodes, PAGE, 10)
+        (sentence,) = of_notifications(nodes)
+        assert sentence.startswith(f"{NOT_KNOWN}the history is switched off.")
+        assert answer(nodes)["coverage"] is None
+
+
+def test_of_a_relapse_that_waits_only_this_firing_is_denied(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 320)
+    nodes.pass_s(30)
+    nodes.post(PAGE)
+    assert said(nodes)[0].startswith("Nobody has been notified of this firing yet: ")
+
+
+def test_alerts_that_share_its_labels_do_not_push_its_notification_off_the_page(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 60)
+    for _ in range(60):
+        fire(nodes, PAGE | {"disk": "1"}, 3)
+        nodes.pass_s(3)
+    query = "&".join(f"filter={name}={value}" for name, value in PAGE.items())
+    assert of_notifications(nodes, query) == [f"{PAGED}."]
+
+
+# Holes in the record
+
+
+def test_a_replaced_node_does_not_know_what_its_predecessor_has_notified(
+    nodes: Nodes, tmp_path: Path
+) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(90)
+    nodes.nodes[0].history_folder = tmp_path
+    nodes.replace(0)
+    nodes.post(PAGE, began_s=91)
+    begins = "the history begins only at 08:02:00Z."
+    assert said(nodes)[0].startswith(f"It is not known whether pager/webhook[0] has been notified: {begins}")
+    nodes.pass_s(2)
+    nodes.post(PAGE, began_s=93, ends_in_s=0)
+    assert of_notifications(nodes) == [NOT_KNOWN + begins]
+    assert answer(nodes)["coverage"]["since"].startswith("2027-01-15T08:02:00")
+
+
+def test_a_folder_with_a_log_but_without_a_history_does_not_deny_the_page(
+    nodes: Nodes, tmp_path: Path
+) -> None:
+    """Alertmanager leaves such a folder."""
+    nodes.post(PAGE)
+    nodes.pass_s(90)
+    nodes.nodes[0].history_folder = tmp_path
+    nodes.restart(0)
+    nodes.post(PAGE, began_s=91)
+    nodes.pass_s(60)
+    nodes.post(PAGE, began_s=151, ends_in_s=0)
+    nodes.pass_s(400)
+    assert [bool(notification.firing) for notification in nodes.notified] == [True, False]
+    assert of_notifications(nodes) == [f"{NOT_KNOWN}the history begins only at 08:02:00Z."]
+
+
+def test_a_page_just_before_a_kill_is_not_denied(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(26)
+    nodes.get("history")  # This writes what has happened, so that the next write is not due before the kill.
+    nodes.pass_s(4.5)
+    nodes.crash(0)
+    nodes.start(0)
+    nodes.post(PAGE, began_s=31.5, ends_in_s=0)
+    nodes.pass_s(400)
+    assert nodes.notified[0].firing
+    (sentence,) = of_notifications(nodes)
+    assert sentence.startswith(
+        f"{NOT_KNOWN}the history has no record from 08:00:30Z to 08:01:00Z (the node was killed"
+    )
+
+
+def test_a_kill_before_the_incident_leaves_no_doubt(nodes: Nodes) -> None:
+    nodes.crash(0)
+    nodes.start(0)
+    nodes.pass_s(30)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(2000)
+    assert of_notifications(nodes)[0].startswith("Nobody was notified that it fired: it fired for only 10s")
+
+
+def test_a_member_that_cannot_be_asked_may_have_notified(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        fire(nodes, PAGE, 10)
+        nodes.pass_s(100)
+        assert of_notifications(nodes)[0].startswith("Nobody was notified")
+        nodes.crash(1)
+        nodes.pass_s(60)
+        reason = "No notification is recorded: it fired for only 10s, less than the group_wait of 30s."
+        assert of_notifications(nodes) == [f"{NOT_KNOWN}node1 could not be asked. {reason}"]
+        assert answer(nodes)["coverage"]["unasked"] == ["node1"]
+
+
+def test_an_attempt_without_an_answer_is_no_notification(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "hangs"
+    nodes.post(PAGE)
+    nodes.pass_s(200)
+    nodes.request("POST", "/acknowledgements?filter=instance=a", {"createdBy": "ada"})
+    nodes.pass_s(700)
+    assert not any("was notified" in sentence for sentence in said(nodes))
+
+
+# Reasons
+
+
+def test_a_silence_of_an_earlier_firing_is_not_blamed(nodes: Nodes) -> None:
+    silence_id = nodes.silence("instance=a", for_s=10_000)
+    fire(nodes, PAGE, 100)
+    nodes.expire(silence_id)
+    nodes.pass_s(30)
+    fire(nodes, PAGE, 60)
+    assert "silenced" not in of_notifications(nodes)[0]
+
+
+@pytest.mark.parametrize("later_s", [50, 400])
+@pytest.mark.parametrize("ended_by", ["sender", "expiry"])
+def test_a_resolution_is_told_from_an_expiry(nodes: Nodes, ended_by: str, later_s: int) -> None:
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(200)
+    if ended_by == "sender":
+        nodes.post(PAGE, began_s=200, ends_in_s=0)
+    nodes.pass_s(later_s)
+    text = " ".join(said(nodes))
+    assert answer(nodes)["endedBy"] == ended_by
+    assert ("expired because nobody repeated it" in text) == (ended_by == "expiry"), text
+
+
+def test_the_next_notification_has_the_reason_for_which_it_will_be_sent(nodes: Nodes) -> None:
+    nodes.post(PAGE, PAGE | {"instance": "b"})
+    nodes.pass_s(60)
+    nodes.post(PAGE | {"instance": "b"}, ends_in_s=0)
+    assert said(nodes, "filter=instance=a")[0].endswith("08:06:00Z, with the resolution of another alert.")
+    nodes.pass_s(300)
+    nodes.request("POST", "/acknowledgements?filter=instance=a", {"createdBy": "ada", "atMost": "1h"})
+    assert said(nodes, "filter=instance=a")[1].endswith(", as its acknowledgement is over then.")
+
+
+@pytest.mark.parametrize(("max_alerts", "is_cut"), [(1, True), (2, False)])
+def test_a_cut_message_may_only_have_counted_the_alert(tmp_path: Path, max_alerts: int, is_cut: bool) -> None:
+    config = CONFIG.replace('"http://pager/"', f'"http://pager/", max_alerts: {max_alerts}')
+    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE, PAGE | {"instance": "b"})
+        nodes.pass_s(60)
+        cut = (
+            "was notified of its group at 08:01:00Z in a cut message, which may only have counted this alert"
+        )
+        assert (cut in said(nodes, "filter=instance=b")[0]) == is_cut
+        nodes.post(PAGE, PAGE | {"instance": "b"}, ends_in_s=0)
+        nodes.pass_s(4000)
+        assert (cut in said(nodes, "filter=instance=b")[1]) == is_cut
