@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import Alert
@@ -153,7 +153,8 @@ class SilenceChanged:
 class NodeChanged:
     """Something has happened to this node or its view of the cluster. Only the history records this."""
 
-    kind: Literal["started", "stopped", "reloaded", "lost", "joined", "damaged"]
+    kind: str
+    """One of ``OF_NODES`` in ``model/entry_kinds.py``."""
     members: Mapping[str, object]
     """The JSON members that the API shows."""
 

@@ -8,14 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any, Final, NamedTuple, TypeVar
 
 from amfast.history import lookups
+from amfast.history.descriptions import Describe
 from amfast.history.extent import Extent, coverage_of, extent_in
-from amfast.history.query import HistoryQuery, Position
-from amfast.history.rows import CHANGES
-from amfast.history.selection import NOTIFICATIONS, WEIGHT_MAX, Selected
+from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
+from amfast.history.selection import WEIGHT_MAX, Selected
 from amfast.history.sightings import Sightings, is_seen_by_many, wanted_for
+from amfast.model.entry_kinds import CHANGES, NOTIFICATIONS, TRAITS
 from amfast.model.json_text import encode
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Unasked, coverage
 from amfast.model.span import Span
@@ -54,7 +56,7 @@ def answering(
     unasked = list(unasked)
     while True:
         try:
-            page = _Page(question, nodes)
+            page = _Page(question, nodes, is_alone=len(nodes) + len(unasked) == 1)
             entries, following = yield from page.made()
             extents = yield from page.extents()
             break
@@ -70,11 +72,13 @@ def answering(
 
 
 class _Page:
-    def __init__(self, question: HistoryQuery, nodes: Sequence[str]) -> None:
+    def __init__(self, question: HistoryQuery, nodes: Sequence[str], *, is_alone: bool) -> None:
+        self._is_alone = is_alone
         self._question = question
         self._nodes = nodes
         self._own = nodes[0]
-        self._details: dict[int, str] = {}
+        self._details: dict[tuple[int, int], str] = {}
+        """This has the JSON of alerts by their hash and the time of an entry."""
         self._labels: dict[str, Any] = {}
         """These are the labels of alerts that inhibit others, by fingerprint."""
 
@@ -82,8 +86,7 @@ class _Page:
         """Return the JSON of each entry, and the position at which the next page begins."""
         before = self._question.before
         if isinstance(before, int):
-            locate = {self._own: lookups.Locate(before, self._own)}
-            before = (yield from self._ask(locate, lookups.position_in))[self._own]
+            before = yield from self._position_of(before)
             if before is None:
                 return [], None
         lines, following = yield from self._lines(before)
@@ -97,6 +100,19 @@ class _Page:
                 written.append(self._written(*line))
                 size += len(written[-1])
         return written, lines[len(written) - 1].entry.position if len(written) < len(lines) else following
+
+    def _position_of(self, entry_id: int) -> Asking[Position | None]:
+        """Find the entry with an id. A number of this node's is None once its entry is gone."""
+        if entry_id < CLUSTER_ID_MIN:
+            locate = {self._own: lookups.Locate(entry_id, self._own)}
+            return (yield from self._ask(locate, lookups.position_in))[self._own]
+        since_ns = entry_id // IDS_A_TIME * IDS_A_TIME
+        question = HistoryQuery(since_ns=since_ns, until_ns=since_ns + IDS_A_TIME, limit=WEIGHT_MAX, alerts=0)
+        asked = {node: lookups.Select(question, node, is_compared=False) for node in self._nodes}
+        selections = yield from self._ask(asked, lookups.selection_in)
+        positions = [entry.position for entries, _ in selections.values() for entry in entries]
+        fitting = (position for position in positions if position.entry_id == entry_id)
+        return min(fitting, default=Position(since_ns, 0))
 
     def extents(self) -> Asking[dict[str, Extent]]:
         """Return of which times each node has a record."""
@@ -165,31 +181,40 @@ class _Page:
     # Writing
 
     def _describe(self, lines: Sequence[_Line]) -> Asking[bool]:
-        """Fetch labels and annotations from the first node that has them. Returns False if they are too large."""
-        alerts = {alert for line in lines for alert in line.entry.alerts[: self._question.alerts]}
+        """Fetch labels and annotations. Returns False if they are too large.
+
+        The node of an entry knows best which firing it is about, so the others are asked only for what that one lacks.
+        """
+        by_node: dict[str, set[tuple[int, int]]] = {node: set() for node in self._nodes}
+        for node, entry in lines:
+            by_node[node].update(
+                (alert, entry.position.at_ns) for alert in entry.alerts[: self._question.alerts]
+            )
+        everything = set().union(*by_node.values())
         sources = {
             str(line.entry.members["by"]["fingerprint"]) for line in lines if line.entry.kind == "inhibited"
         }
-        self._details = {alert: text for alert, text in self._details.items() if alert in alerts}
-        size = sum(map(len, self._details.values()))
-        for node in self._nodes:
+        self._details = {key: text for key, text in self._details.items() if key in everything}
+        size = sum(map(len, set(self._details.values())))
+        for node, wanted in (*by_node.items(), *[(node, everything - by_node[node]) for node in by_node]):
             has_more = True
-            while has_more and (alerts - self._details.keys() or sources - self._labels.keys()):
+            while has_more and (wanted - self._details.keys() or sources - self._labels.keys()):
                 if size >= PAGE_BYTES_MAX:
                     return False
-                lookup = lookups.Describe(
-                    list(alerts - self._details.keys()), list(sources - self._labels.keys())
-                )
-                details, labels, has_more = (yield from self._ask({node: lookup}, lookups.details_in))[node]
+                keys = list(wanted - self._details.keys())
+                alerts, times = [alert for alert, _ in keys], [at_ns for _, at_ns in keys]
+                lookup = Describe(alerts, list(sources - self._labels.keys()), times)
+                replies = yield from self._ask({node: lookup}, partial(lookups.details_in, lookup))
+                details, labels, has_more = replies[node]
                 self._details |= details
                 self._labels |= labels
-                size += lookups.DETAIL_BYTES_MAX if has_more else sum(map(len, details.values()))
+                size += sum(map(len, set(details.values()))) + len(encode(labels))
+                has_more = has_more and bool(details or labels)
         return True
 
     def _written(self, node: str, entry: Selected) -> bytes:
-        its_id = str(entry.number) if node == self._own else f"{node}/{entry.number}"
         members = {
-            "id": its_id,
+            "id": str(entry.number if self._is_alone else entry.position.entry_id),
             "at": format_ms(Time(entry.position.at_ns)),
             "event": entry.kind,
         } | entry.members
@@ -198,8 +223,9 @@ class _Page:
             members.setdefault("node", node)
         if entry.kind == "inhibited":
             members["by"] = members["by"] | {"labels": self._labels.get(members["by"]["fingerprint"], {})}
-        few = zip(entry.alerts[: self._question.alerts], entry.states, strict=False)
-        listed = [_alert(entry.kind, self._details[it], state) for it, state in few if it in self._details]
+        shown = zip(entry.alerts[: self._question.alerts], entry.states, strict=False)
+        described = [(self._details.get((alert, entry.position.at_ns)), state) for alert, state in shown]
+        listed = [_alert(entry, details, state) for details, state in described if details]
         return f'{encode(members)[:-1]},"alerts":[{",".join(listed)}]}}'.encode("utf-8", "replace")
 
 
@@ -222,11 +248,11 @@ def _is_first_hand(entry: Selected) -> bool:
     return bool(entry.members.get("here", entry.kind != "silence" and "fromLog" not in entry.members))
 
 
-def _alert(kind: str, details: str, state: int) -> str:
+def _alert(entry: Selected, details: str, state: int) -> str:
     """Return the JSON of an alert with its state."""
-    if kind in CHANGES:
-        name = "startsAt" if kind == "fired" else "endsAt"
-        return f'{details[:-1]},"{name}":"{format_ms(Time(state))}"}}'
-    if kind in NOTIFICATIONS:
+    if entry.kind in CHANGES:
+        cause = f',"endedBy":{encode(entry.members["endedBy"])}' if "endedBy" in entry.members else ""
+        return f'{details[:-1]},"{TRAITS[entry.kind].alert_time}":"{format_ms(Time(state))}"{cause}}}'
+    if entry.kind in NOTIFICATIONS:
         return f'{details[:-1]},"state":"{"firing" if state else "resolved"}"}}'
     return details

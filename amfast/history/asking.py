@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from amfast.history.answers import Asking, Replies, answering
-from amfast.history.counting import counts_in, merged
+from amfast.history.counting import counts_in, merged, times_of_catching_up
 from amfast.history.extent import coverage_of, extent_in
 from amfast.history.history import History
 from amfast.history.lookups import Measure, request_for
@@ -49,7 +49,8 @@ class ClusterHistory:
         others, unasked = ([], []) if self._members is None else self._members.others()
         nodes, now_ns = [self._name, *others], self._history.now_ns()
         extents = _read(await self._ask(dict.fromkeys(nodes, request_for(Measure()))), extent_in, unasked)
-        replies = await self._ask(dict.fromkeys(extents, request_for(question)))
+        asked = {node: question._replace(catching_up=times_of_catching_up(node, extents)) for node in extents}
+        replies = await self._ask({node: request_for(lookup) for node, lookup in asked.items()})
         counts = _read(replies, partial(counts_in, question), unasked)
         counted = [
             extents[node].without_before(since_ns if since_ns > question.since_ns else 0)

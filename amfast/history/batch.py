@@ -35,6 +35,8 @@ class Changes(NamedTuple):
     ended_at: bytes
     may_be_known: bool = False
     """The history may know from before a restart that these alerts fire."""
+    reported_at: bytes = b""
+    """This has when each resolved alert was last reported."""
 
 
 Notifications = list[tuple[int, Delivered]]

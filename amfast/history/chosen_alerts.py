@@ -13,9 +13,11 @@ from typing import Final
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import LAST_NS, HistoryQuery, TooMuch
 from amfast.history.reading import Reader
-from amfast.history.rows import CHANGES
+from amfast.history.rows import members_of
 from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, MatchType, parse_matchers
+from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.matching.regex import Pattern
+from amfast.model.entry_kinds import CHANGES
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 
@@ -27,6 +29,11 @@ LABEL_BYTES_MAX: Final = 2 << 20
 """Silences are matched against this much of the labels of the selected alerts, those that fired last."""
 AFTERMATH_NS: Final = 900 * NS
 """What happens this long after an alert has ended may still decide about the notification of its resolution."""
+MISSES_MAX: Final = 50_000
+"""After so many tries of an alert against a silence in vain, an index of all silences is worth making."""
+_MATCHES_A_LINE: Final = 10
+"""So many matches take as long as reading a line."""
+_LINES_A_SILENCE: Final = 20
 _UNESCAPED: Final = re.compile(r"[A-Za-z0-9_./:@ -]+")
 """This matches a text that JSON writes without escapes."""
 _ANNOTATIONS: Final = b'},"annotations":{'
@@ -40,6 +47,9 @@ class ChosenAlerts:
         self._group_id = question.group_id
         self._receiver = Pattern(question.receiver) if question.receiver else None
         self._lines_read = 0
+        self._period = question.since_ns, question.until_ns
+        self._misses = 0
+        """So often an alert was tried against a silence that does not match it."""
         self.is_of_groups = bool(question.group_id or question.receiver)
         self.matching = _bounded(self._matching(question.matchers)) if question.matchers else None
         """These alerts fulfil the matchers. Without matchers this is None."""
@@ -51,6 +61,7 @@ class ChosenAlerts:
 
     def read(self, count: int) -> None:
         """Count lines against the limit of the query."""
+        self._reader.stop_if_given_up()
         self._lines_read += count
         if self._lines_read > LINES_MAX:
             raise TooMuch
@@ -144,18 +155,51 @@ class ChosenAlerts:
 
     def matched_by(self, matcher_sets: Iterable[str]) -> list[int]:
         """Return the alerts that a silence matches, given the texts of its sets of matchers."""
-        labels, by_pair = self._labels
-        found: set[int] = set()
+        alerts: set[int] = set()
         for text in matcher_sets:
-            try:
-                matchers = parse_matchers(text, MatcherMode.UTF8)
-            except MatcherError:  # A peer's silence that does not compile matches nothing.
-                continue
-            pairs = [(one.name, one.value) for one in matchers if one.type is MatchType.EQUAL and one.value]
-            candidates = min((by_pair.get(pair, ()) for pair in pairs), key=len, default=labels)
-            self.read(len(candidates) // 10)  # A match takes a tenth of the time that reading a line does.
-            found.update(it for it in candidates if all(one.matches_labels(labels[it]) for one in matchers))
-        return sorted(found)
+            alerts.update(self._tried(text) if self._misses <= MISSES_MAX else self._by_silence.get(text, ()))
+        return sorted(alerts)
+
+    def _tried(self, text: str) -> list[int]:
+        """Try the alerts that a set of matchers may match. That is quickest while there are few silences."""
+        labels, by_pair = self._labels
+        if (matchers := _parsed(text)) is None:
+            return []
+        pairs = [
+            (matcher.name, matcher.value)
+            for matcher in matchers
+            if matcher.type is MatchType.EQUAL and matcher.value
+        ]
+        candidates = min((by_pair.get(pair, ()) for pair in pairs), key=len, default=labels)
+        self.read(len(candidates) // _MATCHES_A_LINE)
+        matched = [alert for alert in candidates if fulfils_any([matchers], labels[alert])]
+        self._misses += len(candidates) - len(matched)
+        return matched
+
+    @cached_property
+    def _by_silence(self) -> dict[str, list[int]]:
+        """The alerts of each set of matchers that a silence of the asked time has, found with one index of them all."""
+        index: MatcherIndex[str] = MatcherIndex()
+        blamed = self._reader.current
+        for row in self._reader.between(
+            max(self._period[0], self._span[0]), min(self._period[1], self._span[1])
+        ):
+            text = row.text()
+            for entry in row.entries(text) if b"\tsilence\t" in text else ():
+                for matcher_set in (
+                    members_of(entry)["silence"]["matchers"] if entry.kind == "silence" else ()
+                ):
+                    if matcher_set not in index and (matchers := _parsed(matcher_set)) is not None:
+                        self.read(_LINES_A_SILENCE)
+                        index.add(matcher_set, matchers)
+        self._reader.current = blamed
+        by_silence: dict[str, list[int]] = defaultdict(list)
+        for alert, labels in self._labels[0].items():
+            candidates = index.candidates(labels)
+            self.read(1 + len(candidates) // _MATCHES_A_LINE)
+            for matcher_set in index.select(candidates, labels):
+                by_silence[matcher_set].append(alert)
+        return by_silence
 
     @cached_property
     def _labels(self) -> tuple[dict[int, Labels], dict[tuple[str, str], list[int]]]:
@@ -175,6 +219,14 @@ class ChosenAlerts:
                         by_pair[pair].append(alert)
         self._reader.current = blamed
         return found, by_pair
+
+
+def _parsed(text: str) -> Sequence[Matcher] | None:
+    """Read a set of matchers. A peer's silence that does not compile matches nothing."""
+    try:
+        return parse_matchers(text, MatcherMode.UTF8)
+    except MatcherError:
+        return None
 
 
 def _bounded(alerts: Iterator[int]) -> set[int]:

@@ -5,14 +5,17 @@ from __future__ import annotations
 import json
 import re
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from amfast.history.chosen_alerts import ChosenAlerts
+from amfast.history.extent import Extent
 from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import Reader
 from amfast.history.rows import Entry
+from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, TRAITS
+from amfast.model.span import Span
 from amfast.model.timestamp import Time, format_ms
 
 WORK_MAX: Final = 200_000
@@ -22,13 +25,7 @@ _ALERTS_A_WORK: Final = 10
 _NAME_CHARS_MAX: Final = 200
 _NAME: Final = re.compile(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
 _ANNOTATIONS: Final = b'},"annotations":{'
-_SERIES: Final = {
-    "fired": "fired",
-    "notified": "notified",
-    "failed": "failed",
-    **dict.fromkeys(("silenced", "inhibited", "muted"), "muted"),
-}
-"""Entries of these kinds count in a series."""
+_SERIES: Final = {kind: traits.series for kind, traits in TRAITS.items() if traits.series}
 SERIES: Final = tuple(dict.fromkeys(_SERIES.values()))
 
 
@@ -62,9 +59,35 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
             break
         for entry in row.entries():
             work += 1 + len(entry.alerts) // _ALERTS_A_WORK
-            if entry.kind in _SERIES and since_ns <= entry.at_ns < question.until_ns:
-                tally.add(entry, wanted)
+            is_asked = entry.kind in _SERIES and since_ns <= entry.at_ns < question.until_ns
+            if is_asked and (news := _news(entry, question.catching_up)):
+                tally.add(news, wanted)
     return Counts(since_ns, tally.series, tally.noisiest(), tally.groups)
+
+
+def _news(entry: Entry, catching_up: Sequence[Span]) -> Entry | None:
+    """Return an entry without what another node has counted before this one came, or None if nothing remains."""
+    came_ns = max(
+        (span.since_ns for span in catching_up if span.since_ns <= entry.at_ns < span.until_ns), default=0
+    )
+    if not came_ns or entry.kind in NOTIFICATIONS:
+        return entry
+    if entry.kind in OF_FLUSHES:
+        return None
+    alerts = [
+        alert for alert, start_ns in zip(entry.alerts, entry.others, strict=True) if start_ns >= came_ns
+    ]
+    return entry._replace(alerts=alerts) if alerts else None
+
+
+def times_of_catching_up(node: str, extents: Mapping[str, Extent]) -> list[Span]:
+    """Return when a node had just joined or returned, while another one that was there before went on recording."""
+    others = [span for name, extent in extents.items() if name != node for span in extent.spans()]
+    times = []
+    for came_ns, _ in extents[node].spans():
+        if ends_ns := [span.until_ns for span in others if span.since_ns < came_ns < span.until_ns]:
+            times.append(Span(came_ns, min(came_ns + FLUSH_NS, max(ends_ns))))
+    return times
 
 
 def _first_ns(reader: Reader) -> int:
@@ -113,7 +136,7 @@ class _Tally:
         self._notifications: Counter[str | None] = Counter()
 
     def add(self, entry: Entry, wanted: set[int] | None) -> None:
-        question, is_notification = self._question, entry.kind in ("notified", "failed")
+        question, is_notification = self._question, entry.kind in NOTIFICATIONS
         alerts = entry.alerts if wanted is None else wanted.intersection(entry.alerts)
         if wanted is not None and not alerts and (not is_notification or wanted.isdisjoint(entry.others)):
             return

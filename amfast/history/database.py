@@ -20,7 +20,7 @@ from amfast.history.known_mutes import cause_of, known_mutes
 from amfast.history.packing import hash_bytes, number_bytes, numbers
 from amfast.history.pruning import Pruner
 from amfast.history.reading import AlertsRow, EntriesRow, Reader, RowName
-from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, changes, group_json, lines
+from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, changes, ends_by_cause, group_json, lines
 from amfast.history.schema import (
     APPLICATION,
     FROM_VERSION_2,
@@ -300,8 +300,8 @@ class Database:
                 self._store_alerts()
                 self._alerts = AlertsBlock(block.last)
             self._alerts.add(block.last, found.began, found.since, found.details)
-        if found.ended:
-            self._open_block().add(found.at_ns, "ended", "", "", found.ended, found.ended_at)
+        for details, alerts, ends in ends_by_cause(found):
+            self._open_block().add(found.at_ns, "ended", "", details, alerts, ends)
 
     def _open_block(self) -> Block:
         """Return the row in which the next entry belongs."""

@@ -8,8 +8,8 @@ from typing import Final
 
 from amfast.history.extent import Extent, Progress, extent_in
 from amfast.history.reading import Reader
+from amfast.history.rows import members_of
 from amfast.history.schema import EXTENT_TABLE, checksum
-from amfast.history.selection import members_of
 from amfast.model.timestamp import parse_rfc3339
 
 _TURNS: Final = (b"\tstarted\t", b"\tstopped\t", b"\tdamaged\t")

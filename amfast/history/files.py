@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import shutil
 from pathlib import Path
@@ -46,6 +47,8 @@ class Files:
         self.size_max = max(size_max, ROOM_MIN)
         self.aside = path.with_name(path.name + ASIDE)
         self._journal = path.with_name(f"{path.name}-journal")
+        self.removal_mark = path.with_name(f"{path.name}.removed")
+        """This empty file, which even a full disk may take, tells the next write that the history was removed."""
 
     def size(self) -> int:
         """Measure all files."""
@@ -90,6 +93,8 @@ class Files:
         """Remove the whole history."""
         self.remove_aside()
         _remove(self.path)
+        with contextlib.suppress(OSError):
+            self.removal_mark.touch()
 
 
 def _parts(database: Path) -> list[Path]:

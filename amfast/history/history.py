@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import threading
 from bisect import bisect_left
 from collections.abc import Awaitable, Callable, Generator, Iterator
 from functools import partial
@@ -25,9 +26,9 @@ from amfast.history.batch import Batch, Changes, Notifications, Row
 from amfast.history.event_format import EventFormatter, number_of
 from amfast.history.extent import NOT_WRITTEN, Progress
 from amfast.history.files import ASIDE
-from amfast.history.known_mutes import MUTES
 from amfast.history.query import LAST_NS, Counting, NoHistory
 from amfast.history.store import DamageError, Store, Written
+from amfast.model.entry_kinds import MUTES
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode_in_parts
 from amfast.model.members import NONSENSE
@@ -129,13 +130,15 @@ class History:
         self._missed_ns, self._missed_because = 0, ""
         """An event was last lost at this time, for this reason."""
         self._is_stopping = False
+        self._queries = 0
+        """This many parts of answers wait for the thread, or have it."""
         self._recording = recording
         self._started_ns = clock.now_ns()
 
     def begin(self) -> None:
         """Take events from now on. What the node has read from its files before is no news."""
         self._recording.keep = self.keep
-        self._stored_ns = self._now_ns()
+        self._stored_ns = self._looked_ns = self._now_ns()
 
     def keep(self, event: Delivered | RareEvent) -> None:
         """Queue an event for the database. It is lost if too many are waiting."""
@@ -259,23 +262,31 @@ class History:
     def now_ns(self) -> int:
         return self._now_ns()
 
-    async def in_thread(self, work: Callable[[], T]) -> T:
-        """Do a part of an answer in the history's thread. Raises NoHistory if the history is not available."""
+    async def in_thread(self, work: Callable[[], T], given_up: threading.Event | None = None) -> T:
+        """Do a part of an answer in the history's thread. Raises NoHistory if the history is not available.
+
+        When the wait ends, work that has not begun is left out, and ``given_up`` tells other work to stop.
+        """
         if self._run is None:  # A query right after the start waits instead of failing.
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(BEGUN_S):
                     await self._begun.wait()
         if self._run is None:
             raise NoHistory("another process keeps the history, or this one has just started")
+        given_up = given_up or threading.Event()
+        self._queries += 1
         try:
             async with asyncio.timeout(WAIT_MAX_S):
-                return await self._run(work)
+                return await self._run(partial(_unless, given_up, work))
         except TimeoutError:
             raise NoHistory(_SLOW) from None
         except DamageError:
             raise
         except OSError as error:
             raise NoHistory(f"the history cannot be read: {error}") from None
+        finally:
+            given_up.set()
+            self._queries -= 1
 
     async def serve(self, request: bytes) -> bytes:
         """Answer the request of a look-up. Raises NoHistory and TooMuch."""
@@ -287,8 +298,10 @@ class History:
             if isinstance(lookup, lookups.Measure):
                 failing = Progress(LAST_NS, LAST_NS, _DISK_FAILED)
                 lookup = lookups.Measure(failing if self._is_failing else self._progress(LAST_NS))
+            given_up = threading.Event()
             try:
-                return await self.in_thread(partial(self._store.serve, lookup, self._keep_from_ns()))
+                serve = partial(self._store.serve, lookup, self._keep_from_ns(), given_up)
+                return await self.in_thread(serve, given_up)
             except DamageError as error:
                 why = str(error)
                 await self._catch_up()  # This write mends the file, and the next one records that.
@@ -349,6 +362,7 @@ class History:
         self._size = written.size
         if written.was_removed:
             self._begin_anew(finder)
+            self._keep_gap("it was removed, as the disk was full", (0, progress.since_ns))
         if written.trouble:
             self._begin_anew(finder)
             self._report_trouble(written)
@@ -388,7 +402,9 @@ class History:
 
     async def _patiently(self, writing: Awaitable[T]) -> T:
         """Wait for the disk however long it takes, and log it if the disk hangs."""
-        hangs = asyncio.get_running_loop().call_later(WAIT_MAX_S, self._fail, TimeoutError(), 0)
+        # Queries that came first may have the thread until they time out, which is not the fault of the disk.
+        patience_s = 2 * WAIT_MAX_S if self._queries else WAIT_MAX_S
+        hangs = asyncio.get_running_loop().call_later(patience_s, self._fail, TimeoutError(), 0)
         try:
             return await writing  # The thread continues even if a stop does not wait for it.
         finally:
@@ -399,13 +415,16 @@ class History:
         found: list[Changes] = []
         size, is_all = 0, not finder.has_changes(self._now_ns())
         while not is_all and size < BATCH_BYTES:
-            is_all, first_ns, details, began, since, ended, ended_at = finder.take(
+            is_all, first_ns, details, began, since, ended, times = finder.take(
                 self._now_ns(), number_of, STEP_BYTES
             )
             if began or ended:
                 size += len(details)
                 at_ns = max(first_ns, self._looked_ns)
-                found.append(Changes(at_ns, details, began, since, ended, ended_at, self._may_be_known))
+                ended_at, reported_at = times[: len(ended)], times[len(ended) :]
+                found.append(
+                    Changes(at_ns, details, began, since, ended, ended_at, self._may_be_known, reported_at)
+                )
             if not is_all:
                 await self._clock.pause()
         if is_all:
@@ -462,6 +481,12 @@ class History:
         )
         for name, kind, text, value in rows:
             yield single(f"amfast_history_{name}", kind, text, float(value))
+
+
+def _unless(given_up: threading.Event, work: Callable[[], T]) -> T:
+    if given_up.is_set():
+        raise NoHistory(_SLOW)
+    return work()
 
 
 def _lookup_in(request: bytes) -> lookups.Lookup:

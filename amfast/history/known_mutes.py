@@ -10,8 +10,8 @@ from amfast.history.batch import Row
 from amfast.history.packing import hash_bytes, numbers
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
+from amfast.model.entry_kinds import MUTES
 
-MUTES: Final = ("silenced", "inhibited")
 _PAIRS_MAX: Final = 200_000
 """At most this many pairs of an alert and its cause are looked for. Further ones are recorded once more."""
 

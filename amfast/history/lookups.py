@@ -12,19 +12,19 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
-from amfast.history.chosen_alerts import labels_in
 from amfast.history.counting import count
-from amfast.history.extent import Progress
+from amfast.history.descriptions import Describe, describe
+from amfast.history.extent import GAPS_MAX, Progress
 from amfast.history.extent_table import read_extent
 from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
 from amfast.history.reading import Reader
-from amfast.history.selection import Selected, Selection, members_of, position_of
+from amfast.history.rows import members_of
+from amfast.history.selection import Selected, Selection, position_of
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
 from amfast.matching.regex import Pattern
 from amfast.matching.transfer import matchers_from, specs_of
+from amfast.model.span import Span
 
-DETAIL_BYTES_MAX: Final = 2 << 20
-"""One reply has about this many bytes of labels and annotations. A larger alert comes without its annotations."""
 _COUNT_MAX: Final = 10_000
 
 
@@ -41,13 +41,6 @@ class Locate(NamedTuple):
 
     number: int
     node: str
-
-
-class Describe(NamedTuple):
-    """Asks for the JSON of alerts by their hashes, and for the labels of alerts by their fingerprints."""
-
-    alerts: list[int]
-    fingerprints: list[str]
 
 
 class Measure(NamedTuple):
@@ -82,7 +75,10 @@ def lookup_in(request: bytes) -> Lookup:
     if name == "Locate":
         return Measure() if fields == _MEASURE else Locate(_numbers(fields[:1])[0], _texts(fields[1:])[0])
     if name == "Describe":
-        return Describe(_numbers(fields[0]), _texts(fields[1]))
+        times = _numbers(fields[2]) if fields[2:] else []
+        if times and len(times) != len(fields[0]):
+            raise ValueError("each alert has one time")
+        return Describe(_numbers(fields[0]), _texts(fields[1]), times)
     if name == "Wanted":
         wanted = Wanted(_texts(fields[0]), _numbers(fields[1]), list(map(int, fields[2])), int(fields[3]))
         if not 0 < len(wanted.alerts) == len(wanted.since_ns):
@@ -92,7 +88,8 @@ def lookup_in(request: bytes) -> Lookup:
         since_ns, until_ns, steps = _numbers(fields[1:4])
         if not 0 < steps <= STEPS_MAX or len(fields[4]) > GROUPS_MAX:
             raise ValueError("the number of steps or groups is out of range")
-        return Counting(matchers_from(fields[0]), since_ns, until_ns, steps, _texts(fields[4]))
+        catching_up = [Span(*_numbers(span)) for span in fields[5][: GAPS_MAX + 1]] if fields[5:] else []
+        return Counting(matchers_from(fields[0]), since_ns, until_ns, steps, _texts(fields[4]), catching_up)
     if name != "Select":
         raise ValueError("there is no such look-up")
     node, is_compared, specs, (receiver, group_id, kinds), numbers, before = fields
@@ -129,47 +126,7 @@ def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
         return _json(entry and position_of(entry, members_of(entry), lookup.node))
     if isinstance(lookup, Wanted):
         return _json(list(find(reader, lookup, keep_from_ns)))
-    return _json(_described(reader, lookup))
-
-
-def _described(reader: Reader, lookup: Describe) -> tuple[list[object], dict[str, object], bool]:
-    """Find the JSON that each alert had when it last began to fire. Also returns whether the reply had no room left."""
-    alerts, marks = (
-        set(lookup.alerts),
-        {f'"fingerprint":"{one}"'.encode(): one for one in lookup.fingerprints},
-    )
-    details: list[object] = []
-    labels: dict[str, object] = {}
-    size = 0
-    for row in reader.alerts_rows():
-        if not (alerts or marks):
-            break
-        if not marks and alerts.isdisjoint(row.hashes()):
-            continue
-        text = row.text()
-        here = [mark for mark in marks if mark in text]
-        for alert, line in reversed(list(row.alerts(text))):
-            if size >= DETAIL_BYTES_MAX:
-                return details, labels, True
-            if alert in alerts:
-                alerts.remove(alert)
-                if found := _detail(line):
-                    details.append((alert, found))
-                    size += len(found)
-            for mark in here:
-                if mark in marks and mark in line and len(line) <= DETAIL_BYTES_MAX:
-                    labels[marks.pop(mark)] = labels_in(line)
-                    size += len(line)
-    return details, labels, False
-
-
-def _detail(line: bytes) -> str:
-    """Return the JSON in the line of an alert, or nothing if even its labels are too large."""
-    text = line.split(b"\t", 1)[0].decode()
-    parsed = json.loads(text)
-    if len(line) > DETAIL_BYTES_MAX:
-        text = _json(parsed | {"annotations": {}}).decode()
-    return text if len(text) <= DETAIL_BYTES_MAX else ""
+    return _json(describe(reader, lookup))
 
 
 # Reading replies
@@ -209,13 +166,22 @@ def sightings_in(reply: bytes) -> list[Sighting]:
     return found
 
 
-def details_in(reply: bytes) -> tuple[dict[int, str], Mapping[str, Any], bool]:
-    """Read the reply to :class:`Describe`: JSON by hash, labels by fingerprint, and whether there may be more."""
-    details, labels, has_more = json.loads(reply)
-    for _, text in details:
+def details_in(asked: Describe, reply: bytes) -> tuple[dict[tuple[int, int], str], Mapping[str, Any], bool]:
+    """Read the reply to :class:`Describe`: JSON by hash and time, labels by fingerprint, and whether there is more."""
+    versions, labels, has_more = json.loads(reply)
+    details: dict[tuple[int, int], str] = {}
+    latest = {}
+    for alert, text, *times in versions:
         if not (json.loads(text)["labels"] is not None and text.endswith("}")):
             raise ValueError("an alert has labels")
-    return dict(details), dict(labels), bool(has_more)
+        if times:
+            details |= {(alert, at_ns): text for at_ns in times[0]}
+        else:  # An older node knows only the last version.
+            latest[alert] = text
+    details |= {
+        key: latest[key[0]] for key in zip(asked.alerts, asked.times, strict=True) if key[0] in latest
+    }
+    return details, dict(labels), bool(has_more)
 
 
 def _json(value: object) -> bytes:

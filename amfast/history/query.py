@@ -7,27 +7,17 @@ from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from amfast.matching.matcher import Matcher
+from amfast.model.span import Span
 
-OF_NODES: Final = ("started", "stopped", "reloaded", "lost", "joined", "damaged")
-"""Entries of these kinds concern a node and no alert."""
-KINDS: Final = (
-    "fired",
-    "ended",
-    "notified",
-    "failed",
-    "silenced",
-    "inhibited",
-    "muted",
-    "silence",
-    *OF_NODES,
-)
-"""Every entry has one of these kinds."""
 SHOWN: Final = 10
 """An entry shows this many alerts unless the query asks for more."""
 STEPS_MAX: Final = 500
 GROUPS_MAX: Final = 250
 LAST_NS: Final = (1 << 63) - 1
 """The database has no later time than this."""
+IDS_A_TIME: Final = 1000
+CLUSTER_ID_MIN: Final = 10**18
+"""Smaller ids are the numbers of a single node's entries."""
 
 
 class Position(NamedTuple):
@@ -40,6 +30,11 @@ class Position(NamedTuple):
     def __str__(self) -> str:
         """Return the opaque cursor that clients send back."""
         return f"{self.at_ns}.{self.tie}"
+
+    @property
+    def entry_id(self) -> int:
+        """The id of an entry in a cluster: its microsecond and three digits for the tie, which fit 64 bits."""
+        return self.at_ns // IDS_A_TIME * IDS_A_TIME + sum(divmod(self.tie, 1 << 32)) % IDS_A_TIME
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +50,7 @@ class HistoryQuery:
     since_ns: int = 0
     until_ns: int = LAST_NS
     before: Position | int | None = None
-    """Only entries before this position are shown, or before this node's entry with this number."""
+    """Only entries before this position are shown, or before the entry with this id."""
     limit: int = 50
     alerts: int = SHOWN
     """Each entry shows at most this many of its alerts."""
@@ -70,6 +65,8 @@ class Counting(NamedTuple):
     steps: int
     groups: Sequence[str] = ()
     """The alerts that fired are also counted for each of the groups with these ids."""
+    catching_up: Sequence[Span] = ()
+    """In these times the asked node learns of firings and mutes that another one has counted."""
 
 
 class TooMuch(Exception):  # noqa: N818 - it stands for a response

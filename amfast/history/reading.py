@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import sqlite3
+import threading
 from array import array
 from collections.abc import Iterator
 from typing import Any, Final, NamedTuple
 
 from amfast.history.packing import numbers, unpack
+from amfast.history.query import TooMuch
 from amfast.history.rows import Entry, entries, lines
 from amfast.history.schema import checksum
 
@@ -85,13 +87,20 @@ class AlertsRow(NamedTuple):
 class Reader:
     """Reads verified rows. Its methods raise ValueError for a damaged one, and the errors of sqlite3."""
 
-    def __init__(self, connection: sqlite3.Connection) -> None:
+    def __init__(self, connection: sqlite3.Connection, given_up: threading.Event | None = None) -> None:
+        self._given_up = given_up
         self.connection = connection
         self._ask = connection.execute
         self.current: RowName | None = None
         """This row was read last. If the caller cannot parse what it got, this is the row to blame."""
 
+    def stop_if_given_up(self) -> None:
+        """Raise TooMuch if nobody waits for the result any more. Reading a row does this, too."""
+        if self._given_up is not None and self._given_up.is_set():
+            raise TooMuch
+
     def entries_row(self, number: int) -> EntriesRow:
+        self.stop_if_given_up()
         self.current = "entries", number
         row = self._ask("SELECT * FROM entries WHERE number = ?", (number,)).fetchone()
         return EntriesRow(*verified(row))
@@ -115,12 +124,14 @@ class Reader:
     def entries_rows(self) -> Iterator[EntriesRow]:
         """Yield all rows of entries, in the order in which they were written."""
         for row in self._ask("SELECT * FROM entries ORDER BY number"):
+            self.stop_if_given_up()
             self.current = "entries", row[0]
             yield EntriesRow(*verified(row))
 
     def alerts_rows(self) -> Iterator[AlertsRow]:
         """Yield all rows of alerts, the newest first."""
         for row in self._ask("SELECT * FROM alerts ORDER BY number DESC"):
+            self.stop_if_given_up()
             self.current = "alerts", row[0]
             yield AlertsRow(*verified(row))
 

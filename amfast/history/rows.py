@@ -2,23 +2,29 @@
 
 from __future__ import annotations
 
+import json
 from array import array
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from itertools import zip_longest
+from typing import Any, Final, NamedTuple
 
 from amfast._ext.messages.history_lines import notification_lines
 from amfast.events import GroupInfo
-from amfast.history.batch import Notifications
+from amfast.history.batch import Changes, Notifications
 from amfast.history.packing import number_bytes, numbers, pack, unpack
 from amfast.history.schema import with_checksum
+from amfast.model.entry_kinds import CHANGES
 from amfast.model.group_name import id_of
 from amfast.model.json_text import encode
+from amfast.model.timestamp import NS
 
-CHANGES: Final = ("fired", "ended")
-"""Entries of these kinds list alerts that began to fire or were resolved."""
 FULL_BYTES: Final = 32_768
 """A row is full with this many uncompressed bytes. Rows stay small, as each write stores the last one again."""
 _REMEMBERED_MAX: Final = 5000
+_SKEW_NS: Final = NS // 10
+"""Clocks that are kept right differ by less than this."""
+_DOUBT_NS: Final = NS
+"""An end so soon after the last report may also be a resolution from a sender whose clock is ahead."""
 _NEVER_NS: Final = (1 << 63) - 1
 
 
@@ -137,6 +143,25 @@ class AlertsBlock:
         return with_checksum(self._number, self._last, *columns, details)
 
 
+def ends_by_cause(found: Changes) -> list[tuple[str, bytes, bytes]]:
+    """Return the details, the alerts and their ends of an entry for each way in which alerts have ended.
+
+    A sender resolves an alert by reporting an end that has come. Otherwise the end comes because no report follows.
+    """
+    reports = numbers(found.reported_at)
+    by_cause: dict[str, tuple[array[int], array[int]]] = {}
+    for alert, end_ns, reported_ns in zip_longest(numbers(found.ended), numbers(found.ended_at), reports):
+        if reported_ns is None or _SKEW_NS < end_ns - reported_ns < _DOUBT_NS:
+            details = ""
+        else:
+            details = ',"endedBy":"sender"' if end_ns <= reported_ns + _SKEW_NS else ',"endedBy":"expiry"'
+        if details not in by_cause:
+            by_cause[details] = array("q"), array("q")
+        by_cause[details][0].append(alert)
+        by_cause[details][1].append(end_ns)
+    return [(details, alerts.tobytes(), ends.tobytes()) for details, (alerts, ends) in by_cause.items()]
+
+
 def group_json(group: GroupInfo | None) -> str:
     """Return the JSON that the API shows of a group."""
     if group is None:
@@ -212,6 +237,13 @@ def entries(number: int, packed_changes: bytes, packed_about: bytes, details: by
         found.append(Entry(number, int(time), kind, group, members, alerts, others))
         number += 1
     return found
+
+
+def members_of(entry: Entry) -> dict[str, Any]:
+    """Parse the JSON members of an entry. Raises ValueError."""
+    text = f'"group":{entry.group}{entry.details}' if entry.group else entry.details[1:]
+    members: dict[str, Any] = json.loads(f"{{{text}}}")
+    return members
 
 
 def lines(text: bytes) -> list[bytes]:

@@ -11,19 +11,17 @@ from typing import Any, Final, NamedTuple
 from zlib import crc32
 
 from amfast.history.chosen_alerts import ChosenAlerts
-from amfast.history.query import LAST_NS, OF_NODES, HistoryQuery, Position
+from amfast.history.query import LAST_NS, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
-from amfast.history.rows import CHANGES, Entry
+from amfast.history.rows import Entry, members_of
+from amfast.model.entry_kinds import AROUND_ALERTS, BY_ALERT, CHANGES, NOTIFICATIONS
 
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""
-NOTIFICATIONS: Final = ("notified", "failed")
-BY_ALERT: Final = (*CHANGES, "silenced", "inhibited")
-"""Every node makes its own entries of these kinds, each with the alerts that it saw within the same moment."""
 _BYTES_A_WEIGHT: Final = 128
 _SHARED_TIES: Final = 1 << 100
 """Ties from this number on stand for an event, and lower ones for an entry of one node."""
-_AROUND: Final = tuple(f"\t{kind}\t".encode() for kind in ("silence", *OF_NODES))
+_AROUND: Final = tuple(f"\t{kind}\t".encode() for kind in AROUND_ALERTS)
 
 
 class Selected(NamedTuple):
@@ -110,7 +108,7 @@ class Selection:
             return False
         if chosen.all is None or entry.kind == "damaged":
             return True
-        if entry.kind == "silence" or entry.kind in OF_NODES:
+        if entry.kind in AROUND_ALERTS:
             return chosen.were_current(entry.at_ns)
         if entry.group and chosen.is_of_groups and not self._is_of_group(entry.group):
             return False
@@ -151,13 +149,6 @@ class Selection:
         return Selected(
             position, entry.number, entry.kind, members, shown, [states[it] for it in shown], weight
         )
-
-
-def members_of(entry: Entry) -> dict[str, Any]:
-    """Parse the JSON members of an entry. Raises ValueError."""
-    text = f'"group":{entry.group}{entry.details}' if entry.group else entry.details[1:]
-    members: dict[str, Any] = json.loads(f"{{{text}}}")
-    return members
 
 
 def position_of(entry: Entry, members: Mapping[str, Any], node: str) -> Position:

@@ -13,18 +13,13 @@ from typing import Any, Final, NamedTuple
 
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
-from amfast.history.rows import CHANGES
-from amfast.history.selection import BY_ALERT, Selected, members_of
-from amfast.model.timestamp import NS
+from amfast.history.rows import members_of
+from amfast.history.selection import Selected
+from amfast.model.entry_kinds import BY_ALERT, CHANGES, TRAITS
 
 SIGHTINGS_MAX: Final = 100_000
 """A node reports at most this many records for one page. Events beyond these may be shown twice."""
-_MUTE_NS: Final = 3600 * NS
-_APART_NS: Final = {
-    **dict.fromkeys((*CHANGES, "lost", "joined"), 300 * NS),
-    **dict.fromkeys(("silenced", "inhibited", "muted", "silence"), _MUTE_NS),
-}
-"""Nodes see an event of each kind at most this far apart. They see a mute at their next flush of the group."""
+_APART_NS: Final = {kind: traits.apart_ns for kind, traits in TRAITS.items() if traits.apart_ns}
 _NO_ALERT: Final = 0
 """This hash stands in for the alerts of an entry that has none."""
 

@@ -82,7 +82,9 @@ class Store:
             if extent.end_reason == NOT_WRITTEN and extent.until_ns < progress.since_ns:
                 unwritten_since_ns = extent.until_ns
         too_large = database.write(batch, keep_from_ns, progress)
-        was_removed, self._was_removed = self._was_removed, False
+        was_removed, self._was_removed = self._was_removed or self._files.removal_mark.exists(), False
+        if was_removed:
+            self._files.removal_mark.unlink(missing_ok=True)
         return Written(database.size, "", was_removed, too_large, None, unwritten_since_ns)
 
     def _begin_anew(
@@ -105,11 +107,13 @@ class Store:
         database = self._database
         return self._damage is not None or (database is not None and database.oldest_ns < keep_from_ns)
 
-    def serve(self, lookup: lookups.Lookup, keep_from_ns: int) -> bytes:
+    def serve(
+        self, lookup: lookups.Lookup, keep_from_ns: int, given_up: threading.Event | None = None
+    ) -> bytes:
         """Answer a look-up with nothing from before ``keep_from_ns``. Raises TooMuch and OSError."""
         with self._lock:
             try:
-                reader = Reader(self._opened().connection)
+                reader = Reader(self._opened().connection, given_up)
                 with translating_errors(reader):
                     return lookups.serve(reader, lookup, keep_from_ns)
             except Unusable as error:

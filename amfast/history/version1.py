@@ -9,8 +9,9 @@ from operator import itemgetter
 from typing import Final
 
 from amfast.history.packing import number_bytes
-from amfast.history.rows import CHANGES, FULL_BYTES, AlertsBlock, Block, group_tag
+from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, group_tag
 from amfast.history.schema import STORE_ALERTS, STORE_ENTRIES
+from amfast.model.entry_kinds import CHANGES
 
 _ALERTS: Final = """
 SELECT hash, since, said, (SELECT group_concat(grp) FROM member WHERE alert = hash) FROM alert ORDER BY rowid

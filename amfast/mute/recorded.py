@@ -31,7 +31,10 @@ Marks = Callable[[], int]
 
 
 class LastMutes:
-    """Remembers what muted each alert last, so that the history records it once and not with each flush."""
+    """Remembers what muted each alert last, so that the history records it once and not with each flush.
+
+    Callers add the start of the alert to the cause, as the mute of another firing is news.
+    """
 
     def __init__(self) -> None:
         self._last: LargeDict[int, object] = LargeDict()
@@ -154,7 +157,8 @@ class RecordingInhibitor:
 
     def _record(self, alerts: Alerts, position: int, key: int, verdict: Verdict | None) -> None:
         record, keep = self._recording.record, self._recording.keep
-        if keep is not None and not self._last.has_changed(key, verdict and verdict[1].fingerprint):
+        muted_by = verdict and (verdict[1].fingerprint, *alerts.starts_ns(position, 1))
+        if keep is not None and not self._last.has_changed(key, muted_by):
             keep = None
         if verdict is None or (record is None and keep is None):
             return
@@ -306,7 +310,8 @@ class RecordingSilences:
 
     def _record(self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...]) -> None:
         record, keep = self._recording.record, self._recording.keep
-        if keep is not None and not self._last.has_changed(key, ids or None):
+        muted_by = (ids, *alerts.starts_ns(position, 1)) if ids else None
+        if keep is not None and not self._last.has_changed(key, muted_by):
             keep = None
         if not ids or (record is None and keep is None):
             return

@@ -9,10 +9,10 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
-from amfast.history.query import KINDS
+from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS, OF_FLUSHES
 from amfast.model.errors import AmfastError
 from amfast.model.json_text import encode_for_html
-from amfast.model.timestamp import ZERO, Time, format_nano
+from amfast.model.timestamp import NS, ZERO, Time, format_nano
 from amfast.tool import formats, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
@@ -27,6 +27,10 @@ _NAMES_SHOWN: Final = 3
 _NOT_FOUND: Final = 404
 _NEAR_S: Final = 12 * 3600
 """Within this time, a time of day is clear without a date."""
+_DAY: Final = "24h"
+_OTHER_WORDS: Final = {"ack": "silence", "acked": "silenced", "FAILED": "reloaded"}
+"""Some entries of these kinds are printed with another word than their kind."""
+_ENDS: Final = {"sender": " (resolved by the sender)", "expiry": " (expired: nobody sent it again)"}
 _ABOUT: Final = """\
 List what fired, who was notified, what failed and what was muted by what, the latest first, in the whole cluster.
 
@@ -41,10 +45,13 @@ Matchers choose it by the labels of alerts; a first word without an operator is 
 class Options:
     """The flags of ``history``."""
 
-    since: str = flag(
-        "since", "string", "24h", "From when on, as 2h, 03:00, 'yesterday 22:00' or 2026-12-18."
+    since: str = flag("since", "string", _DAY, "From when on, as 2h, 03:00, 'yesterday 22:00' or 2026-12-18.")
+    until: str = flag(
+        "until",
+        "string",
+        None,
+        "Up to when, in the same way. If that is over a day ago, --since is a day before.",
     )
-    until: str = flag("until", "string", None, "Up to when, in the same way.")
     receiver: str = flag(
         "receiver", "string", None, "Only what is about this receiver; a regular expression."
     )
@@ -53,7 +60,7 @@ class Options:
         "event",
         "strings",
         None,
-        f"Only {', '.join(KINDS[:-1])} or {KINDS[-1]}. May be given several times.",
+        f"Only {', '.join(KINDS)}, ack or acked. May be given several times.",
     )
     limit: int = flag("limit", "int", "50", "How many entries to show; 0 for all.")
     matchers: tuple[str, ...] = words("matcher", "What the labels of alerts must fulfil.")
@@ -119,17 +126,18 @@ def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None
     """The entries of the cluster's history, each with at most ``alerts`` alerts. Raises AmfastError."""
     coverage = coverage or Coverage(call)
     asked = {
-        **times.period(options.since, options.until),
+        **times.period(_since(options), options.until),
         "receiver": options.receiver,
         "group": options.group,
         "alerts": str(alerts),
         "allEvents": "true",
     }
     query = [(name, value) for name, value in asked.items() if value]
-    query += [("event", kind) for kind in options.events] + call.filters(options.matchers)
+    query += [("event", kind) for kind in _kinds_for(options.events)] + call.filters(options.matchers)
     left, after = options.limit, ""
+    is_sifted = not _OTHER_WORDS.keys().isdisjoint(options.events)
     while True:
-        limit = min(left, _PAGE) if options.limit > 0 else _PAGE
+        limit = min(left, _PAGE) if options.limit > 0 and not is_sifted else _PAGE
         call.api.restart_timeout()
         try:
             page = call.api.get("/history", [*query, ("limit", str(limit)), ("after", after)])
@@ -139,11 +147,34 @@ def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None
             raise AmfastError(f"this node keeps no history: {error}") from None
         with formats.expected():
             coverage.take(page)
-            yield from page["entries"]
-            left -= len(page["entries"])
+            chosen = [
+                entry for entry in page["entries"] if not is_sifted or _is_chosen(entry, options.events)
+            ]
+            yield from chosen[:left] if options.limit > 0 else chosen
+            left -= len(chosen)
             after = page["next"]
         if after is None or (options.limit > 0 and left <= 0):
             return
+
+
+def _since(options: Options) -> str:
+    """The default is the last day, or the day before ``--until`` if that lies further back."""
+    if options.until and options.since == _DAY:
+        until_ns, day_ns = times.given(options.until, Side.PAST).ns, 24 * 3600 * NS
+        if until_ns <= times.now().ns - day_ns:
+            return format_nano(Time(until_ns - day_ns))
+    return options.since
+
+
+def _kinds_for(events: Sequence[str]) -> list[str]:
+    """The kinds of the entries that words may stand for. The node refuses one that it does not know."""
+    kinds = [word.lower() if word.lower() in KINDS else _OTHER_WORDS.get(word, word) for word in events]
+    return list(dict.fromkeys(kinds + [_OTHER_WORDS[word] for word in events if word in _OTHER_WORDS]))
+
+
+def _is_chosen(entry: Mapping[str, Any], events: Sequence[str]) -> bool:
+    """Whether the kind of an entry, or the word with which it is printed, is among those asked for."""
+    return entry["event"] in map(str.lower, events) or describe(entry).partition(" ")[0] in events
 
 
 # The text of an entry
@@ -152,8 +183,8 @@ def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None
 def describe(entry: Mapping[str, Any]) -> str:
     """Describe an entry of the history in a sentence."""
     kind = entry["event"]
-    if kind in ("fired", "ended"):
-        return f"{kind:9}  {_alerts(entry)}"
+    if kind in CHANGES:
+        return f"{kind:9}  {_alerts(entry)}{_ENDS.get(entry.get('endedBy', ''), '')}"
     return _SENTENCES[kind](entry) if kind in _SENTENCES else str(kind)
 
 
@@ -161,7 +192,7 @@ def _node(entry: Mapping[str, Any], coverage: Coverage) -> str:
     """Name the node that acted, unless there is only one. Every node sees alerts begin, end and be muted."""
     if entry.get("fromLog"):
         return f"  [{entry['node'] or 'another node'}, from the notification log]"
-    is_seen_by_all = entry["event"] in ("fired", "ended", "silenced", "inhibited", "muted")
+    is_seen_by_all = entry["event"] in (*BY_ALERT, *OF_FLUSHES)
     return f"  [{entry['node']}]" if coverage.has_others and entry.get("node") and not is_seen_by_all else ""
 
 

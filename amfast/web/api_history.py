@@ -9,9 +9,8 @@ from typing import Final
 
 from amfast.history.query import (
     GROUPS_MAX,
-    KINDS,
+    IDS_A_TIME,
     LAST_NS,
-    OF_NODES,
     SHOWN,
     STEPS_MAX,
     Counting,
@@ -22,6 +21,7 @@ from amfast.history.query import (
 )
 from amfast.matching.matcher import MatcherMode
 from amfast.model.duration import parse_duration
+from amfast.model.entry_kinds import KINDS, OF_NODES
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.runtime.clock import Clock
 from amfast.web.filters import OF_FILTER, BadParameter, parse_filter, read_limit, receiver_pattern
@@ -36,8 +36,8 @@ ALERTS_MAX: Final = 10_000
 STEPS: Final = 24
 _DAY_NS: Final = 24 * 3600 * NS
 _OFF: Final = "the history is switched off (--history.size=0)"
-_AFTER = re.compile(r"([0-9]{1,18})|([0-9]{1,19})\.([0-9]{1,31})")
-"""A page begins after an entry of this node, or after a position."""
+_AFTER = re.compile(r"([0-9]{1,19})|([0-9]{1,19})\.([0-9]{1,31})")
+"""A page begins after the entry with an id, or after a position."""
 
 
 class HistoryApi:
@@ -118,8 +118,12 @@ def _after(text: str) -> Position | int | None:
         return None
     found = _AFTER.fullmatch(text)
     if found is None:
-        raise BadParameter('after must be the "next" of another page')
-    return int(found[1]) if found[1] else Position(min(int(found[2]), LAST_NS), int(found[3]))
+        raise BadParameter('after must be the "next" of another page, or the id of an entry')
+    return (
+        min(int(found[1]), LAST_NS - IDS_A_TIME)
+        if found[1]
+        else Position(min(int(found[2]), LAST_NS), int(found[3]))
+    )
 
 
 def _time(params: Params, name: str, now_ns: int, default: int) -> int:

@@ -875,6 +875,8 @@ components:
               state: &alertState {type: string, enum: [firing, resolved]}
               startsAt: *time
               endsAt: *time
+              endedBy: &endedBy {type: string, enum: [sender, expiry]}
+        endedBy: *endedBy
         total: {type: integer, description: The number of alerts. The entry may list fewer.}
         group:
           type: object

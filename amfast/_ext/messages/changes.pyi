@@ -24,6 +24,7 @@ class Changes:
         Then comes a line for each alert that began to fire: its JSON, and the id and receiver of each of its groups.
         ``identify`` returns the id of :class:`Members` as a number, and is called once for each group. The rest are
         signed 64-bit numbers: the hashes and starts of those alerts, and the hashes and ends of the resolved ones.
+        Their ends are followed by the times at which they were last reported.
         """
 
     def begin_anew(self) -> None:

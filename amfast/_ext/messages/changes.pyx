@@ -31,7 +31,7 @@ cdef class Changes:
     cdef Table table
     cdef Places places
     cdef uint32_t at
-    cdef Text details, began, since, ended, ended_at
+    cdef Text details, began, since, ended, ended_at, reported_at
     cdef Instant looked  # when the last look at all rows began
     cdef Instant next_end  # the first of those that fired then; unset if none ends
     cdef uint64_t turns, seen_turns  # of the table: when this look began, and the last whole one
@@ -50,6 +50,7 @@ cdef class Changes:
         free_text(&self.since)
         free_text(&self.ended)
         free_text(&self.ended_at)
+        free_text(&self.reported_at)
 
     def has_changes(self, now_ns):
         cdef Instant now = instant_of(now_ns, 0)
@@ -71,6 +72,7 @@ cdef class Changes:
         cdef bint fires
         cdef int ended = 0
         self.details.size = self.began.size = self.since.size = self.ended.size = self.ended_at.size = 0
+        self.reported_at.size = 0
         if self.at == 0:
             self.turns = table.turns
             self.looked = now
@@ -105,7 +107,7 @@ cdef class Changes:
             bytes_of(&self.began),
             bytes_of(&self.since),
             bytes_of(&self.ended),
-            bytes_of(&self.ended_at),
+            bytes_of(&self.ended_at) + bytes_of(&self.reported_at),
         )
         if is_done:
             self._free_texts()
@@ -131,6 +133,7 @@ cdef class Changes:
         else:
             write_number(&self.ended, hash)
             write_number(&self.ended_at, near_ns(&row.ends))
+            write_number(&self.reported_at, near_ns(&row.updated))
         return 0
 
     cdef int _write_groups(self, uint32_t place, identify) except -1:

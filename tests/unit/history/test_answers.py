@@ -37,7 +37,7 @@ def test_a_start_after_a_kill_records_no_silence_again(count: int, tmp_path: Pat
         nodes.pass_s(20)
         gap, started, *others = nodes.get("history?limit=1000")["entries"]
         assert (gap["event"], started["event"], others) == ("damaged", "started", before)
-        assert nodes.nodes[0].app._history._kept == 1
+        assert nodes.nodes[0].app._history._kept == 2
 
 
 def test_the_history_of_an_alert_has_what_happened_around_it_while_it_fired(tmp_path: Path) -> None:
@@ -142,7 +142,7 @@ def test_large_annotations_shorten_the_page_and_at_last_the_entry(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(answers, "PAGE_BYTES_MAX", 100_000)
-    monkeypatch.setattr("amfast.history.lookups.DETAIL_BYTES_MAX", 25_000)
+    monkeypatch.setattr("amfast.history.descriptions.DETAIL_BYTES_MAX", 25_000)
     store = Store(tmp_path / "history.db", ROOM)
     batch = [fired(1, *range(100, 200), text="x" * 10_000), fired(2, 1, text="x" * 30_000)]
     store.write([*batch, *(fired(at, at, text="x" * 10_000) for at in range(3, 50))], 0)

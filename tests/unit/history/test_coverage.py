@@ -93,6 +93,15 @@ def test_downtime_is_a_gap_and_no_damage_also_in_the_file_of_an_earlier_version(
     assert single.get("history?event=damaged")["entries"] == []
 
 
+def test_a_history_that_was_removed_for_its_room_says_so_after_a_restart(single: Nodes) -> None:
+    single.get("history")
+    assert single.nodes[0].app.history_store.reclaim(1)
+    kill_for(single, 10, 0)
+    (entry,) = single.get("history?event=damaged")["entries"]
+    assert entry["error"] == "it was removed, as the disk was full"
+    assert not coverage(single, "history?since=35s").is_complete
+
+
 def test_events_that_were_dropped_leave_a_gap(single: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(history, "WAITING_MAX", 2)
     single.post(*({"alertname": name} for name in "abcde"))

@@ -35,7 +35,7 @@ def test_each_entry_is_a_sentence(tmp_path: Path) -> None:
             "notified   team by webhook[0] of {alertname=Down}: 1 firing, 2 resolved (new alerts added): "
             "3 alerts, Down",
             'silence    of {instance="c"} was ended by mara; it was made by ops (node drain)',
-            "ended      2 alerts, Down",
+            "ended      2 alerts, Down (expired: nobody sent it again)",
             "notified   team by webhook[0] of {alertname=Down}: 1 firing (first notification, at attempt N): "
             "Down instance=a severity=critical",
             "FAILED     team by webhook[0] of {alertname=Down}: unexpected status code 503; "

@@ -127,6 +127,40 @@ def test_history_asks_for_the_times_that_were_meant(run: Run, node: Node) -> Non
     assert "lies before --since" in run("history", "--since=1h", "--until=2h")[2]
 
 
+def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, node: Node) -> None:
+    run("history", "--until=2026-03-01T12:00:00Z")
+    asked = dict(node.asked[0][2])
+    assert (asked["since"], asked["until"]) == ("2026-02-28T12:00:00Z", "2026-03-01T12:00:00Z")
+
+
+@pytest.mark.parametrize(
+    ("word", "kinds", "count"),
+    [
+        ("acked", ["silenced"], 1),
+        ("silenced", ["silenced"], 2),
+        ("ack", ["silence"], 0),
+        ("FAILED", ["failed", "reloaded"], 1),
+        ("DAMAGED", ["damaged"], 0),
+    ],
+)
+def test_history_takes_each_word_that_it_prints(
+    run: Run, node: Node, says: dict[str, Any], word: str, kinds: list[str], count: int
+) -> None:
+    by = {"createdBy": "ops", "comment": "", "endsAt": NOW}
+    entries = [
+        {"event": "silenced", "by": by},
+        {"event": "silenced", "by": by | {"acknowledgedAt": NOW}},
+        {"event": "reloaded", "changed": False},
+        {"event": "reloaded", "error": "no such file"},
+    ]
+    listed = [entry | {"at": NOW} for entry in entries if entry["event"] in kinds]
+    says["history"] = {"entries": listed, "next": None}
+    status, output, error = run("history", f"--event={word}", "--output=json")
+    assert status == 0, error
+    assert [value for name, value in node.asked[0][2] if name == "event"] == kinds
+    assert len(json.loads(output)["entries"]) == count
+
+
 @pytest.mark.parametrize(("typed", "asked"), [("1.5h", "1h30m"), ("until 09:00 UTC", "5h40m")])
 def test_an_acknowledgement_ends_after_a_duration_or_at_a_time(
     run: Run, node: Node, typed: str, asked: str

@@ -1,0 +1,76 @@
+"""Declares each kind of entry of the history, with the traits by which it is stored, selected, merged and counted.
+
+A new kind takes a line in ``TRAITS`` and an event that makes it. Its sentence goes into ``tool/history.py`` and the
+page, and its name into ``web/openapi.yml``.
+"""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+from typing import Final, NamedTuple
+
+from amfast.model.timestamp import NS
+
+
+class Subject(Enum):
+    """What an entry is about, which decides what it lists."""
+
+    CHANGE = auto()
+    """Alerts began to fire or ended, and each has its time."""
+    NOTIFICATION = auto()
+    """An integration was given firing and resolved alerts."""
+    MUTED_ALERTS = auto()
+    MUTED_GROUP = auto()
+    SILENCE = auto()
+    NODE = auto()
+
+
+class Traits(NamedTuple):
+    """How the history treats the entries of a kind."""
+
+    subject: Subject
+    series: str = ""
+    """The counts have such entries under this name, if there is one."""
+    apart_ns: int = 0
+    """If several nodes record such an event, each at its own time, these times are at most this far apart."""
+    alert_time: str = ""
+    """Each alert of a change has its time in this member."""
+
+
+_NOTICE_NS: Final = 300 * NS
+FLUSH_NS: Final = 3600 * NS
+"""A node sees a mute at its next flush of the group, which comes within this time."""
+
+TRAITS: Final = {
+    "fired": Traits(Subject.CHANGE, "fired", _NOTICE_NS, "startsAt"),
+    "ended": Traits(Subject.CHANGE, "", _NOTICE_NS, "endsAt"),
+    "notified": Traits(Subject.NOTIFICATION, "notified"),
+    "failed": Traits(Subject.NOTIFICATION, "failed"),
+    "silenced": Traits(Subject.MUTED_ALERTS, "muted", FLUSH_NS),
+    "inhibited": Traits(Subject.MUTED_ALERTS, "muted", FLUSH_NS),
+    "muted": Traits(Subject.MUTED_GROUP, "muted", FLUSH_NS),
+    "silence": Traits(Subject.SILENCE, "", FLUSH_NS),
+    "started": Traits(Subject.NODE),
+    "stopped": Traits(Subject.NODE),
+    "reloaded": Traits(Subject.NODE),
+    "lost": Traits(Subject.NODE, "", _NOTICE_NS),
+    "joined": Traits(Subject.NODE, "", _NOTICE_NS),
+    "damaged": Traits(Subject.NODE),
+}
+
+
+def _kinds_of(*subjects: Subject) -> tuple[str, ...]:
+    return tuple([kind for kind, traits in TRAITS.items() if traits.subject in subjects])
+
+
+KINDS: Final = tuple(TRAITS)
+CHANGES: Final = _kinds_of(Subject.CHANGE)
+NOTIFICATIONS: Final = _kinds_of(Subject.NOTIFICATION)
+MUTES: Final = _kinds_of(Subject.MUTED_ALERTS)
+OF_NODES: Final = _kinds_of(Subject.NODE)
+BY_ALERT: Final = _kinds_of(Subject.CHANGE, Subject.MUTED_ALERTS)
+"""Every node makes its own entries of these kinds, each with the alerts that it saw within the same moment."""
+OF_FLUSHES: Final = _kinds_of(Subject.MUTED_ALERTS, Subject.MUTED_GROUP)
+"""Every node finds these at its own flushes."""
+AROUND_ALERTS: Final = _kinds_of(Subject.SILENCE, Subject.NODE)
+"""Entries of these kinds list no alerts. A query for some alerts has those of their time."""
