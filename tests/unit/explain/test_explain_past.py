@@ -102,7 +102,8 @@ def test_an_alert_that_is_forgotten_has_its_labels_and_notifications_from_the_hi
     nodes.pass_s(1900)
     assert (answer(nodes)["labels"], answer(nodes)["state"]) == (PAGE, "absent")
     assert said(nodes) == [
-        "This node does not have this alert now. It last fired from 08:00:30Z to 08:01:30Z, when its sender resolved it.",
+        "This node does not have this alert now. It last fired from 08:00:30Z to 08:01:30Z, "
+        "when its sender resolved it.",
         "pager/webhook[0] was notified at 08:01:00Z that it fired.",
         "One would be sent to pager 30s after it arrives.",
         "pager/webhook[0] was notified at 08:06:00Z that such an alert has ended.",
