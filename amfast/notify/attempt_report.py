@@ -12,7 +12,7 @@ from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
-from amfast.notify.failing import note_overdue
+from amfast.notify.failing import note_overdue, outage_of
 from amfast.notify.failure_log import end_outage
 from amfast.notify.outage import Outage
 
@@ -81,7 +81,7 @@ class AttemptReport:
         if log.isEnabledFor(level):
             self._log(level, "Notified", reason=notification.reason)
 
-    def failed(self, due: Due, error: NotifyError, retry_us: int) -> None:
+    def failed(self, due: Due, error: NotifyError, retry_us: int, *, is_final: bool) -> None:
         """Report an error that is followed by another attempt. It is logged if it differs from the last one."""
         why = str(error)
         if error.is_too_many and error.after_s <= _SHORT_PAUSE_S and self.attempt.number == 1:
@@ -95,15 +95,16 @@ class AttemptReport:
             self._log(logging.WARNING, "Sending failed, trying again", err=why)
             self._record(due, why, is_retried=True)
         self._show(why, retry_us)
-        self.note_overdue(due, why)
+        self.note_overdue(due, why, is_down=not is_final)
 
-    def note_overdue(self, due: Due, why: str) -> None:
+    def note_overdue(self, due: Due, why: str, *, is_down: bool) -> None:
         """Begin the integration's outage, unless a peer has delivered the notification meanwhile."""
         nflog, clock = self._context.nflog, self._context.clock
         now_ns, now_us = clock.now_ns(), clock.monotonic_us()
         began_ns = now_ns - (now_us - (self.attempt.began_us or now_us)) * 1000
         if nflog.peek(due.key) is due.entry:
-            note_overdue(nflog, self._key[1:], self._attempts, why, began_ns, now_ns)
+            outage = outage_of(self._attempts, why, began_ns, is_down=is_down)
+            note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
 
     def paused(self, error: NotifyError) -> None:
         """Report that an error has paused the whole destination."""
@@ -137,16 +138,20 @@ class AttemptReport:
         )
         if error is None or not self.is_failing:
             error = NotifyError("no answer", retry=True, reason=reason)
-        self.given_up(due, error, is_overdue=has_hung or is_dead)
+        if has_hung or is_dead:
+            self.note_overdue(due, str(error), is_down=has_hung)
+        self._count_failure(due, error)
         # Thousands may have waited for a dead destination without any attempt, and would flood the log.
         self._log(
             logging.WARNING if self.attempt.number else logging.DEBUG, "Sending was cut off", err=str(error)
         )
 
-    def given_up(self, due: Due, error: NotifyError, *, is_overdue: bool = True) -> None:
-        """Count a notification as failed."""
-        if is_overdue:
-            self.note_overdue(due, str(error))
+    def given_up(self, due: Due, error: NotifyError) -> None:
+        """Report that a notification has failed for a reason of its own."""
+        self.note_overdue(due, str(error), is_down=False)
+        self._count_failure(due, error)
+
+    def _count_failure(self, due: Due, error: NotifyError) -> None:
         self.is_failing = True
         self._counts.failures[error.reason] += 1
         self._show(str(error), None)

@@ -19,7 +19,13 @@ from typing import NamedTuple
 from amfast.config.integration_digests import settings_digest
 from amfast.config.types import IntegrationConfig
 from amfast.notify.attempts import Attempt, Attempts, Known
-from amfast.notify.failure_log import LoggedOutage, begins_outage, end_outage, logged_outage, write_outage
+from amfast.notify.failure_log import (
+    LoggedOutage,
+    end_outage,
+    has_succeeded_since,
+    logged_outage,
+    write_outage,
+)
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 from amfast.notify.writer import writer_of
@@ -65,16 +71,28 @@ def _is_made_good(
     return entry is not None and writer_of(entry).at_ns > zero_ns + (attempt.began_us or 0) * 1000
 
 
+def outage_of(attempts: Attempts, error: str, began_ns: int, *, is_down: bool) -> LoggedOutage:
+    """The outage that a failure at ``began_ns`` would begin."""
+    config = attempts.config
+    return LoggedOutage(began_ns, began_ns if is_down else 0, config is None or config.send_resolved, error)
+
+
 def note_overdue(
-    nflog: NotificationLog, name: IntegrationName, attempts: Attempts, error: str, began_ns: int, now_ns: int
+    nflog: NotificationLog, name: IntegrationName, attempts: Attempts, new: LoggedOutage, now_ns: int
 ) -> None:
-    """Begin an outage at ``began_ns``, unless one is known or a success has followed."""
-    key, config = (b"", *name), attempts.config
-    if begins_outage(nflog, key, began_ns, now_ns):
-        settings = "" if config is None else settings_digest(config)
-        write_outage(
-            nflog, key, LoggedOutage(began_ns, config is None or config.send_resolved, error, settings)
-        )
+    """Begin an outage, unless it is known or a success has followed the failure."""
+    key = b"", *name
+    known = logged_outage(nflog, key)
+    # A time in the future comes from a wrong clock, and must not put off the fallback.
+    if known is not None and max(known.since_ns, known.down_ns) <= now_ns:
+        if known.down_ns or not new.down_ns:
+            return
+        new = new._replace(since_ns=known.since_ns)
+    elif has_succeeded_since(nflog, key, new.since_ns, now_ns):
+        return
+    write_outage(
+        nflog, key, new._replace(settings=settings_digest(attempts.config) if attempts.config else "")
+    )
 
 
 def note_abandoned(
@@ -91,7 +109,7 @@ def note_abandoned(
     if attempt.error and not (
         attempt.is_outdated or _is_made_good(nflog, key[1:], zero_ns, key[0].decode(), attempt)
     ):
-        note_overdue(nflog, name, attempts, attempt.error, now_ns, now_ns)
+        note_overdue(nflog, name, attempts, outage_of(attempts, attempt.error, now_ns, is_down=False), now_ns)
 
 
 def named(

@@ -35,6 +35,11 @@ class LoggedOutage(NamedTuple):
     """The entry of an outage. That of an earlier version may lack the error and the settings."""
 
     since_ns: int
+    down_ns: int
+    """When the service first failed, other than by refusing a message for good; 0 if it has not.
+
+    A fallback counts from here. That one message was too large must not shorten the time that another one gets.
+    """
     send_resolved: bool
     error: str = ""
     """The error with which it began."""
@@ -46,18 +51,22 @@ class LoggedOutage(NamedTuple):
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     """The outage of an integration; None if it has none."""
     entry = nflog.peek(_outage_key(key))
-    if entry is None or not (since_ns := _since_ns(texts := texts_in(entry.receiver_data))):
+    if entry is None or not entry.receiver_data:
+        return None
+    texts = texts_in(entry.receiver_data)
+    down_ns = _since_ns(texts) or 0
+    if not (since_ns := _since_ns(texts, "failing") or down_ns):
         return None
     error, settings = texts.get("error", "")[:_ERROR_CHARS_MAX], texts.get("settings", "")
-    return LoggedOutage(
-        since_ns, texts.get("send_resolved") == "true", error, settings, writer_of(entry).name
-    )
+    send_resolved = texts.get("send_resolved") == "true"
+    return LoggedOutage(since_ns, down_ns, send_resolved, error, settings, writer_of(entry).name)
 
 
 def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None:
     """Replace the entry of an outage."""
     texts = {
-        "since": str(outage.since_ns),
+        "failing": str(outage.since_ns),
+        "since": str(outage.down_ns or ""),
         "send_resolved": "true" if outage.send_resolved else "false",
         "error": outage.error[:_ERROR_CHARS_MAX].encode(errors="replace").decode(),
         "settings": outage.settings,
@@ -73,7 +82,7 @@ def renew_outage(nflog: NotificationLog, key: Key, now_ns: int) -> None:
 
 
 def outage_since_ns(nflog: NotificationLog, key: Key) -> int | None:
-    """The wall time since which an integration has failed without a success for any group; None if it has not."""
+    """See :attr:`LoggedOutage.down_ns`; None if the integration has no such outage."""
     outage = nflog.peek(_outage_key(key))
     return None if outage is None else _since_ns(texts_in(outage.receiver_data))
 
@@ -83,31 +92,27 @@ def clock_since_ns(nflog: NotificationLog, key: Key, failing_ns: int) -> int:
     return min(failing_ns, outage_since_ns(nflog, key) or failing_ns)
 
 
-def begins_outage(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int) -> bool:
-    """Whether a failed attempt begins an outage. It does not if one is known, or a success has followed its begin."""
-    if (outage := nflog.peek(_outage_key(key))) is None:
-        return True
-    if (since_ns := _since_ns(texts_in(outage.receiver_data))) is None:
-        return not began_ns < outage.timestamp_ns <= now_ns
-    # A time in the future comes from a wrong clock, and must not put off the fallback.
-    return since_ns > now_ns
+def has_succeeded_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int) -> bool:
+    """Whether an outage has ended after an attempt began, whose failure is then no news."""
+    entry = nflog.peek(_outage_key(key))
+    return entry is not None and not entry.receiver_data and began_ns < entry.timestamp_ns <= now_ns
 
 
 def end_outage(nflog: NotificationLog, key: Key) -> None:
     """Note that an integration has taken a message."""
-    if outage_since_ns(nflog, key) is not None:
+    if logged_outage(nflog, key) is not None:
         nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS)
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
     """End an outage if a peer's entry shows a later success. Alertmanager and older versions do not end it."""
-    outage = nflog.peek(_outage_key(entry[:4]))
-    if outage is None or not outage.receiver_data:
-        return
-    texts = texts_in(outage.receiver_data)
+    outage = logged_outage(nflog, entry[:4])
     # Without send_resolved, the end of a group is logged although nothing is sent.
-    was_sent = entry.firing or texts.get("send_resolved") == "true"
-    if was_sent and entry.timestamp_ns > (_since_ns(texts) or 0):
+    if (
+        outage
+        and (entry.firing or outage.send_resolved)
+        and entry.timestamp_ns > max(outage.since_ns, outage.down_ns)
+    ):
         end_outage(nflog, entry[:4])
 
 
@@ -172,8 +177,8 @@ def _outage_key(key: Key) -> Key:
     return _ALL_GROUPS, f"{key[1]} (outage)", key[2], key[3]
 
 
-def _since_ns(texts: Mapping[str, str]) -> int | None:
-    since = texts.get("since", "")
+def _since_ns(texts: Mapping[str, str], name: str = "since") -> int | None:
+    since = texts.get(name, "")
     return int(since) if since.isdecimal() and len(since) <= _DIGITS_MAX else None
 
 

@@ -146,7 +146,7 @@ class Outgoing:
     def note_if_hanging(self) -> None:
         """Begin the integration's outage now if the attempt hangs. That is otherwise done when it is given up."""
         if self._report.is_unanswered and self.failed_attempt_us == self._report.attempt.began_us:
-            self._report.note_overdue(self.due, "no answer")
+            self._report.note_overdue(self.due, "no answer", is_down=True)
 
     def failure(self, patience_us: int) -> Failure | None:
         """Why the notification is not delivered; None if a peer has delivered it, or it is too early to say.
@@ -473,7 +473,8 @@ class Outgoing:
                 self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
             elif number > 1 and paused_until_us <= now_us:
                 self._not_before_us = now_us + int(PAUSE_MIN_S * 1e6)
-        self._report.failed(self.due, error, max(self._not_before_us, paused_until_us, asked_us))
+        retry_us = max(self._not_before_us, paused_until_us, asked_us)
+        self._report.failed(self.due, error, retry_us, is_final=self._is_final(error))
 
     def _leave(self) -> None:
         """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""

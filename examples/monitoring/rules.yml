@@ -15,7 +15,7 @@ groups:
     expr: max by (job, receiver, integration, index) (amfast_integration_failing_seconds{job="alertmanager"}) > 120
     labels: {severity: critical}
     annotations:
-      summary: 'Notifications to {{ $labels.receiver }}/{{ $labels.integration }}[{{ $labels.index }}] are failing'
+      summary: 'Notifications to {{ $labels.receiver }} through {{ $labels.integration }} are failing'
       description: >-
         This goes on until one is delivered, or the integration's configuration changes. amfast-tool cluster shows the
         error. Route this alert to another service, or it fails too.

@@ -120,3 +120,15 @@ def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
 
     assert digests() == digests()
     assert len({service for _, service in digests()}) == len(digests())
+
+
+def test_a_refusal_for_good_outlasts_the_alert_and_a_restart(monkeypatch):
+    async def refuse(*_):
+        return 401
+
+    with Nodes(CONFIG) as nodes:
+        monkeypatch.setattr(nodes.receivers["page"], "take", refuse)
+        lose_a_page(nodes)
+        nodes.restart(0)
+        nodes.pass_s(30)
+        assert failing(nodes) == [0]
