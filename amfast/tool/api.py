@@ -12,7 +12,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
-from typing import Any, Final, Protocol
+from math import inf
+from typing import Any, Final, NamedTuple, Protocol
 from urllib.parse import SplitResult, unquote, urlencode, urljoin, urlsplit
 
 from amfast import __version__
@@ -29,6 +30,7 @@ REQUESTS_MAX: Final = 10
 _PREFIX: Final = "/api/v2"
 _PROMETHEUS: Final = "/api/v1/status/buildinfo"
 _NO_SUCH_PATH: Final = (404, 405)
+_BETWEEN_ITEMS: Final = re.compile(r"\s*[\[,]\s*")
 _CHUNK_BYTES: Final = 1 << 20
 _ERROR_STATUS: Final = 400
 _GET_AFTER: Final = (301, 302, 303)
@@ -100,6 +102,14 @@ class _Answer:
     reason: str
     location: str
     content: bytes
+    is_cut: bool = False
+
+
+class FirstItems(NamedTuple):
+    """The beginning of a list."""
+
+    items: list[Any]
+    is_all: bool
 
 
 class Api:
@@ -132,8 +142,15 @@ class Api:
     def get(self, path: str, query: Iterable[tuple[str, str]] = ()) -> Any:  # noqa: ANN401 - JSON
         """The value at a path, decoded from JSON."""
         self._look_once()
-        asked = urlencode(list(query))
-        return self._ask("GET", f"{path}?{asked}" if asked else path, None)
+        return self._ask("GET", _with_query(path, query), None)
+
+    def first_items(self, path: str, query: Iterable[tuple[str, str]], bytes_max: int) -> FirstItems:
+        """The objects in the first bytes of the list at a path. The rest of a longer list is not fetched."""
+        self._look_once()
+        answer = self._succeed("GET", _with_query(path, query), None, bytes_max)
+        if answer.is_cut:
+            return FirstItems(list(_whole_items(answer.content.decode("utf-8", "replace"))), is_all=False)
+        return FirstItems(self._decoded(answer), is_all=True)
 
     def restart_timeout(self) -> None:
         """Give the next requests the whole timeout, as each page of a long listing needs."""
@@ -162,7 +179,11 @@ class Api:
                 look(self.status)
 
     def _ask(self, method: str, path: str, body: bytes | None) -> Any:  # noqa: ANN401 - JSON
-        answer = self._follow(method, _PREFIX + path, body)
+        return self._decoded(self._succeed(method, path, body))
+
+    def _succeed(self, method: str, path: str, body: bytes | None, bytes_max: float = inf) -> _Answer:
+        """Make a request, and raise the error that its answer stands for, if any."""
+        answer = self._follow(method, _PREFIX + path, body, bytes_max)
         if answer.status >= _ERROR_STATUS:
             message = _readable(answer.content)
             if not message and (advice := self._advice(answer, path)):
@@ -171,6 +192,9 @@ class Api:
             if answer.status == HTTPStatus.UNAUTHORIZED:
                 message += "; give a valid name and password in the URL, or with --http.config.file"
             raise ApiError(answer.status, printable(message))
+        return answer
+
+    def _decoded(self, answer: _Answer) -> Any:  # noqa: ANN401 - JSON
         try:
             return json.loads(answer.content) if answer.content.strip() else None
         except (ValueError, RecursionError):
@@ -191,11 +215,11 @@ class Api:
             return wrong_server.of_stranger(is_prometheus=False)
         return ""
 
-    def _follow(self, method: str, path: str, body: bytes | None) -> _Answer:
+    def _follow(self, method: str, path: str, body: bytes | None, bytes_max: float = inf) -> _Answer:
         base = self._url._replace(path=self._url.path.rstrip("/"))
         url = urlsplit(base.geturl() + path)
         for _ in range(REQUESTS_MAX):
-            answer = self._exchange(method, url, body)
+            answer = self._exchange(method, url, body, bytes_max)
             asked = f"{_where(url)}{url.path}?{url.query}".removesuffix("?")
             self._note(f"{method} {asked}: {answer.status} {answer.reason}, {len(answer.content)} bytes")
             is_get = answer.status in _GET_AFTER
@@ -206,14 +230,14 @@ class Api:
                 method, body = "GET", None
         raise AmfastError(f"{_where(base)} redirected {REQUESTS_MAX} times")
 
-    def _exchange(self, method: str, url: SplitResult, body: bytes | None) -> _Answer:
+    def _exchange(self, method: str, url: SplitResult, body: bytes | None, bytes_max: float) -> _Answer:
         connection, before = self._way.connect(url, self._left_s())
         try:
             connection.putrequest(method, before + (url.path or "/") + (f"?{url.query}" if url.query else ""))
             for name, value in self._headers(url, body):
                 connection.putheader(name, value)
             connection.endheaders(body)
-            return self._read(connection)
+            return self._read(connection, bytes_max)
         except TimeoutError:
             raise self._late() from None
         except (OSError, HTTPException, ValueError) as error:
@@ -230,17 +254,20 @@ class Api:
             yield "Content-Length", str(len(body))
         yield from self._way.headers(url, is_foreign=url.hostname != self._url.hostname)
 
-    def _read(self, connection: HTTPConnection) -> _Answer:
+    def _read(self, connection: HTTPConnection, bytes_max: float) -> _Answer:
         wire = connection.sock
-        answer = connection.getresponse()
-        parts = []
-        while part := answer.read1(_CHUNK_BYTES):
-            parts.append(part)
-            if not answer.isclosed():  # Python 3.12 and newer close it with the last byte
-                wire.settimeout(self._left_s())
-        if answer.length:
+        parts, size = [], 0
+        with connection.getresponse() as answer:
+            while size <= bytes_max and (part := answer.read1(_CHUNK_BYTES)):
+                parts.append(part)
+                size += len(part)
+                if not answer.isclosed():  # Python 3.12 and newer close it with the last byte
+                    wire.settimeout(self._left_s())
+        is_cut = size > bytes_max
+        if answer.length and not is_cut:
             raise HTTPException("the answer breaks off")
-        return _Answer(answer.status, answer.reason, answer.headers.get("Location", ""), b"".join(parts))
+        location = answer.headers.get("Location", "")
+        return _Answer(answer.status, answer.reason, location, b"".join(parts), is_cut)
 
     def _left_s(self) -> float:
         left_s = self._end_s - time.monotonic()
@@ -262,6 +289,20 @@ def basic(url: SplitResult) -> str:
     """The header for the name and password of a URL."""
     pair = f"{unquote(url.username or '')}:{unquote(url.password or '')}"
     return "Basic " + b64encode(pair.encode()).decode()
+
+
+def _with_query(path: str, query: Iterable[tuple[str, str]]) -> str:
+    asked = urlencode(list(query))
+    return f"{path}?{asked}" if asked else path
+
+
+def _whole_items(beginning: str) -> Iterator[Any]:
+    """The items of a JSON list that is cut off somewhere."""
+    decoder, position = json.JSONDecoder(), 0
+    with suppress(ValueError, RecursionError):
+        while between := _BETWEEN_ITEMS.match(beginning, position):
+            item, position = decoder.raw_decode(beginning, between.end())
+            yield item
 
 
 def _where(url: SplitResult) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Any, Final
 
 from amfast.model.errors import AmfastError
@@ -22,6 +22,16 @@ def expected() -> Iterator[None]:
         yield
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise AmfastError(f"the node does not answer as Alertmanager does ({error!r})") from None
+
+
+@contextmanager
+def optional() -> Iterator[None]:
+    """Drop a remark that cannot be worked out.
+
+    The command has its result by then. If it failed after a change, a script would make the change again.
+    """
+    with suppress(AmfastError, MemoryError), expected():
+        yield
 
 
 def json_line(value: object) -> str:

@@ -135,9 +135,9 @@ def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: boo
 
 
 def say_if_known(series_id: str, known: Sequence[Any], call: Call) -> None:
-    """Say so if adding has given one of the series that were there before. Raises AmfastError."""
-    if any(series["id"] == series_id for series in known):
-        for series in planned(call, series_id):
+    """Say so if adding has given one of the series that were there before."""
+    with formats.optional():
+        for series in planned(call, series_id) if any(old["id"] == series_id for old in known) else ():
             call.warn(formats.lines([f"This series exists already. It now repeats until {series['until']}."]))
 
 
@@ -146,7 +146,9 @@ def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
     now_ns = times.now().ns
     if window["status"]["state"] == "active" and times.order(window["endsAt"]) <= now_ns + _ARRIVAL_NS:
         window = {**window, "endsAt": times.written(Time(now_ns + _ARRIVAL_NS))}
-    stored = call.api.get(f"/silence/{quote(post(call.api, window), safe='')}")
+    stored = {**window, "id": post(call.api, window)}
+    with formats.optional():
+        stored = call.api.get(f"/silence/{quote(stored['id'], safe='')}")
     if not is_window(stored):
         if window["status"]["state"] == "expired":
             call.warn(

@@ -61,14 +61,20 @@ def _update_ended(window: dict[str, Any], options: UpdateOptions, call: Call) ->
     if window["id"] == series.origin(window) and window["status"]["state"] == "expired":
         window = series.last_run(window, call)
     updated = series.update(window | _changes(window, options), call)
-    for revived in series.planned(call, updated["id"]):
+    with formats.optional():
+        _warn_of_revival(updated["id"], call)
+    return updated
+
+
+def _warn_of_revival(window_id: str, call: Call) -> None:
+    """Say so if an ended series goes on because of a changed window. Raises AmfastError."""
+    for revived in series.planned(call, window_id):
         if len(revived["windows"]) > 1:
             said = (
                 f"Warning: these are the usual times, so the series {revived['id']} repeats again until "
                 f"{revived['until']}. To keep only this window, update it with an earlier --until."
             )
             call.warn(formats.lines([said]))
-    return updated
 
 
 def _no_series(name: str) -> AmfastError:
@@ -106,8 +112,11 @@ def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: 
     prolonged = series.update({**overrun, **_changes(overrun, options)}, call)
     _warn_of_slips(overrun, options, call)
     said = f"The window that ended at {overrun['endsAt']} mutes again."
-    if later := [window for window in series.stored(name, call) if window["status"]["state"] == "pending"]:
-        said += f" To change the next one, name {later[0]['id']}."
+    with formats.optional():
+        if later := [
+            window for window in series.stored(name, call) if window["status"]["state"] == "pending"
+        ]:
+            said += f" To change the next one, name {later[0]['id']}."
     call.warn(formats.lines([said]))
     return [prolonged]
 
@@ -157,7 +166,8 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
     updated = [series.update(window, call) for window in reversed(changed)][::-1]
     _warn_of_slips(timed, options, call)
     if options.start and not options.repeat and timed["status"]["state"] == "pending":
-        _warn_of_undone_skips(timed, _changes(timed, options)["endsAt"], call)
+        with formats.optional():
+            _warn_of_undone_skips(timed, _changes(timed, options)["endsAt"], call)
     if options.until and updated[-1]["status"]["state"] == "expired":
         how = "ends with its running window" if updated[0]["status"]["state"] == "active" else "has ended"
         said = f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."

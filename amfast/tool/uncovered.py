@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Final
 
 from amfast.cli.near import near_names
 from amfast.matching.matcher import Matcher, MatchType, written
-from amfast.model.errors import AmfastError
+from amfast.model.labels import Labels
 from amfast.model.notification import receiver_seen
 from amfast.tool import formats
 from amfast.tool.call import Call
 
 _NAMES_SHOWN: Final = 3
+_PROOF_BYTES: Final = 256 << 10
+"""A longer list proves that there are such alerts, and its rest is not fetched."""
+_SAMPLE_BYTES: Final = 1 << 20
+"""Near names are looked for in this much of a list, which is one or two thousand alerts."""
 
 
 def warn_if_uncovered(matchers: Sequence[Matcher], call: Call, *, begins_later: bool) -> None:
@@ -31,14 +35,21 @@ def why_no_alert(matchers: Sequence[Matcher], call: Call, *, needs_near: bool = 
 
     With ``needs_near`` there are lines only if there are near names.
     """
-    # The command has its result already, and keeps it even if the alerts may not be read.
-    with suppress(AmfastError), formats.expected():
-        alerts = [alert["labels"] for alert in call.api.get("/alerts", _filters(matchers))]
-        if any(all(matcher.matches_labels(labels) for matcher in matchers) for labels in alerts):
+    with formats.optional():
+        if _may_have_alert(matchers, call):
             return []
-        alerts = [alert["labels"] for alert in call.api.get("/alerts")]
-        unmet = [one for one in matchers if not any(map(one.matches_labels, alerts))]
-        meant = {one: " or ".join(_near(one, alerts)) for one in unmet}
+        alerts, is_all = _first_alerts([], call, _SAMPLE_BYTES)
+        unmet = [
+            matcher
+            for matcher in matchers
+            if not any(map(matcher.matches_labels, alerts))
+            and (is_all or not _may_have_alert([matcher], call))
+        ]
+        if not is_all and 0 < len(unmet) < len(matchers):
+            # What was meant is most likely among the alerts that fulfil the other matchers.
+            met = [matcher for matcher in matchers if matcher not in unmet]
+            alerts += _first_alerts(met, call, _SAMPLE_BYTES)[0]
+        meant = {matcher: " or ".join(_near(matcher, alerts)) for matcher in unmet}
         if any(meant.values()) or not needs_near:
             return [
                 formats.printable(f"  No alert has {matcher}." + (f" Did you mean {near}?" if near else ""))
@@ -49,7 +60,7 @@ def why_no_alert(matchers: Sequence[Matcher], call: Call, *, needs_near: bool = 
 
 def why_no_receiver(pattern: str, call: Call) -> list[str]:
     """An indented line that names the node's receivers, if a regular expression matches none of them."""
-    with suppress(AmfastError), formats.expected():
+    with formats.optional():
         names = [receiver["name"] for receiver in call.api.get("/receivers")] if pattern else []
         if names and not any(map(Matcher(MatchType.REGEXP, "receiver", pattern).matches, names)):
             said = f"  No receiver matches {pattern}. There are: {', '.join(names)}."
@@ -59,12 +70,23 @@ def why_no_receiver(pattern: str, call: Call) -> list[str]:
     return []
 
 
-def _filters(matchers: Sequence[Matcher]) -> list[tuple[str, str]]:
-    """The API's filters differ from a silence for missing labels, so those that an empty value fulfils are left out."""
-    return [("filter", str(matcher)) for matcher in matchers if not matcher.matches("")]
+def _may_have_alert(matchers: Sequence[Matcher], call: Call) -> bool:
+    """False if it is certain that no alert fulfils the matchers. Raises AmfastError.
+
+    The API's filters take a little more than a silence does, so the alerts that come are checked again.
+    """
+    alerts, is_all = _first_alerts(matchers, call, _PROOF_BYTES)
+    return not is_all or any(all(matcher.matches_labels(labels) for matcher in matchers) for labels in alerts)
 
 
-def _near(matcher: Matcher, alerts: Sequence[Mapping[str, str]]) -> Iterator[str]:
+def _first_alerts(matchers: Sequence[Matcher], call: Call, bytes_max: int) -> tuple[list[Labels], bool]:
+    """The labels of the first alerts that pass a filter, and whether those are all. Raises AmfastError."""
+    query = [("filter", str(matcher)) for matcher in matchers]
+    alerts, is_all = call.api.first_items("/alerts", query, bytes_max)
+    return [alert["labels"] for alert in alerts], is_all
+
+
+def _near(matcher: Matcher, alerts: Sequence[Labels]) -> Iterator[str]:
     """Matchers like this one that some alert fulfils."""
     values = sorted({labels[matcher.name] for labels in alerts if matcher.name in labels})
     if matcher.type is MatchType.EQUAL:

@@ -8,11 +8,15 @@ from collections.abc import Callable, Iterator
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
+from amfast.model.errors import AmfastError
+from amfast.model.silence import REPEAT, UNTIL
 from amfast.model.timestamp import parse_rfc3339
 from amfast.tool.__main__ import main
+from amfast.tool.api import Api, Direct
 from tests.support.amtool import NEW_ID, Node
 from tests.support.tool_page import NOW, SAYS
 
@@ -110,6 +114,33 @@ def test_a_silence_that_covers_nothing_is_made_with_a_warning(run: Run, words: l
     assert (status, output) == (0, f"{NEW_ID}\n")
     assert "covers none of the alerts" in error
     assert said in error
+
+
+@pytest.mark.parametrize("failure", [MemoryError(), AmfastError("the node is gone")])
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["add", "-cwhy", "Unheard"],
+        ["add", "-cwhy", "job=backup", "--repeat=daily 02:00-04:00 UTC", "--until=2026-06-30"],
+        ["update", "-q", "-cwhy", NEW_ID],
+    ],
+)
+def test_nothing_fails_a_command_that_has_made_its_silence(
+    run: Run, says: dict[str, Any], monkeypatch: pytest.MonkeyPatch, words: list[str], failure: Exception
+) -> None:
+    schedule = {REPEAT: "daily 02:00-04:00 UTC", UNTIL: "2026-06-30"}
+    says["silences"] = [{**says["silences"][0], "id": NEW_ID, "annotations": schedule}]
+    says["series"] = [{"id": NEW_ID, "until": "2026-06-30", "windows": []}]
+    post = Api.post
+
+    def post_and_fail_from_then_on(api: Api, path: str, value: object) -> Any:
+        answer = post(api, path, value)
+        monkeypatch.setattr(Direct, "connect", Mock(side_effect=failure))
+        return answer
+
+    monkeypatch.setattr(Api, "post", post_and_fail_from_then_on)
+    status, output, error = run("silence", *words)
+    assert (status, output) == (0, f"{NEW_ID}\n"), error
 
 
 def test_a_later_silence_says_when_it_lasts_and_need_not_cover_anything_yet(run: Run, node: Node) -> None:
