@@ -72,6 +72,8 @@ _NEGATIVE = frozenset({MatchType.NOT_EQUAL, MatchType.NOT_REGEXP})
 _REGEXP = frozenset({MatchType.REGEXP, MatchType.NOT_REGEXP})
 
 _REMEMBERED: Final = 1024
+_REMEMBERED_CHARS: Final = 4096
+"""A longer matcher is not remembered, as each filter of a request may have a mebibyte."""
 _CLASSIC_NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 
 
@@ -183,7 +185,8 @@ def _parse(
 ) -> tuple[Matcher, ...]:
     if not _is_unicode(text):
         raise MatcherError("matcher is not valid UTF-8")
-    if (simple := simple_matcher(text)) is not None:
+    read_simple = simple_matcher if len(text) <= _REMEMBERED_CHARS else simple_matcher.__wrapped__
+    if (simple := read_simple(text)) is not None:
         return (simple,)
     if mode is MatcherMode.CLASSIC:
         return _build(classic(text))

@@ -30,7 +30,7 @@ RESERVED: Final = frozenset(GO_SPACE + "{}!=~,\\\"'`")
 _UNQUOTED = f"[^{re.escape(''.join(sorted(RESERVED)))}]+"
 _TOKEN: Final = rf"""(?xs)[{GO_SPACE}]*(?:
       (?P<brace>[{{}}]) | (?P<comma>,) | (?P<operator>=~|!=|!~|=)
-    | (?P<quoted>"(?:[^"\\]|\\.)*") | (?P<unquoted>{_UNQUOTED}) | (?P<end>\Z) )"""
+    | (?P<quoted>"(?:[^"\\]++|\\.)*+") | (?P<unquoted>{_UNQUOTED}) | (?P<end>\Z) )"""
 _TEXT: Final = ("quoted", "unquoted")
 
 _ESCAPE: Final = (

@@ -29,6 +29,8 @@ AT_MOST_NS: Final = 4 * 3600 * NS
 """This is the deadline unless somebody gives another, or the rules for silences allow less."""
 ALERTS_MAX: Final = 10_000
 """One request acknowledges at most this many alerts."""
+TEXT_CHARS_MAX: Final = 32_000_000
+"""Each alert may need a silence with the author and the comment, so their length times the alerts is limited."""
 
 Matching = Callable[[Sequence[Matcher]], Awaitable[Sequence[Labels]]]
 """Gives the labels of the firing alerts that fulfil matchers, up to :data:`ALERTS_MAX`."""
@@ -84,6 +86,11 @@ class Acknowledgements:
         self, alerts: Sequence[Labels], author: str, comment: str, at_most_ns: int, user: str = ""
     ) -> tuple[list[Silence], list[Silence]]:
         """Acknowledge alerts. Returns the new acknowledgements, and those they replace. Raises SilenceRefused."""
+        if (len(author) + len(comment)) * len(alerts) > TEXT_CHARS_MAX:
+            raise SilenceRefused(
+                f"for {len(alerts)} alerts, author and comment have at most {TEXT_CHARS_MAX // len(alerts)} "
+                "characters: shorten the comment"
+            )
         async with self._changing:
             earlier = await self._acknowledging(alerts)
             now_ns = self._clock.now_ns()

@@ -14,7 +14,7 @@ from amfast.model.silence import Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import AT_MOST_NS, Made, NotConfirmed, OnlyMuted
 from amfast.web import json_in
-from amfast.web.errors import RequestRefused, body_unreadable, required
+from amfast.web.errors import RequestRefused, body_unreadable, required, short_body
 from amfast.web.filters import BadParameter
 from amfast.web.json_out import json_response
 from amfast.web.large_queries import Answer, LargeQueries
@@ -55,7 +55,7 @@ class OnCallApi:
 
     def _post(self, request: Request) -> Answer:
         user = request.user or ""
-        wish, params = _read_wish(bytes(request.body), user), params_of(request.target.query)
+        wish, params = _read_wish(short_body(request), user), params_of(request.target.query)
         also = [state for state in _MUTES if params.last(state) and params.flag(state)]
         is_confirmed = bool(params.last("confirm")) and params.flag("confirm")
 

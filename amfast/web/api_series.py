@@ -15,7 +15,7 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches, in_steps
 from amfast.web import json_in
 from amfast.web.api_on_call import brief
-from amfast.web.errors import body_unreadable, required
+from amfast.web.errors import body_unreadable, required, short_body
 from amfast.web.filters import read_limit
 from amfast.web.json_out import json_in_portions, json_response
 from amfast.web.large_queries import Answer, LargeQueries
@@ -83,7 +83,7 @@ class SeriesApi:
 def _id_in(request: Request) -> str:
     """The ID in the body of a request. Raises RequestRefused."""
     try:
-        for name, value in json_in.pairs(json_in.first_value(bytes(request.body)), "the body"):
+        for name, value in json_in.pairs(json_in.first_value(short_body(request)), "the body"):
             if name == "id":
                 return json_in.text(value, "id")
     except json_in.BodyEmpty:

@@ -6,7 +6,12 @@ from typing import Final
 
 HEADER_BYTES_MAX: Final = 1 << 20
 HEADER_COUNT_MAX: Final = 2_000
+PATH_BYTES_MAX: Final = 64 << 10
+ACCEPT_BYTES_MAX: Final = 64 << 10
+"""A path and the ``Accept`` headers are taken apart without a pause, so they get less than the whole head."""
 BODY_BYTES_MAX: Final = 32 << 20
+SHORT_BODY_BYTES_MAX: Final = 256 << 10
+"""The body for an acknowledgement or a series has a few short texts, and is read without a pause."""
 BODIES_BYTES_MAX: Final = 256 << 20
 """All connections of a server together hold at most this much of request bodies."""
 HEADER_TIMEOUT_US: Final = 30_000_000

@@ -6,8 +6,9 @@ from typing import Final
 
 from amfast.model.goquote import quote
 from amfast.model.json_text import encode_for_html
+from amfast.web.bounds import SHORT_BODY_BYTES_MAX
 from amfast.web.json_out import JSON_HEADERS
-from amfast.web.message import Response
+from amfast.web.message import Request, Response
 
 _UNPROCESSABLE: Final = 422
 _REQUIRED: Final = 602
@@ -53,6 +54,13 @@ def media_type_unreadable(header: str, why: str) -> RequestRefused:
 
 def not_acceptable() -> RequestRefused:
     return RequestRefused(406, 406, "unsupported media type requested, only [application/json] are available")
+
+
+def short_body(request: Request) -> bytes:
+    """Return the body for an operation that takes only a few texts. Raises RequestRefused."""
+    if len(request.body) > SHORT_BODY_BYTES_MAX:
+        raise RequestRefused(413, 413, f"this body has at most {SHORT_BODY_BYTES_MAX >> 10} KiB")
+    return bytes(request.body)
 
 
 def body_unreadable(body: str, why: str) -> RequestRefused:

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass
 from typing import Final, TypeAlias
+from weakref import WeakValueDictionary
 
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, parse_matcher, parse_matchers
@@ -24,6 +26,13 @@ OF_FILTER: Final = "failed to parse filter param: "
 """An error of the parameter ``filter`` begins with this, except where Alertmanager has a text for it."""
 WORDS_MAX: Final = 8
 WORD_MAX: Final = 200
+MATCHERS_MAX: Final = 1000
+"""A silence has as many, so that a client can ask for the alerts of any silence."""
+FEW_MATCHERS: Final = 100
+"""So many are taken however many alerts or receivers the node has."""
+MATCHES_MAX: Final = 2_000_000
+"""With more than a few, matchers times alerts may be this much. Each pair takes a byte of memory and a test."""
+_QUOTED = re.compile(r'\\[^,]|"(?:[^"\\]++|\\.)*+"?', re.DOTALL)
 _NUMBER = re.compile(r"[0-9]{1,6}")
 _PLACE = re.compile(r"([01])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
 
@@ -32,22 +41,70 @@ class BadParameter(Exception):  # noqa: N818 - an answer more than an error
     """A query parameter that cannot be understood; the text goes back as a JSON string."""
 
 
+@dataclass(frozen=True)
+class ParsedFilter:
+    """The matchers of a filter, or why it has none."""
+
+    matchers: tuple[Matcher, ...] = ()
+    error: str = ""
+
+
+_prepared: Final = WeakValueDictionary[tuple[tuple[str, ...], MatcherMode], ParsedFilter]()
+
+
+def check_matcher_counts(params: Params, alerts: int) -> None:
+    """Refuse too many matchers before they are parsed. Each will be tried on ``alerts``. Raises BadParameter."""
+    matchers = sum(map(_matchers_in, params.many("filter")))
+    if matchers > MATCHERS_MAX:
+        raise BadParameter(f"filter takes up to {MATCHERS_MAX} matchers, and this request has {matchers}")
+    if matchers > FEW_MATCHERS and matchers * alerts > MATCHES_MAX:
+        most = max(FEW_MATCHERS, MATCHES_MAX // alerts)
+        raise BadParameter(
+            f"filter takes up to {most} matchers while the node has {alerts} alerts, and this request has {matchers}"
+        )
+    if sum(map(_matchers_in, params.many("receiver_matchers"))) > FEW_MATCHERS:
+        raise BadParameter(f"receiver_matchers takes up to {FEW_MATCHERS} matchers")
+
+
+def _matchers_in(text: str) -> int:
+    """In both grammars, the commas outside quotes divide a list. One more may stand at its end."""
+    return _QUOTED.sub("_", text).removesuffix(",}").count(",") + 1 if _is_list(text) else 1
+
+
+def _is_list(text: str) -> bool:
+    return text.startswith("{") and text.endswith("}")
+
+
+def prepare_filter(texts: Iterable[str], mode: MatcherMode) -> ParsedFilter:
+    """Parse a filter ahead, as in a thread. :func:`parse_filter` takes the result while the caller keeps it."""
+    key = tuple(texts), mode
+    parsed = _prepared[key] = _prepared.get(key) or _parse(*key)
+    return parsed
+
+
 def parse_filter(texts: Iterable[str], mode: MatcherMode, what: str = "") -> list[Matcher]:
     """One matcher a text, or several in braces, as of a series in Prometheus.
 
     Raises BadParameter, whose text begins with ``what``.
     """
+    key = tuple(texts), mode
+    parsed = _prepared.get(key) or _parse(*key)
+    if parsed.error:
+        raise BadParameter(what + parsed.error)
+    return list(parsed.matchers)
+
+
+def _parse(texts: Iterable[str], mode: MatcherMode) -> ParsedFilter:
     matchers: list[Matcher] = []
     effort = CompileBudget()
     try:
         for text in texts:
-            is_list = text.startswith("{") and text.endswith("}")
-            for matcher in parse_matchers(text, mode) if is_list else [parse_matcher(text, mode)]:
+            for matcher in parse_matchers(text, mode) if _is_list(text) else [parse_matcher(text, mode)]:
                 effort.take(matcher.pattern)
                 matchers.append(matcher)
     except (MatcherError, PatternError) as error:
-        raise BadParameter(f"{what}{error}") from None
-    return matchers
+        return ParsedFilter(error=str(error))
+    return ParsedFilter(tuple(matchers))
 
 
 def read_filter(

@@ -1,8 +1,8 @@
-"""Keeps the event loop going where the expressions of a request take long to compile or to search."""
+"""Refuses a query with too many matchers, and keeps the event loop going where they take long to read or search."""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sized
 from contextlib import suppress
 from functools import partial
 from typing import Final, TypeVar
@@ -13,7 +13,7 @@ from amfast.matching.matcher import MatcherMode
 from amfast.matching.regex import may_be_large
 from amfast.matching.search_thread import SearchThread
 from amfast.runtime.clock import Clock
-from amfast.web.filters import BadParameter, parse_filter, receiver_pattern
+from amfast.web.filters import BadParameter, check_matcher_counts, prepare_filter, receiver_pattern
 from amfast.web.json_out import json_response
 from amfast.web.message import Handler, Request, Response
 from amfast.web.params import params_of
@@ -28,28 +28,40 @@ LARGE_QUERY_BYTES: Final = 2048
 class LargeQueries:
     """Moves the work on a query into a thread if it is large. All other queries are answered without a task."""
 
-    def __init__(self, clock: Clock, mode: MatcherMode) -> None:
+    def __init__(self, clock: Clock, mode: MatcherMode, alerts: Sized) -> None:
         self._thread = SearchThread(clock)
         self._mode = mode
+        self._alerts = alerts
 
-    def wrap(self, handler: Handler) -> Handler:
-        """Have the expressions of a large query compiled before the handler reads them."""
+    def wrap(self, handler: Handler, *, filters_alerts: bool = True) -> Handler:
+        """Count the matchers of a query, and parse those of a large one, before the handler reads them."""
 
         def answer(request: Request) -> Answer:
             query = request.target.query
-            if len(query) > LARGE_QUERY_BYTES or (query and may_be_large(unquote_plus(query))):
-                # Patterns are not compiled again as long as the result of the thread refers to them.
-                return self._later(partial(self._compile, query), lambda _patterns: handler(request))
+            if not query:
+                return handler(request)
+            alerts = len(self._alerts) if filters_alerts else 0
+            if len(query) > LARGE_QUERY_BYTES or may_be_large(unquote_plus(query)):
+                # Nothing is parsed or compiled again as long as the result of the thread refers to it.
+                return self._later(partial(self._prepare, query, alerts), lambda _kept: handler(request))
+            try:
+                check_matcher_counts(params_of(query), alerts)
+            except BadParameter as error:
+                return json_response(400, str(error))
             return handler(request)
 
         return answer
 
-    def _compile(self, query: str) -> object:
+    def _prepare(self, query: str, alerts: int) -> object:
+        """Raises BadParameter for too many matchers. The handler says what else is wrong."""
         params = params_of(query)
-        texts = *params.many("filter"), *params.many("receiver_matchers")
-        with suppress(BadParameter):  # The handler says what is wrong.
-            return parse_filter(texts, self._mode), receiver_pattern(params)
-        return None
+        check_matcher_counts(params, alerts)
+        kept: list[object] = [
+            prepare_filter(params.many(name), self._mode) for name in ("filter", "receiver_matchers")
+        ]
+        with suppress(BadParameter):
+            kept.append(receiver_pattern(params))
+        return kept
 
     def answer(self, read: Callable[[Budget | None], T], respond: Callable[[T], Answer]) -> Answer:
         """Respond to what is read from a query. Reading may match expressions, and may raise BadParameter."""

@@ -19,6 +19,7 @@ _PLAIN: Headers = (("Content-Type", "text/plain; charset=utf-8"),)
 
 _REASONS = {int(status): status.phrase for status in HTTPStatus} | {
     413: "Request Entity Too Large",
+    414: "URI Too Long",
     422: "Unprocessable Entity",
 }
 

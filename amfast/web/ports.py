@@ -24,6 +24,10 @@ from amfast.web.message import Part
 class AlertSink(Protocol):
     """Takes the bodies of posted alerts."""
 
+    def __len__(self) -> int:
+        """The number of stored alerts."""
+        ...
+
     def try_post(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts | None:
         """Store the valid alerts of a body. Raises BodyEmpty, BodyError and BodyInvalid, with nothing stored.
 

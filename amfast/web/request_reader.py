@@ -23,6 +23,14 @@ _BIG_BODY: Final = Response(
     b"413 Request Entity Too Large: a body has at most %d MiB" % (bounds.BODY_BYTES_MAX >> 20),
     close=True,
 )
+_BIG_HEAD: Final = refusal(
+    431,
+    f"request line and headers have at most {bounds.HEADER_BYTES_MAX >> 20} MiB and {bounds.HEADER_COUNT_MAX} headers",
+)
+_LONG_ACCEPT: Final = refusal(431, f"the Accept headers have at most {bounds.ACCEPT_BYTES_MAX >> 10} KiB")
+_LONG_PATH: Final = refusal(414, f"a path has at most {bounds.PATH_BYTES_MAX >> 10} KiB")
+_LINE_BYTES: Final = len("GET  HTTP/1.1\r\n\r\n")
+_HEADER_BYTES: Final = len(": \r\n")
 _UNUSUAL: Final = frozenset((b"transfer-encoding", b"expect", b"upgrade", b"trailer"))
 _UNUSUAL_METHODS: Final = frozenset(("HEAD", "CONNECT"))
 _TEXT: Final = frozenset((*range(0x20, 0x7F), *b"\r\n"))
@@ -37,11 +45,13 @@ class RequestReader(asyncio.BufferedProtocol):
     """The reading half of a connection. Its subclass gets every request and refusal, and writes the responses."""
 
     __slots__ = (
+        "_accept_bytes",
         "_answers",
         "_body",
         "_body_bytes",
         "_body_framing",
         "_context",
+        "_head_bytes",
         "_headers",
         "_headers_done",
         "_held_bytes",
@@ -193,8 +203,9 @@ class RequestReader(asyncio.BufferedProtocol):
                 self._refuse(refusal(500))
             except httptools.HttpParserError:
                 self._refuse(refusal(400))
+            # The callbacks count a head exactly. This catches what llhttp skips, and a header that never ends.
             if self._raw_bytes > bounds.HEADER_BYTES_MAX + len(data) + _FRAMING_RATIO * self._body_bytes:
-                self._refuse(refusal(431 if not self._body_bytes else 400))
+                self._refuse(refusal(400) if self._body_bytes else _BIG_HEAD)
             data = rest
 
     def _pass_over_upgrade(self) -> None:
@@ -217,17 +228,25 @@ class RequestReader(asyncio.BufferedProtocol):
         self._since_us = self._context.clock.monotonic_us()
 
     def on_url(self, url: bytes) -> None:
-        if not self._replaying:
-            self._url += url
+        if self._io.ignores_input or self._replaying:
+            return
+        self._url += url
+        self._head_bytes += len(url)
+        if self._head_bytes > bounds.HEADER_BYTES_MAX:
+            self._refuse(_BIG_HEAD)
 
     def on_header(self, name: bytes, value: bytes) -> None:
         if self._headers_done or self._io.ignores_input or self._replaying:
             return  # The header is a trailer, or input is being ignored.
-        if len(self._headers) >= bounds.HEADER_COUNT_MAX:
-            self._refuse(refusal(431))
-            return
         header = (name.lower(), value.strip(b" \t"))
-        if header[0] == b"content-length":
+        self._head_bytes += len(name) + len(value) + _HEADER_BYTES
+        if header[0].startswith(b"accept"):
+            self._accept_bytes += len(value)
+        if self._head_bytes > bounds.HEADER_BYTES_MAX or len(self._headers) >= bounds.HEADER_COUNT_MAX:
+            self._refuse(_BIG_HEAD)
+        elif self._accept_bytes > bounds.ACCEPT_BYTES_MAX:
+            self._refuse(_LONG_ACCEPT)
+        elif header[0] == b"content-length":
             self._length_seen = header[1]
         else:
             self._headers.append(header)
@@ -282,6 +301,9 @@ class RequestReader(asyncio.BufferedProtocol):
     def on_message_complete(self) -> None:
         if self._io.ignores_input or (self._body_framing and self._parser.should_upgrade()):
             return
+        if len(self._url.partition(b"?")[0]) > bounds.PATH_BYTES_MAX:
+            self._refuse(_LONG_PATH)
+            return
         self._io.in_message = False
         self._raw_bytes = self._body_bytes = 0
         target = parse_target(self._url)
@@ -313,6 +335,8 @@ class RequestReader(asyncio.BufferedProtocol):
         self._replaying = False
         self._url = b""
         self._headers = []
+        self._head_bytes: int = _LINE_BYTES
+        self._accept_bytes: int = 0
         self._answers: dict[bool, Handler] = {}
         self._io.has_answered = False
         self._body = b""

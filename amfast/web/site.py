@@ -31,7 +31,7 @@ from amfast.web.origins import AllowedOrigins, OriginCheck
 from amfast.web.ports import BuildInfo, Ports
 from amfast.web.router import Match, Router, clean_path, redirect
 from amfast.web.traces import traced
-from amfast.web.v2 import API_PATH, V2, Operation, is_endless, is_summary
+from amfast.web.v2 import API_PATH, V2, Operation, filters_alerts, is_endless, is_summary
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +72,7 @@ class Site:
         self._prefix = options.route_prefix.rstrip("/")
         self._v2_path = self._prefix + API_PATH
         self._log = log
-        self._large_queries = LargeQueries(clock, options.mode)
+        self._large_queries = LargeQueries(clock, options.mode, ports.alerts)
         self._alerts = AlertsApi(
             large=self._large_queries,
             sink=ports.alerts,
@@ -130,16 +130,20 @@ class Site:
         raw_path = request.target.raw_path
         if raw_path.startswith(self._v2_path) and "//" not in raw_path and "/." not in raw_path:
             label = self._http.path_label(request.path.removeprefix(self._prefix))
-            answer_v2 = self._v2.find(request, raw_path.removeprefix(self._prefix))
-            if request.method == "GET" and is_endless(raw_path.removeprefix(self._prefix)):
+            api_path = raw_path.removeprefix(self._prefix)
+            answer_v2 = self._v2.find(request, api_path)
+            if request.method == "GET" and is_endless(api_path):
                 return answer_v2
             limited = answer_v2
             if request.method == "GET":
-                is_shared = is_summary(raw_path.removeprefix(self._prefix))
-                limited = self._limits.wrap(self._large_queries.wrap(answer_v2), is_shared=is_shared)
+                counted = self._large_queries.wrap(answer_v2, filters_alerts=filters_alerts(api_path))
+                limited = self._limits.wrap(counted, is_shared=is_summary(api_path))
             return self._http.wrap(limited, request.method, label, sized=False)
         if raw_path == "*":
             return _answer_asterisk
+        if raw_path in [self._prefix + path for path in management.PROBES]:
+            # A probe takes no slot. If it waited behind slow GETs, a node that works would be restarted.
+            return self._answer_routed
         return self._answer_elsewhere
 
     def metrics(self) -> Iterator[Family]:
@@ -181,7 +185,7 @@ class Site:
         router.add("GET", "/assets/*path", _not_found)
         router.add("GET", "/metrics", self.metrics_page.get)
         router.add("POST", "/-/reload", partial(management.reload, ports.reload))
-        for path in ("/-/healthy", "/-/ready"):
+        for path in management.PROBES:
             router.add("GET HEAD", path, management.health)
         router.add("GET POST", "/debug/*subpath", _not_found)
         gone: Handler = partial(version_1_gone, log=self._log)

@@ -134,6 +134,11 @@ def is_summary(raw_path: str) -> bool:
     return raw_path.rstrip("/") == _SUMMARY_PATH
 
 
+def filters_alerts(raw_path: str) -> bool:
+    """Return whether the matchers of a query for this path are tried on alerts."""
+    return raw_path.rstrip("/") not in ("/api/v2/silences", "/api/v2/routes")
+
+
 def _refusing(refused: RequestRefused) -> Operation:
     refused.__traceback__ = None  # The traceback would keep the request alive.
     return lambda _request: refused.response()

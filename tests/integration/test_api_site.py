@@ -202,15 +202,16 @@ def test_gets_whose_answers_nobody_reads_use_up_the_places(monkeypatch: pytest.M
         for connection in slow:
             connection.sendall(b"GET /api/v2/alerts HTTP/1.1\r\nHost: x\r\n\r\n")
             assert connection.recv(1), "the answer has begun"
-        answer = node.ask("GET", "/-/healthy")
+        answer = node.ask("GET", "/api/v2/status")
         assert answer.status == 503
         assert answer.text == "Limit of concurrent GET requests reached (2), try again later.\n\n"
         assert node.ask("HEAD", "/-/healthy").status == 200
+        assert [node.ask("GET", probe).text for probe in ("/-/healthy", "/-/ready?a=b")] == ["OK", "OK"]
         assert node.ask("POST", "/api/v2/alerts", "[]").status == 200
         assert node.ask("GET", "/api/v2/alerts", headers=["Origin: x"]).header("Cache-Control") is None
         for connection in slow:
             connection.close()
-        asked = (node.ask("GET", "/-/healthy").status for _ in range(10_000))
+        asked = (node.ask("GET", "/api/v2/status").status for _ in range(10_000))
         refused = 2 + len([*takewhile(lambda status: status == 503, asked)])
         samples = node.samples()
     assert samples["alertmanager_http_concurrency_limit_exceeded_total[('method', 'get')]"] == refused
