@@ -154,7 +154,7 @@ def test_a_silence_of_an_earlier_firing_is_not_blamed(nodes: Nodes) -> None:
     assert "silenced" not in of_notifications(nodes)[0]
 
 
-@pytest.mark.parametrize("later_s", [50, 400])
+@pytest.mark.parametrize("later_s", [100, 4000], ids=["stored", "forgotten"])
 @pytest.mark.parametrize("ended_by", ["sender", "expiry"])
 def test_a_resolution_is_told_from_an_expiry(nodes: Nodes, ended_by: str, later_s: int) -> None:
     nodes.post(PAGE, ends_in_s=240)
