@@ -44,9 +44,12 @@ def take_handed_over(nflog: NotificationLog, key: Key, flush: Flush, unmuted: Al
     for entry in nflog.peek(key), nflog.peek(key_of_lost(key)):
         if entry is not None and entry.timestamp_ns > stopped_ns:
             return  # Another node has dealt with the group since.
+    entry = nflog.peek(key)
+    # The list is of all groups of the integration, and this one may have sent a resolution that another still owes.
+    unresolved = frozenset(alerts.hashes).difference(() if entry is None else entry.resolved)
     for name, debts in _debts(nflog).items():
         is_unannounced = debts is nflog.unannounced
-        candidates = to_be_reminded_of(flush, unmuted, nflog.peek(key)) if is_unannounced else alerts.hashes
+        candidates = to_be_reminded_of(flush, unmuted, entry) if is_unannounced else unresolved
         listed = only(alerts, _hashes_in(handed_over.receiver_data, name).intersection(candidates))
         starts = zip(listed.hashes, listed, strict=True)
         owed = [alert_hash for alert_hash, alert in starts if alert.starts_at.ns < stopped_ns]
