@@ -97,6 +97,11 @@ class Alerts(Protocol):
         """The positions of the alerts that start before a time."""
         ...
 
+    @property
+    def has_texts(self) -> bool:
+        """Whether more than labels and states are known. A group whose receiver has no integrations takes no more."""
+        ...
+
     def starts_ns(self, start: int, count: int, /) -> list[int]:
         """The start times of ``count`` alerts from the position ``start``."""
         ...

@@ -59,6 +59,8 @@ class PlainAlerts:
     def begun_before(self, time_ns: int) -> list[int]:
         return [place for place, one in enumerate(self.alerts) if one.starts_at.ns < time_ns]
 
+    has_texts = True
+
     def starts_ns(self, start: int, count: int) -> list[int]:
         return [one.starts_at.ns for one in self.alerts[start : start + count]]
 

@@ -276,6 +276,10 @@ cdef class SnapshotAlerts:
         cdef uint32_t i
         return [i for i in range(self.size) if is_before(&seen[self._place(i)].starts, &time)]
 
+    @property
+    def has_texts(self):
+        return self.snapshot.has_texts
+
     def starts_ns(self, uint32_t start, uint32_t count):
         cdef Seen* seen = self._seen()
         cdef uint32_t i
