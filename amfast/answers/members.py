@@ -76,9 +76,8 @@ class ClusterMembers:
                     if gone.name
                     else "has not answered since"
                 )
-                unasked.append(
-                    Unasked(node, f"it {how} {format_nano(Time(since_ns // NS * NS))}", gone.is_missing)
-                )
+                reason = f"it {how} {format_nano(Time(since_ns // NS * NS))}"
+                unasked.append(Unasked(node, reason, gone.is_missing, gone.has_left and not gone.is_missing))
         return askable, unasked
 
     async def ask(self, kind: str, requests: Mapping[str, bytes]) -> dict[str, bytes | Unasked]:

@@ -113,5 +113,5 @@ def coverage_of(
             reasons = dict.fromkeys(extent.reason_at(begin_ns) for extent in extents)
             gaps.append(Gap(begin_ns, end_ns, "; ".join(sorted(filter(None, reasons)))))
         reached_ns = max(reached_ns, span.until_ns)
-    nodes = tuple(sorted(member.node for member in unasked))
+    nodes = tuple(sorted(member.node for member in unasked if not member.is_retired))
     return Coverage(since_ns, tuple(gaps), nodes, since_ns <= period.since_ns and not gaps and not nodes)

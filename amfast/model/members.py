@@ -24,6 +24,11 @@ class Unasked(NamedTuple):
     node: str
     reason: str
     is_lost: bool = False
+    is_retired: bool = False
+    """Whether it has left in order for good, as a pod that restarts with a new address does.
+
+    The others saw the same alerts and have its notifications from the log, so their record lacks nothing for that.
+    """
 
     def as_json(self) -> dict[str, object]:
         return {"node": self.node, "reason": self.reason, "lost": self.is_lost}

@@ -11,6 +11,7 @@ import pytest
 from amfast.history import extent, history, lookups
 from amfast.history.extent import NOT_WRITTEN, Extent, Progress, coverage_of, extent_in
 from amfast.model.coverage import NOT_RUNNING, Coverage, Gap
+from amfast.model.members import Unasked
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from tests.support.alert_side import post
@@ -161,3 +162,9 @@ def test_pages_together_cover_what_each_does_and_say_so_in_a_sentence() -> None:
         "The history begins at 1970-01-01T00:00:01Z; it has a gap from 1970-01-01T00:01:00Z to "
         "1970-01-01T00:02:00Z (the node was not running); am-1 could not be asked."
     )
+
+
+def test_a_member_that_has_left_for_good_takes_nothing_from_the_coverage():
+    left, lost = Unasked("a", "it left", is_retired=True), Unasked("b", "it is lost", is_lost=True)
+    assert coverage_of([Extent(0, 10)], [left], Span(0, 10), 10).is_complete
+    assert coverage_of([Extent(0, 10)], [left, lost], Span(0, 10), 10).unasked == ("b",)
