@@ -12,7 +12,7 @@ from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
-from amfast.notify.failing import note_overdue, outage_of
+from amfast.notify.failing import note_overdue, outage_of, was_sent
 from amfast.notify.failure_log import end_outage
 from amfast.notify.outage import Outage
 
@@ -102,8 +102,9 @@ class AttemptReport:
         nflog, clock = self._context.nflog, self._context.clock
         now_ns, now_us = clock.now_ns(), clock.monotonic_us()
         began_ns = now_ns - (now_us - (self.attempt.began_us or now_us)) * 1000
-        if nflog.peek(due.key) is due.entry:
-            outage = outage_of(self._attempts, why, began_ns, is_down=is_down)
+        entry = nflog.peek(due.key)
+        if entry is None or entry is due.entry or not was_sent(entry, self._attempts):
+            outage = outage_of(self._attempts, why, began_ns, is_down=is_down and entry is due.entry)
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
 
     def paused(self, error: NotifyError) -> None:

@@ -16,6 +16,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from amfast._ext.codec.pb import EntryFields
 from amfast.config.integration_digests import settings_digest
 from amfast.config.types import IntegrationConfig
 from amfast.notify.attempts import Attempt, Attempts, Known
@@ -54,7 +55,7 @@ def failing(
     zero_ns = clock.now_ns() - now_us * 1000  # Monotonic time was 0 at this wall time.
 
     outage = logged_outage(nflog, (b"", *name))
-    attempt = attempts.overdue(now_us, partial(_is_made_good, nflog, name, zero_ns))
+    attempt = attempts.overdue(now_us, partial(_is_made_good, nflog, name, attempts, zero_ns))
     if attempt is None:
         return outage and Failing(
             outage.since_ns, outage.error or "a notification has failed", node=outage.node
@@ -64,11 +65,22 @@ def failing(
 
 
 def _is_made_good(
-    nflog: NotificationLog, name: IntegrationName, zero_ns: int, group_key: str, attempt: Attempt
+    nflog: NotificationLog,
+    name: IntegrationName,
+    attempts: Attempts,
+    zero_ns: int,
+    group_key: str,
+    attempt: Attempt,
 ) -> bool:
     """Whether some node has notified a group since an attempt of this node began."""
     entry = nflog.peek((group_key.encode(), *name))
-    return entry is not None and writer_of(entry).at_ns > zero_ns + (attempt.began_us or 0) * 1000
+    began_ns = zero_ns + (attempt.began_us or 0) * 1000
+    return entry is not None and was_sent(entry, attempts) and writer_of(entry).at_ns > began_ns
+
+
+def was_sent(entry: EntryFields, attempts: Attempts) -> bool:
+    """Whether an entry stands for a message. Without ``send_resolved`` the end of a group is only logged."""
+    return bool(entry.firing) or attempts.config is None or attempts.config.send_resolved
 
 
 def outage_of(attempts: Attempts, error: str, began_ns: int, *, is_down: bool) -> LoggedOutage:
@@ -107,7 +119,7 @@ def note_abandoned(
     now_ns = clock.now_ns()
     zero_ns = now_ns - clock.monotonic_us() * 1000
     if attempt.error and not (
-        attempt.is_outdated or _is_made_good(nflog, key[1:], zero_ns, key[0].decode(), attempt)
+        attempt.is_outdated or _is_made_good(nflog, key[1:], attempts, zero_ns, key[0].decode(), attempt)
     ):
         note_overdue(nflog, name, attempts, outage_of(attempts, attempt.error, now_ns, is_down=False), now_ns)
 

@@ -480,6 +480,7 @@ class Outgoing:
         """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""
         context, report = self._context, self._report
         if context.nflog.peek(self.due.key) is not self.due.entry:
+            self.note_if_hanging()
             return
         waiting = context.outbox.note(self.flush, self.due)
         self._keep_partial()

@@ -132,3 +132,18 @@ def test_a_refusal_for_good_outlasts_the_alert_and_a_restart(monkeypatch):
         nodes.restart(0)
         nodes.pass_s(30)
         assert failing(nodes) == [0]
+
+
+@pytest.mark.parametrize("mode", ["fails", "hangs"])
+def test_the_end_of_a_group_that_a_peer_only_logs_is_no_delivery(mode):
+    with Nodes(CONFIG.replace("[i]", "[]").replace("page/'", "page/', send_resolved: false"), 3) as nodes:
+        nodes.post(ALERT)
+        nodes.pass_s(50)
+        nodes.receivers["page"].mode = mode
+        nodes.post(ALERT, ends_in_s=0)
+        nodes.post({"i": "b"})
+        nodes.pass_s(24)
+        assert failing(nodes) == [0]
+        nodes.silence("i=b", for_s=9000)
+        nodes.pass_s(600)
+        assert failing(nodes) == [0]
