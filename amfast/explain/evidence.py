@@ -96,11 +96,12 @@ class Inquiry:
             self._shared = await self._read(self._matchers, _SHARED_SIZE)
         return self._shared
 
-    async def of_alert(self, labels: Labels, fingerprint: str) -> Evidence:
-        """A page that reaches back to the beginning of an alert's last incident, if one can."""
+    async def of_alert(self, labels: Labels, fingerprint: str, since_ns: int | None) -> Evidence:
+        """A page that reaches back to the beginning of an alert's last incident and to ``since_ns``, if one can."""
         shared = await self.of_all()
         _, past = shared.alerts.get(fingerprint, (labels, Past()))
-        if not shared.is_too_short(past.since_ns or 0) or self._own_pages >= _OWN_PAGES_MAX:
+        needed_ns = min(past.since_ns or 0, since_ns or past.since_ns or 0)
+        if not shared.is_too_short(needed_ns) or self._own_pages >= _OWN_PAGES_MAX:
             return shared
         self._own_pages += 1
         own = await self._read([Matcher(MatchType.EQUAL, *label) for label in labels.items()], _OWN_SIZE)

@@ -253,7 +253,7 @@ class _Explainer:
 
     async def _with_past(self, about: _About, fingerprint: str, alert: StoredAlert | None) -> _About:
         """Add what the history has of an alert."""
-        evidence = await self._inquiry.of_alert(about.labels, fingerprint)
+        evidence = await self._inquiry.of_alert(about.labels, fingerprint, about.since_ns)
         _, past = evidence.alerts.get(fingerprint, (about.labels, None))
         if alert is not None and past and past.ends_at_ns and past.ends_at_ns < alert.starts_at_ns:
             # The history has missed a firing that was very short.
