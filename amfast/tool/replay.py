@@ -139,12 +139,16 @@ def _load(path: str, extra_path: str, nodes_extra: str | None, options: Options,
     """Check files as a node does. In the result, relative file names stay as they are, to be compared."""
     from amfast.config.files import read_bytes  # noqa: PLC0415 - slow to load
     from amfast.config.load import loads, read_extra_bytes  # noqa: PLC0415
+    from amfast.template import gotime  # noqa: PLC0415
+    from amfast.template.loading import load_templates  # noqa: PLC0415
     from amfast.template.rendering import problem  # noqa: PLC0415
 
     data, mode = read_bytes(path, "the configuration file"), call.words.mode
     extra = read_extra_bytes(extra_path) if extra_path else nodes_extra
     name, expand = extra_path or _NODES_EXTRA, options.config_expand_env
     checked = loads(data, path, mode, problem, extra=extra, extra_name=name, expand_env=expand)
+    if path == options.config_file:  # The reload would fail at a template that does not parse.
+        load_templates(checked.templates, lambda: gotime.Time(0))
     for line in checked.unsupported:
         call.warn(f"Warning: amfast would refuse this file: {line}\n")
     return loads(data, "", mode, extra=extra, expand_env=expand)

@@ -81,3 +81,15 @@ def test_a_comment_changes_nothing_even_if_what_the_node_prints_cannot_be_read_a
         (tmp_path / "new.yml").write_text(config.replace("channel: c", "channel: d"))
         assert main(words) == 1
         assert b"Give its file as --present." in capsysbinary.readouterr().err
+
+
+def test_a_template_with_which_the_reload_would_fail_is_an_error(
+    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+) -> None:
+    config = "route: {receiver: a}\nreceivers: [{name: a}]\ntemplates: [own.tmpl]\n"
+    (new := tmp_path / "new").mkdir()
+    (new / "a.yml").write_text(config)
+    (new / "own.tmpl").write_text('{{ define "x" }}{{ oops {{ end }}')
+    with closing(OurAlertmanager(tmp_path, config)) as node:
+        assert main(["replay", f"--alertmanager.url={node.url}", f"--config.file={new / 'a.yml'}"]) == 1
+    assert b"own.tmpl" in capsysbinary.readouterr().err
