@@ -24,6 +24,7 @@ from amfast.model.cluster_health import (
     Report,
 )
 from amfast.model.metric import Measured
+from amfast.notify.failing import named
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 
@@ -37,7 +38,7 @@ _WARNING_CHARS_MAX: Final = 400
 _REPORT_BYTES_MAX: Final = 512 << 10
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 4
+_APPENDED_FIELDS: Final = 5
 """These are the fields from the holes on, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
@@ -124,6 +125,7 @@ class Health:
             warnings=_shortened(self._in_force.warnings),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
+            flaws=_shortened(list(self._flaws())),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -131,6 +133,15 @@ class Health:
             yield from ((name, why[:_ERROR_CHARS_MAX]) for name, why in self._sharing.peers().items() if why)
         elif self._peer is not None:
             yield from ((one.name, SHARING_IS_OFF) for one in self._peer.roster.others())
+
+    def _flaws(self) -> Iterator[str]:
+        for receiver in self._in_force.config.receivers:
+            for (_, kind, index), _, attempts in named(
+                receiver.name, self._in_force.integrations(receiver.name)
+            ):
+                if attempts.flaw:
+                    name = f"{receiver.name}/{kind}[{index}]"
+                    yield f"the last notification to {name} worked only in part: {attempts.flaw}"
 
     def _failing_integrations(self) -> Iterator[FailingIntegration]:
         for (receiver, kind, index), failure in self._in_force.failing().items():

@@ -53,7 +53,10 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         ),
     ]
     said = {problem.text for problem in problems}
-    warnings = _shared("setting", {member: report.warnings for member, report in reports.items()})
+    warnings = [
+        *_shared("partly", {member: report.flaws for member, report in reports.items()}),
+        *_shared("setting", {member: report.warnings for member, report in reports.items()}),
+    ]
     return ClusterHealth(
         name,
         now_ns,

@@ -62,6 +62,8 @@ class Report:
     """At these integrations, such as ``chat/slack[0]``, firing alerts have waited long for their turn."""
     differs_from: tuple[str, ...] = ()
     """The firing alerts of these members stay different from the node's, although it gets alerts from them."""
+    flaws: tuple[str, ...] = ()
+    """A sentence for each integration whose last notification from this node has worked only in part."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -64,7 +64,7 @@ class AttemptReport:
 
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""
-        self.attempt.error = ""
+        self.attempt.error, self._attempts.flaw = "", notification.trouble
         end_outage(self._context.nflog, self._key)
         log = self._context.log
         if notification.trouble:

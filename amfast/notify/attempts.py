@@ -58,6 +58,8 @@ class Attempts:
 
     def __init__(self, config: IntegrationConfig | None = None) -> None:
         self.config = config
+        self.flaw = ""
+        """What did not work of the last notification that was delivered, such as a recipient who was refused."""
         self._last: Attempt | None = None
         self._failing: dict[str, Attempt] = {}
         """The group that has failed last comes last."""

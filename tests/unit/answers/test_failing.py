@@ -147,3 +147,17 @@ def test_the_end_of_a_group_that_a_peer_only_logs_is_no_delivery(mode):
         nodes.silence("i=b", for_s=9000)
         nodes.pass_s(600)
         assert failing(nodes) == [0]
+
+
+def test_a_notification_that_has_worked_only_in_part_is_a_warning():
+    async def take(*_):
+        return 200
+
+    payload = "{url: 'http://page/', payload: {a: '{{ index .Alerts 1 }}'}}"
+    with Nodes(CONFIG.replace(PAGE, payload), 2) as nodes, pytest.MonkeyPatch.context() as patch:
+        patch.setattr(nodes.receivers["page"], "take", take)
+        nodes.post(ALERT)
+        nodes.pass_s(20)
+        (warning,) = nodes.get("cluster", 1)["warnings"]
+    assert warning["kind"] == "partly"
+    assert "page/webhook[0]" in warning["text"]
