@@ -227,7 +227,8 @@ class _Explainer:
             ended_by=self._ended_by(about, alert),
             coverage=evidence.coverage,
             no_history=evidence.lack if evidence.has_failed or alert is None else "",
-            was_reloaded=about.firing_ns is not None and about.firing_ns[0] < self._parts.loaded_ns,
+            was_reloaded=about.firing_ns is not None
+            and max(about.firing_ns[0], about.since_ns or 0) < self._parts.loaded_ns,
             labels=labels,
             fingerprint=fingerprint,
             state="absent" if alert is None else "resolved" if has_ended else "firing",

@@ -237,9 +237,12 @@ def _why_not(about: Explanation, past: Past, group: Group, one: Integration) -> 
     if mutes := list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else ()):
         return f"it was {_names(mutes[:_LABELS_SHOWN])}"
     if group.muted_then:
-        muted = f"the time interval {', '.join(group.muted_then)} muted its route"
-        return f"by the present configuration, {muted}" if about.was_reloaded else muted
-    return _too_short(about, past, group, one)
+        inferred = f"the time interval {', '.join(group.muted_then)} muted its route"
+    else:
+        inferred = _too_short(about, past, group, one)
+    if inferred and about.was_reloaded:
+        return f"by the present configuration, which was loaded later, {inferred}"
+    return inferred
 
 
 def _too_short(about: Explanation, past: Past, group: Group, one: Integration) -> str:

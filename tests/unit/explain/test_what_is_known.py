@@ -190,3 +190,16 @@ def test_a_cut_message_may_only_have_counted_the_alert(tmp_path: Path, max_alert
         nodes.post(PAGE, PAGE | {"instance": "b"}, ends_in_s=0)
         nodes.pass_s(4000)
         assert (cut in said(nodes, "filter=instance=b")[1]) == is_cut
+
+
+def test_a_wait_of_a_later_configuration_is_not_given_as_a_fact(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(100)
+    assert "present configuration" not in of_notifications(nodes)[0]
+    nodes.config += "\n# An edit"
+    nodes.reload()
+    nodes.pass_s(5)
+    assert (
+        "by the present configuration, which was loaded later, it fired for only"
+        in of_notifications(nodes)[0]
+    )
