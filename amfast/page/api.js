@@ -79,6 +79,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string} [reason]
  * @property {string} [error]
  * @property {boolean} [triesAgain]
+ * @property {"sender" | "expiry"} [endedBy]
  * @property {number} [attempts]
  * @property {string | null} [node] that acted
  * @property {boolean} [fromLog]

@@ -259,7 +259,9 @@ export function words(entry) {
     case "fired":
       return [`${alerts} fired`];
     case "ended":
-      return [`${alerts} ended`];
+      return [
+        entry.endedBy === "expiry" ? `${alerts} expired, without a resolution from the sender` : `${alerts} ended`,
+      ];
     case "notified": {
       const states = [entry.firing && `${entry.firing} firing`, entry.resolved && `${entry.resolved} resolved`];
       const why = entry.fromLog ? "from the notification log" : entry.reason;

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 import time
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import bcrypt
@@ -281,3 +281,16 @@ def test_a_silence_set_at_one_of_three_nodes_shows_at_the_others(
     expect(third.locator(".picture li")).to_have_count(3)
     expect(third.locator(".picture .self")).to_have_count(2)  # one of the drawing, one of the list
     assert visitor.errors == []
+
+
+def test_an_alert_that_expires_does_not_read_as_a_recovery(
+    programs: Programs, visitor: Visitor, sink: Sink
+) -> None:
+    node = Node(programs, "node", "amfast", config_text(sink.url()))
+    node.start()
+    await_answer(node.api.base_url)
+    node.api.post_alerts(alert("one") | {"endsAt": (datetime.now(UTC) + timedelta(seconds=3)).isoformat()})
+    ends = f"{node.api.base_url}/api/v2/history?event=ended"
+    eventually(lambda: "expiry" in call("GET", ends)[1], "the alert has expired")
+    page = visitor.open(f"{node.api.base_url}/#/history")
+    expect(page.locator(".entries")).to_contain_text("1 alert expired, without a resolution from the sender")
