@@ -107,6 +107,19 @@ class ChosenAlerts:
                         yield alert
                         break
 
+    @cached_property
+    def group_ids(self) -> set[str]:
+        """The groups that the alerts were in. The entry of a time interval names a group, and none of its alerts."""
+        alerts, blamed, tags = self.all or set(), self._reader.current, set()
+        for row in self._reader.alerts_rows():
+            if not alerts.isdisjoint(row.hashes()):
+                self.read(len(row.hashes()))
+                tags.update(
+                    [tag for alert, line in row.alerts() if alert in alerts for tag in line.split(b"\t")[1:]]
+                )
+        self._reader.current = blamed
+        return {tag.decode().split(" ", 1)[0] for tag in tags}
+
     # What has happened around the alerts
 
     def were_current(self, at_ns: int) -> bool:

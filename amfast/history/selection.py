@@ -14,7 +14,7 @@ from amfast.history.chosen_alerts import ChosenAlerts
 from amfast.history.query import LAST_NS, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.rows import Entry, members_of
-from amfast.model.entry_kinds import AROUND_ALERTS, BY_ALERT, CHANGES, NOTIFICATIONS
+from amfast.model.entry_kinds import AROUND_ALERTS, BY_ALERT, CHANGES, MUTED_GROUPS, NOTIFICATIONS
 
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""
@@ -112,7 +112,12 @@ class Selection:
             return chosen.were_current(entry.at_ns)
         if entry.group and chosen.is_of_groups and not self._is_of_group(entry.group):
             return False
-        wanted = self._wanted(entry)
+        return self._has_chosen_alert(entry)
+
+    def _has_chosen_alert(self, entry: Entry) -> bool:
+        wanted, chosen = self._wanted(entry), self._chosen
+        if wanted is not None and entry.kind in MUTED_GROUPS:
+            return chosen.were_current(entry.at_ns) and json.loads(entry.group)["id"] in chosen.group_ids
         if wanted is None or not wanted.isdisjoint(entry.alerts):
             return True
         return entry.kind not in CHANGES and not wanted.isdisjoint(entry.others)

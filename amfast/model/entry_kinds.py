@@ -67,6 +67,7 @@ KINDS: Final = tuple(TRAITS)
 CHANGES: Final = _kinds_of(Subject.CHANGE)
 NOTIFICATIONS: Final = _kinds_of(Subject.NOTIFICATION)
 MUTES: Final = _kinds_of(Subject.MUTED_ALERTS)
+MUTED_GROUPS: Final = _kinds_of(Subject.MUTED_GROUP)
 OF_NODES: Final = _kinds_of(Subject.NODE)
 BY_ALERT: Final = _kinds_of(Subject.CHANGE, Subject.MUTED_ALERTS)
 """Every node makes its own entries of these kinds, each with the alerts that it saw within the same moment."""

@@ -61,6 +61,8 @@ def test_a_file_of_version_1_answers_as_it_did(old_file: Path) -> None:
                     ("filter", "receiver", "group")
                 ):  # These had no changes of silences then.
                     found["entries"] = [entry for entry in found["entries"] if entry["event"] != "silence"]
+                if "filter" in query:  # That version left out the time intervals that had muted the alerts.
+                    found["entries"] = [entry for entry in found["entries"] if entry["event"] != "muted"]
                 assert found["entries"] == answered["entries"], query
                 assert (found["next"] is None) == (answered["next"] is None), query
                 if found["next"]:  # The cursors of that version were the ids of entries.

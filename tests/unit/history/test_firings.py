@@ -119,3 +119,15 @@ def test_ids_in_a_cluster_are_growing_numbers_that_any_node_continues_after(node
     assert 8 <= len(ids) < int(ids[0]) < 1 << 63
     for place, entry_id in enumerate(ids, 1):
         assert [entry["id"] for entry in nodes.get(f"history?after={entry_id}", 1)["entries"]] == ids[place:]
+
+
+def test_the_history_of_an_alert_has_the_time_interval_that_muted_its_group(tmp_path: Path) -> None:
+    config = """
+route: {receiver: page, group_by: [alertname], routes: [{matchers: [team=db], mute_time_intervals: [always]}]}
+receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
+time_intervals: [{name: always, time_intervals: [{}]}]"""
+    with Nodes(config).with_histories(tmp_path) as nodes:
+        nodes.post({"alertname": "Down", "team": "db"}, {"alertname": "Down", "team": "web"})
+        nodes.pass_s(100)
+        found = [nodes.get(f"history?event=muted&filter=team%3D{team}")["entries"] for team in ("db", "web")]
+    assert list(map(len, found)) == [1, 0]
