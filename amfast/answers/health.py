@@ -24,7 +24,7 @@ from amfast.model.cluster_health import (
     Report,
 )
 from amfast.model.metric import Measured
-from amfast.notify.failing import named
+from amfast.notify.failing import named_integrations
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 
@@ -136,7 +136,7 @@ class Health:
 
     def _flaws(self) -> Iterator[str]:
         for receiver in self._in_force.config.receivers:
-            for (_, kind, index), _, attempts in named(
+            for (_, kind, index), _, attempts in named_integrations(
                 receiver.name, self._in_force.integrations(receiver.name)
             ):
                 if attempts.flaw:

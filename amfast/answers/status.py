@@ -15,7 +15,7 @@ from amfast.matching.budget import Budget
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
 from amfast.notify.attempts import Attempt, Attempts
-from amfast.notify.failing import IntegrationName, failing, named
+from amfast.notify.failing import IntegrationName, failing, named_integrations
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 from amfast.web.ports import ClusterStatus, IntegrationStatus, RouteStatus
@@ -67,7 +67,7 @@ class StatusQueries:
         return [(receiver.name, dict(receiver.labels)) for receiver in self._in_force.config.receivers]
 
     def integrations(self, receiver: str) -> Iterator[IntegrationStatus]:
-        for name, config, attempts in named(receiver, self._in_force.integrations(receiver)):
+        for name, config, attempts in named_integrations(receiver, self._in_force.integrations(receiver)):
             yield self._with_attempt(IntegrationStatus(*name[1:], config.send_resolved), name, attempts)
 
     def _with_attempt(

@@ -35,7 +35,7 @@ from amfast.mute.intervals import NamedIntervals
 from amfast.notify.attempts import Known, carried_over
 from amfast.notify.delivery import Target
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.failing import Failing, IntegrationName, failing, follow_configuration, named
+from amfast.notify.failing import Failing, IntegrationName, failing, follow_configuration, named_integrations
 from amfast.notify.failure_log import renew_outage
 from amfast.notify.fallback import FallbackSettings
 from amfast.notify.nflog import NotificationLog
@@ -173,7 +173,7 @@ class Coordinator:
         return {
             name: failure
             for receiver, integrations in known.items()
-            for name, _, attempts in named(receiver, integrations)
+            for name, _, attempts in named_integrations(receiver, integrations)
             if (failure := failing(self.nflog, name, attempts, self._parts.clock))
         }
 

@@ -1,7 +1,8 @@
 """When an integration is failing: from the moment a notification is overdue until one is delivered.
 
 A notification is overdue when an attempt has failed, or has had no answer for ten seconds. The health, the summary,
-``/api/v2/receivers``, the metrics and the fallback all go by this.
+``/api/v2/receivers``, the metrics and the fallback all go by this. The fallback has one exception, which
+:attr:`amfast.notify.failure_log.LoggedOutage.down_ns` explains.
 
 An example. The pager answers 401 at 03:00, and the alert resolves at 03:02. Nothing is left to send, but the pager is
 still failing at noon, on every node and after a restart, because its outage is an entry of the notification log
@@ -124,7 +125,7 @@ def note_abandoned(
         note_overdue(nflog, name, attempts, outage_of(attempts, attempt.error, now_ns, is_down=False), now_ns)
 
 
-def named(
+def named_integrations(
     receiver: str, known: Iterable[Known]
 ) -> Iterator[tuple[IntegrationName, IntegrationConfig, Attempts]]:
     """The integrations of a receiver, each with its name."""
@@ -136,7 +137,7 @@ def named(
 
 def follow_configuration(nflog: NotificationLog, receiver: str, known: Sequence[Known]) -> None:
     """End the outages of the integrations that have changed. One that has only moved takes its outage along."""
-    configs = {(b"", *name): config for name, config, _ in named(receiver, known)}
+    configs = {(b"", *name): config for name, config, _ in named_integrations(receiver, known)}
     # The last one may have moved up, because one before it was removed.
     keys = configs.keys() | {(*key[:3], key[3] + 1) for key in configs}
     outages = {key: outage for key in sorted(keys) if (outage := logged_outage(nflog, key))}
