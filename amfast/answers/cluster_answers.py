@@ -107,7 +107,9 @@ class ClusterAnswers:
         node, status = max(by_node.items(), key=lambda item: (_rank(item[1]), item[0]))
         if status.attempted_at_ns is not None and not status.is_from_log:
             status = replace(status, node=node)
-        return replace(status, send_resolved=own.send_resolved)
+        # An older member does not say since when an integration is failing.
+        since_ns = status.failing_since_ns or own.failing_since_ns
+        return replace(status, send_resolved=own.send_resolved, failing_since_ns=since_ns)
 
     async def _serve_deliveries(self, _request: None) -> _Statuses:
         return {

@@ -1,5 +1,7 @@
 """The health, the list of receivers and the metric agree on when an integration is failing."""
 
+import json
+
 import pytest
 
 from amfast.config.integration_digests import service_digest, settings_digest
@@ -161,3 +163,14 @@ def test_a_notification_that_has_worked_only_in_part_is_a_warning():
         (warning,) = nodes.get("cluster", 1)["warnings"]
     assert warning["kind"] == "partly"
     assert "page/webhook[0]" in warning["text"]
+
+
+def test_the_later_attempt_of_an_older_member_does_not_hide_since_when_an_integration_fails():
+    async def without_the_time(_member, _body):
+        row = ["page", "webhook", 0, nodes.nodes[1].now_ns(), 1, "refused", None, None, True, False]
+        return json.dumps([row]).encode()
+
+    with Nodes(CONFIG, 2) as nodes:
+        lose_a_page(nodes)
+        nodes.nodes[1].app.peer.requests.handle("deliveries", without_the_time)
+        assert failing(nodes) == [0]
