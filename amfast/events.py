@@ -5,7 +5,7 @@ No event is created while nothing records. An event never changes, so a recorder
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -13,6 +13,7 @@ from amfast.matching.matcher import Matcher
 from amfast.model.alert import Alert
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
+from amfast.model.json_text import encode
 from amfast.model.labels import Labels
 from amfast.model.silence import Silence
 
@@ -97,6 +98,8 @@ class Delivered(NamedTuple):
     """The node that has notified, if only the notification log shows it. An unknown node has an empty name."""
     at_ns: int = 0
     """The time in the notification log, by which the records of all nodes are matched; 0 stands for now."""
+    details: bytes = b""
+    """Further JSON members of its entry, each preceded by a comma."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,6 +115,10 @@ class NotNotified:
     attempts: int
     goes_on: bool
     """Whether the delivery is retried before the group's next flush."""
+    may_have_arrived: bool = False
+    """Whether the request has left the node and got no answer."""
+    details: bytes = b""
+    """See :attr:`Delivered.details`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,6 +127,9 @@ class GroupMuted:
 
     group: GroupInfo
     intervals: tuple[str, ...]
+    alerts: Sequence[int]
+    """The hashes of its alerts. A group whose receiver has no integrations does not know them."""
+    starts_ns: Sequence[int]
 
 
 @dataclass(frozen=True, slots=True)
@@ -216,9 +226,16 @@ class Recording:
     """Where the parts find the recorder of the configuration in force: ``record`` is None for none.
 
     ``keep`` belongs to the history, and is None without one. ``new_id`` makes the UUIDs of groups.
+    ``annotations_sent`` gives the details by which the history knows the annotations that a message has.
     """
 
     def __init__(self, new_id: Callable[[], str] = lambda: "") -> None:
         self.record: Callable[[Event], None] | None = None
         self.keep: Callable[[Kept], None] | None = None
+        self.annotations_sent: Callable[[Alerts], bytes] = lambda _alerts: b""
         self.new_id = new_id
+
+
+def warning_details(warning: str) -> bytes:
+    """The details of a notification that has worked only in part."""
+    return f',"warning":{encode(warning)}'.encode("utf-8", "replace")

@@ -99,6 +99,8 @@ class AlertStore:
         self._per_alertname_max = per_alertname_max
         self._names_in_metrics = names_in_metrics
         self._limited = self._saved_limit = 0
+        self.limited_ns = 0
+        """The limit per alertname has last dropped an alert at this time; 0 if it never has."""
         self._news = 0
         self._most_held = 0
         """The table has had at most this many rows since memory was last given back."""
@@ -281,6 +283,7 @@ class AlertStore:
             self._on_posted([(is_new, make_alert(*fields)) for is_new, fields in alerts])
         if posted.dropped:
             self._limited += posted.dropped
+            self.limited_ns = self._clock.now_ns()
             attrs = {"alerts": posted.dropped, "limit": self._per_alertname_max}
             self._log.warning("Alerts dropped, too many of one alertname", extra={"attrs": attrs})
 

@@ -131,6 +131,7 @@ _FIELDS: Final[Mapping[str, type]] = {
     "is_failing": bool,
     "is_from_log": bool,
     "failing_since_ns": int,
+    "warning": str,
 }
 """Members exchange these fields of :class:`IntegrationStatus`, in this order."""
 

@@ -24,6 +24,7 @@ from amfast.model.cluster_health import (
     Report,
 )
 from amfast.model.metric import Measured
+from amfast.model.timestamp import NS
 from amfast.notify.failing import named_integrations
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
@@ -36,6 +37,8 @@ LISTED_MAX: Final = 50
 _ERROR_CHARS_MAX: Final = 300
 _WARNING_CHARS_MAX: Final = 400
 _REPORT_BYTES_MAX: Final = 512 << 10
+_REPEATED_NS: Final = 300 * NS
+"""A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
 _APPENDED_FIELDS: Final = 5
@@ -50,7 +53,10 @@ _FILES: Final = {
 
 
 class Health:
-    """Finds the health of the cluster. ``disks`` are the parts that write files."""
+    """Finds the health of the cluster. ``disks`` are the parts that write files.
+
+    ``limited_ns`` gives the time at which the limit per alertname has last dropped an alert.
+    """
 
     def __init__(
         self,
@@ -58,6 +64,7 @@ class Health:
         peer: Peer | None,
         *,
         disks: Sequence[Measured],
+        limited_ns: Callable[[], int],
         peer_wait_s: Callable[[], float],
         sharing: Sharing | None,
         clock: Clock,
@@ -65,6 +72,7 @@ class Health:
         self._in_force = in_force
         self._peer = peer
         self._disks = disks
+        self._limited_ns = limited_ns
         self._peer_wait_s = peer_wait_s
         self._sharing = sharing
         self._clock = clock
@@ -122,7 +130,7 @@ class Health:
             ),
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._in_force.holes),
-            warnings=_shortened(self._in_force.warnings),
+            warnings=_shortened([*self._dropping(), *self._in_force.warnings]),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),
@@ -133,6 +141,10 @@ class Health:
             yield from ((name, why[:_ERROR_CHARS_MAX]) for name, why in self._sharing.peers().items() if why)
         elif self._peer is not None:
             yield from ((one.name, SHARING_IS_OFF) for one in self._peer.roster.others())
+
+    def _dropping(self) -> Iterator[str]:
+        if self._clock.now_ns() - self._limited_ns() < _REPEATED_NS:
+            yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
 
     def _flaws(self) -> Iterator[str]:
         for receiver in self._in_force.config.receivers:

@@ -97,6 +97,7 @@ class StatusQueries:
             took_ns=None if shown.took_us is None else shown.took_us * 1000,
             error=shown.trouble(now_us),
             next_at_ns=wall_ns(shown.next_us),
+            warning="" if failure or shown.took_us is None else attempts.flaw,
         )
 
     def routes(self, labels: Labels, budget: Budget | None) -> RouteStatus:

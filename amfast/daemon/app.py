@@ -450,6 +450,7 @@ class App:
             coordinator,
             self._peer,
             disks=[self._folder] if self._history is None else [self._folder, self._history],
+            limited_ns=lambda: self._store.limited_ns,
             peer_wait_s=self._cluster_wait_s,
             sharing=self.sharing,
             clock=self._clock,

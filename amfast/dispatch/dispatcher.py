@@ -16,7 +16,7 @@ from amfast.dispatch.destination import Destination, Destinations
 from amfast.dispatch.flush import Flush, FlushPipeline, PagerTimers, RenderLabels
 from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
-from amfast.dispatch.group_details import GroupDetails
+from amfast.dispatch.group_details import GroupDetails, recorded_route
 from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.group_timer import Timing
 from amfast.dispatch.pagers import Muting, PagerBook
@@ -192,11 +192,12 @@ class Dispatcher:
         """What the groups of a route have in common."""
         found = self._group_routes.get(route)
         if found is None:
-            details = GroupDetails(route, self._context.clock, self._context.render_labels)
-            interval_us = route.options.group_interval_ns // 1000
-            found = GroupRoute(
-                route, self.pipeline_of(route), self._places, details, self._context, interval_us
+            context, pipeline = self._context, self.pipeline_of(route)
+            details = GroupDetails(
+                route, context.clock, context.render_labels, recorded_route(route, pipeline)
             )
+            interval_us = route.options.group_interval_ns // 1000
+            found = GroupRoute(route, pipeline, self._places, details, context, interval_us)
             self._group_routes[route] = found
         return found
 

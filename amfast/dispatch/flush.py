@@ -95,7 +95,7 @@ class FlushedGroup(Protocol):
 
     escalation: Escalation
 
-    def mark_muted(self, intervals: tuple[str, ...], /) -> None:
+    def mark_muted(self, intervals: tuple[str, ...], alerts: Alerts, /) -> None:
         """Note the time intervals that mute the group now, which the API shows."""
         ...
 
@@ -127,7 +127,7 @@ class DetachedGroup:
         self.muted_by: tuple[str, ...] = ()
         self.flush_by_us: int | None = None
 
-    def mark_muted(self, intervals: tuple[str, ...]) -> None:
+    def mark_muted(self, intervals: tuple[str, ...], _alerts: Alerts, /) -> None:
         self.muted_by = intervals
 
     def flush_by(self, time_us: int) -> None:

@@ -654,11 +654,12 @@ class Group:
         first_now_ns = flush.first_now_ns or flush.now_ns
         return renewed._replace(lingering=flush.lingering, first_now_ns=first_now_ns), alerts
 
-    def mark_muted(self, intervals: tuple[str, ...]) -> None:
+    def mark_muted(self, intervals: tuple[str, ...], alerts: Alerts) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         self.members.muted_by = intervals
         if intervals and (keep := self._shared.context.recording.keep) is not None:
-            keep(GroupMuted(self.info, intervals))
+            muted = (alerts.hashes, alerts.starts_ns(0, len(alerts))) if alerts.has_texts else ((), ())
+            keep(GroupMuted(self.info, intervals, *muted))
 
     def flush_at(
         self,

@@ -1,13 +1,14 @@
-"""What the API's list of groups shows of a group besides its alerts."""
+"""What the API's list of groups and the history show of a group besides its alerts."""
 
 from __future__ import annotations
 
 from collections.abc import Generator
 
 from amfast._ext.alerts.grouping import Members
-from amfast.dispatch.flush import DetachedGroup, Flush, RenderLabels
+from amfast.dispatch.flush import DetachedGroup, Flush, FlushPipeline, RenderLabels
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import take_held_snapshot
+from amfast.model.duration import format_duration
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode
 from amfast.model.labels import Labels
@@ -17,10 +18,32 @@ LABELS_SHOWN_US = 5_000_000
 """Route labels that were rendered for a list are reused for this long."""
 
 
+def recorded_route(route: Route, pipeline: FlushPipeline) -> bytes:
+    """What the history keeps of a route with each alert, as a JSON object without its opening brace.
+
+    After a reload, only this says for how long an alert had to wait, and whether it could reach anybody.
+    """
+    options = route.options
+    members: dict[str, object] = {
+        "receiver": options.receiver,
+        "groupWait": format_duration(options.group_wait_ns),
+        "groupInterval": format_duration(options.group_interval_ns),
+    }
+    if pipeline.min_age_ns:
+        members["minAge"] = format_duration(pipeline.min_age_ns)
+    if not pipeline.has_receivers:
+        members["hasIntegrations"] = False
+    return encode(members)[1:].encode("utf-8", "replace")
+
+
 class GroupDetails:
     """Writes the JSON behind a group's alerts. It keeps no reference to a group, so that none is part of a cycle."""
 
-    def __init__(self, route: Route, clock: Clock, render_labels: RenderLabels) -> None:
+    def __init__(
+        self, route: Route, clock: Clock, render_labels: RenderLabels, route_json: bytes = b""
+    ) -> None:
+        self.route_json = route_json
+        """See :func:`recorded_route`."""
         self._route = route
         self._clock = clock
         self._render_labels = render_labels

@@ -13,10 +13,11 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from amfast.explain.explanation import Past
-from amfast.explain.past import MUTES, Mention, past_of
+from amfast.explain.past import Mention, past_of
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.coverage import Coverage
+from amfast.model.entry_kinds import OF_FLUSHES
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
@@ -25,7 +26,7 @@ from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
 
 _INTERRUPTIONS: Final = ("started", "stopped", "lost")
-_KINDS: Final = ("fired", "ended", "notified", "failed", *MUTES, *_INTERRUPTIONS)
+_KINDS: Final = ("fired", "ended", "notified", "failed", *OF_FLUSHES, *_INTERRUPTIONS)
 _SHARED_SIZE: Final = 100
 """The page that all alerts of a request share has so many entries, each with so many alerts."""
 _OWN_SIZE: Final = 1000
@@ -142,7 +143,10 @@ def _evidence_in(page: Any) -> Evidence:  # noqa: ANN401 - JSON
     if page["next"]:
         evidence.unread_ns = max(evidence.unread_ns, at_ns or LAST_NS)
     for fingerprint, of_alert in mentions.items():
-        evidence.alerts[fingerprint] = make_labels(of_alert[0].alert["labels"]), past_of(of_alert)
+        evidence.alerts[fingerprint] = (
+            make_labels(of_alert[0].alert["labels"]),
+            past_of(of_alert),
+        )
     return evidence
 
 

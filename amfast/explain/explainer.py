@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from heapq import nsmallest
-from typing import NamedTuple, Protocol, Self
+from typing import Final, NamedTuple, Protocol, Self
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
@@ -45,10 +45,12 @@ from amfast.notify.delivery import Delivery
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.receiver_data import WAS_CUT, texts_in
+from amfast.notify.receiver_data import WARNING, WAS_CUT, texts_in
 from amfast.notify.writer import Writer
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
+
+_UNANSWERED: Final = "an attempt without an answer may have arrived"
 
 
 class Routing(Protocol):
@@ -118,7 +120,8 @@ async def explain(
             near = await near_labels(
                 labels, parts.store, (of_alert for of_alert, _ in recent.alerts.values()), parts.clock
             )
-            explanations = [replace(await explainer.explanation(labels, None), unknown=ex.Unknown(near))]
+            unknown = ex.Unknown(near, parts.store.limited_ns)
+            explanations = [replace(await explainer.explanation(labels, None), unknown=unknown)]
         if parts.routing.dispatcher is dispatcher:  # otherwise a reload has replaced the groups
             return count, explanations
 
@@ -214,6 +217,7 @@ class _Explainer:
             about = about._replace(is_over=alert is None or has_ended, since_ns=self._since_ns(labels, alert))
         if about.is_over:
             about = await self._with_past(about, fingerprint, alert)
+            ends_at_ns = ends_at_ns and _end_ns(alert, about.past)
         groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
         if about.evidence is None and any(one.doubt for group in groups for one in group.integrations):
             # The notification log mostly suffices for an alert that fires, which spares the history a search.
@@ -263,7 +267,7 @@ class _Explainer:
         if not about.is_over:
             doubt = evidence.doubt(about.since_ns or 0, about.now_ns)
             return about._replace(evidence=evidence, past=past, doubt=doubt)
-        firing_ns = ex.firing_of(alert and alert.starts_at_ns, alert and alert.ends_at_ns, past)
+        firing_ns = ex.firing_of(alert and alert.starts_at_ns, _end_ns(alert, past), past)
         if alert is not None and alert.starts_at_ns == alert.ends_at_ns and not past and evidence.coverage:
             firing_ns = alert.starts_at_ns, alert.starts_at_ns  # It has arrived resolved.
         beginnings_ns = about.since_ns, None if past is None else past.since_ns
@@ -422,13 +426,15 @@ class _Explainer:
         doubt = ""
         if is_unrecorded and last is not None and last.at_ns is None and name not in past.notified_earlier:
             # The log also owes a resolution after an attempt that may have arrived.
-            doubt = about.doubt or "an attempt without an answer may have arrived"
+            doubt = about.doubt or _UNANSWERED
         is_unrecorded &= not (last and last.fires)
         if is_unrecorded:
             is_followed = has_alert and integration.send_resolved
             has_resolution = last is not None and about.is_over
             if has_resolution or not self._log_is_proof(about, key, route, pipeline, is_followed=is_followed):
-                doubt = about.doubt
+                doubt = about.doubt or doubt
+            if about.is_over and name in past.unanswered:
+                doubt = doubt or _UNANSWERED
         return ex.Integration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,
@@ -515,6 +521,7 @@ class _Logged(NamedTuple):
     resolved: frozenset[int]
     omitted: frozenset[int]
     is_cut: bool = False
+    warning: str = ""
 
     @classmethod
     def of(cls, parts: Parts, key: LogKey) -> Self:
@@ -522,13 +529,15 @@ class _Logged(NamedTuple):
         entry, omitted = parts.nflog.peek(key), parts.nflog.omitted(key)
         if entry is None:
             return cls(Writer("", 0), frozenset(), frozenset(), omitted)
-        is_cut = WAS_CUT in texts_in(entry.receiver_data)
-        return cls(parts.writer(entry), frozenset(entry.firing), frozenset(entry.resolved), omitted, is_cut)
+        texts, alerts = texts_in(entry.receiver_data), (frozenset(entry.firing), frozenset(entry.resolved))
+        return cls(parts.writer(entry), *alerts, omitted, WAS_CUT in texts, texts.get(WARNING, ""))
 
     def last(self, alert: int, *, send_resolved: bool) -> ex.LastNotification | None:
         """The last notification of the alert with this hash."""
         if alert in self.firing or (alert in self.resolved and send_resolved):
-            return ex.LastNotification(alert in self.firing, self.writer.at_ns, self.writer.name, self.is_cut)
+            return ex.LastNotification(
+                alert in self.firing, self.writer.at_ns, self.writer.name, self.is_cut, self.warning
+            )
         return ex.LastNotification(fires=True, at_ns=None) if alert in self.omitted else None
 
 
@@ -552,6 +561,15 @@ class _About(NamedTuple):
     evidence: Evidence | None = None
     doubt: str = "the history was not asked"
     """Why the history may lack a notification of it; empty if it cannot."""
+
+
+def _end_ns(alert: StoredAlert | None, past: ex.Past | None) -> int | None:
+    """The end of an alert that is over. A node that was away at that time only knows that it has ended since."""
+    if alert is None:
+        return None
+    recorded_ns = None if past is None else past.ends_at_ns
+    is_earlier = recorded_ns is not None and alert.starts_at_ns < recorded_ns < alert.ends_at_ns - NS
+    return recorded_ns if is_earlier else alert.ends_at_ns
 
 
 def _name_of(key: LogKey) -> tuple[str, str]:

@@ -81,6 +81,8 @@ class LastNotification:
     """The node that notified; empty if that is not known, or if there is no other."""
     is_cut: bool = False
     """Whether the message has only counted some of its alerts. Which ones is not recorded."""
+    warning: str = ""
+    """What did not work of it, such as a recipient who was refused."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,6 +195,17 @@ class Group:
     """Its key in the notification log, which the groups of twin routes share."""
 
 
+class PastRoute(NamedTuple):
+    """A route as it was when it took an alert."""
+
+    group_id: str
+    receiver: str
+    group_wait_ns: int
+    group_interval_ns: int
+    min_age_ns: int = 0
+    has_integrations: bool = True
+
+
 @dataclass(slots=True)
 class Past:
     """What the history has of the last firing of an alert. Integrations are given by receiver and name."""
@@ -210,6 +223,12 @@ class Past:
     resolved: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of its resolution after these. The log keeps an alert that later messages leave out."""
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
+    unanswered: set[tuple[str, str]] = field(default_factory=set)
+    """The integrations that an attempt may have reached, although it got no answer."""
+    routes: tuple[PastRoute, ...] = ()
+    """The routes that took it when it began. Earlier versions have not recorded them."""
+    muted_groups: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    """By the id of a group, the time intervals that a flush has found to mute it while the alert fired."""
     ended_in_line: set[tuple[str, str]] = field(default_factory=set)
     """The integrations that got only its resolution, because it ended while the notification waited."""
     told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
@@ -240,6 +259,8 @@ class Unknown:
 
     near: tuple[tuple[str, str], ...] = ()
     """Labels of alerts that are spelt like the given ones."""
+    limited_ns: int = 0
+    """When the limit per alertname has last dropped an alert, of which no record is kept; 0 if it never has."""
 
 
 class Member(NamedTuple):
@@ -295,6 +316,11 @@ class Explanation:
     """Whether the configuration was read after an alert that is over began, so that another may have held then."""
     is_other_time: bool = False
     """Whether this is about an alert that would begin to fire at ``now_ns``, which lies ahead."""
+
+    def is_muted(self, group: Group) -> bool:
+        """Whether anything mutes the alert now on the route of a group."""
+        is_silenced = any(silence.starts_at_ns <= self.now_ns for silence in self.silences)
+        return is_silenced or self.inhibited is not None or bool(group.intervals)
 
     @property
     def firing_ns(self) -> tuple[int, int] | None:

@@ -114,7 +114,8 @@ def _integration(about: ex.Explanation, group: ex.Group, one: ex.Integration) ->
         "lastTold": last
         and {"at": _time(last.at_ns), "state": _state(fires=last.fires)}
         | ({"node": last.node} if last.node else {})
-        | ({"cut": True} if last.is_cut else {}),
+        | ({"cut": True} if last.is_cut else {})
+        | ({"warning": last.warning} if last.warning else {}),
         "name": one.kind,
         "nextTold": coming
         and {

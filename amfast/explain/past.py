@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final, NamedTuple
 
-from amfast.explain.explanation import LastNotification, Past
+from amfast.explain.explanation import LastNotification, Past, PastRoute
+from amfast.model.alert import NEVER_NS
+from amfast.model.duration import parse_duration
+from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, OF_FLUSHES
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED
 
-MUTES: Final = ("silenced", "inhibited")
 _QUIET_NS: Final = QUIET_S * NS
 _BATCH_NS: Final = 6 * NS
 """The mutes of one write share an entry, whose time is that of the first and may be this much too early for others."""
@@ -40,7 +42,7 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 def past_of(mentions: Sequence[Mention]) -> Past:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
     past = Past()
-    last, *earlier = _firings([mention for mention in mentions if mention.kind not in MUTES])
+    last, *earlier = _firings([mention for mention in mentions if mention.kind not in OF_FLUSHES])
     for mention in last:
         _note(past, mention)
     was_told_of_end = set()
@@ -54,6 +56,9 @@ def past_of(mentions: Sequence[Mention]) -> Past:
             if _integration(mention) not in was_told_of_end:
                 past.still_open.add(_integration(mention))
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
+    for mention in mentions:
+        if mention.kind in MUTED_GROUPS and past.arrived_ns <= mention.at_ns < (past.ends_at_ns or NEVER_NS):
+            past.muted_groups[mention.entry["group"]["id"]] = tuple(mention.entry["by"]["timeIntervals"])
     return past
 
 
@@ -83,6 +88,7 @@ def _note(past: Past, mention: Mention) -> None:
     entry, alert = mention.entry, mention.alert
     if mention.kind == "fired":
         past.starts_at_ns, past.arrived_ns = min(_ns(alert["startsAt"]), mention.at_ns), mention.at_ns
+        past.routes = tuple(map(_route, alert.get("routes", ()))) or past.routes
         _note_start(past, mention)
     elif mention.kind == "ended":
         if past.ends_at_ns is None:
@@ -96,6 +102,8 @@ def _note(past: Past, mention: Mention) -> None:
             past.told_of_end.setdefault(_integration(mention), _notification(mention))
     elif mention.kind == "failed":
         past.errors.setdefault(_integration(mention), entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
+        if entry.get("mayHaveArrived"):
+            past.unanswered.add(_integration(mention))
     else:
         _note_notified(past.notified, mention)
         past.notified_last.setdefault(_integration(mention), _notification(mention))
@@ -134,7 +142,19 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
 
 def _notification(mention: Mention) -> LastNotification:
     is_cut = mention.entry.get("reason", "").endswith(CUT)
-    return LastNotification(mention.alert["state"] == "firing", mention.at_ns, is_cut=is_cut)
+    warning = mention.entry.get("warning", "")
+    return LastNotification(mention.alert["state"] == "firing", mention.at_ns, is_cut=is_cut, warning=warning)
+
+
+def _route(route: Any) -> PastRoute:  # noqa: ANN401 - JSON
+    return PastRoute(
+        route["group"],
+        route["receiver"],
+        parse_duration(route["groupWait"]),
+        parse_duration(route["groupInterval"]),
+        parse_duration(route.get("minAge", "0")),
+        route.get("hasIntegrations", True),
+    )
 
 
 def _integration(mention: Mention) -> tuple[str, str]:

@@ -18,12 +18,14 @@ from amfast.explain.explanation import (
     Integration,
     Interval,
     LastNotification,
-    Member,
     NextNotification,
     Past,
     Turn,
+    Unknown,
 )
 from amfast.explain.twins import with_twins_joined
+from amfast.explain.why_not import why_not
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, listed
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.goquote import quote
@@ -34,12 +36,9 @@ from amfast.notify.dedup import MORE_FIRING, REPEAT, SOME_RESOLVED
 
 _CLOCKS_NS: Final = 5 * NS
 """A start that lies this little ahead comes from the sender's clock, and needs no explanation."""
-_ARRIVAL_NS: Final = 60 * NS
-"""An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
-_LABELS_SHOWN: Final = 5
 _ENDED: Final = {"sender": "Resolved by its sender", "expiry": "Expired", None: "Ended"}
 _EXPIRED: Final = (
-    "Its sender did not resolve it: it expired because nobody repeated it, so the problem may go on."
+    "It expired because nobody repeated it. No resolution had arrived, so the problem may go on."
 )
 _NO_REASON: Final = "the reason is not recorded"
 _CUT: Final = " in a cut message, which may only have counted this alert"
@@ -119,15 +118,20 @@ def _which_alert(about: Explanation) -> Iterator[str]:
         yield f"It is not known whether one has fired before: {about.no_history}."
     elif about.no_history:
         yield f"{about.no_history[0].upper()}{about.no_history[1:]}."
-    if unknown is None:
-        return
+    if unknown is not None:
+        yield from _unknown(about, unknown)
+
+
+def _unknown(about: Explanation, unknown: Unknown) -> Iterator[str]:
+    if unknown.limited_ns:
+        yield f"It may have been dropped: --alerts.per-alertname-limit last dropped one at {_time(unknown.limited_ns)}."
     if unknown.near:
         yield f"Did you mean {' or '.join(f'{name}={quote(value)}' for name, value in unknown.near)}?"
     asked = [one.mismatch.name for group in about.groups for one in group.refusals]
     asked += [one.name for group in about.groups for one in group.matchers]
-    missing = [name for name in dict.fromkeys(asked) if name not in about.labels][:_LABELS_SHOWN]
+    missing = [name for name in dict.fromkeys(asked) if name not in about.labels][:LISTED_MAX]
     labels = ", ".join(f"{name}={quote(value)}" for name, value in about.labels.items())
-    routes = f"; routes also ask for {_names(missing)}" if missing else ""
+    routes = f"; routes also ask for {listed(missing)}" if missing else ""
     yield f"What follows assumes no other labels than {{{labels}}}{routes}."
 
 
@@ -138,7 +142,7 @@ def _incident(about: Explanation) -> Iterator[str]:
     over_ns = 0 if about.firing_ns is None else about.firing_ns[1] + QUIET_S * NS
     if about.now_ns < over_ns and any(group.min_age_ns for group in about.groups):
         yield f"Its incident began at {_time(began_ns)}, and goes on if it fires again before {_time(over_ns)}."
-    elif about.starts_at_ns is not None and abs(began_ns - about.starts_at_ns) > _ARRIVAL_NS:
+    elif about.starts_at_ns is not None and abs(began_ns - about.starts_at_ns) > ARRIVAL_NS:
         yield f"Its incident began at {_time(began_ns)}, when the cluster first had it as firing."
 
 
@@ -171,7 +175,7 @@ def _past(about: Explanation) -> Iterator[str]:
         yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}."
     integrations = [(group, one) for group in about.groups for one in group.integrations]
     unrecorded = {
-        (group.receiver, one.name): _Unrecorded(_why_not(about, past, group, one), one.doubt)
+        (group.receiver, one.name): _Unrecorded(why_not(about, past, group, one), one.doubt)
         for group, one in integrations
         if (one.has_missed or one.doubt) and not (one.next and one.next.fires)
     }
@@ -226,46 +230,6 @@ def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
     return f", but not of its last firing: {lack.reason or _NO_REASON}"
 
 
-def _why_not(about: Explanation, past: Past, group: Group, one: Integration) -> str:
-    """What is known to have kept a firing from an integration; empty if nothing is."""
-    if error := past.errors.get((group.receiver, one.name)):
-        return f"{one.name} failed ({error})"
-    if one.has_waited or (group.receiver, one.name) in past.ended_in_line:
-        return "it ended while its notification waited in line"
-    if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
-        return "it was resolved already when it arrived"
-    if mutes := list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else ()):
-        return f"it was {_names(mutes[:_LABELS_SHOWN])}"
-    if group.muted_then:
-        inferred = f"the time interval {', '.join(group.muted_then)} muted its route"
-    else:
-        inferred = _too_short(about, past, group, one)
-    if inferred and about.was_reloaded:
-        return f"by the present configuration, which was loaded later, {inferred}"
-    return inferred
-
-
-def _too_short(about: Explanation, past: Past, group: Group, one: Integration) -> str:
-    """The wait that an alert has not outlasted; empty if none is known."""
-    if about.firing_ns is None:
-        return ""
-    starts_ns, ends_ns = about.firing_ns
-    length_ns = ends_ns - starts_ns
-    short = f"it fired for only {format_duration(length_ns // NS * NS)}"
-    age_ns = length_ns if about.incident_began_ns is None else ends_ns - about.incident_began_ns
-    if 0 <= age_ns < group.min_age_ns:
-        young = f"its incident had lasted only {format_duration(age_ns // NS * NS)}"
-        is_one_firing = 0 <= length_ns - age_ns <= _ARRIVAL_NS and length_ns < group.min_age_ns
-        return f"{short if is_one_firing else young}, less than the min_age of {format_duration(group.min_age_ns)}"
-    if length_ns < group.group_wait_ns and not group.min_age_ns:
-        return f"{short}, less than the group_wait of {format_duration(group.group_wait_ns)}"
-    is_all_known = past.starts_at_ns is not None and not one.doubt
-    was_unmuted = is_all_known and not past.was_muted_otherwise and not _is_muted(about, group)
-    if length_ns < group.group_interval_ns and was_unmuted:
-        return f"{short}, and changes of its group are sent every {format_duration(group.group_interval_ns)}"
-    return ""
-
-
 # What mutes the alert
 
 
@@ -307,11 +271,6 @@ def _until(interval: Interval) -> str:
     return "" if interval.until_ns is None else f" until {_time(interval.until_ns)}"
 
 
-def _is_muted(about: Explanation, group: Group) -> bool:
-    is_silenced = any(silence.starts_at_ns <= about.now_ns for silence in about.silences)
-    return is_silenced or about.inhibited is not None or bool(group.intervals)
-
-
 # What the receivers know
 
 
@@ -336,7 +295,7 @@ def _not_yet(
 ) -> str:
     """No notification of an alert that fires is recorded."""
     name = f"{group.receiver}/{one.name}"
-    if _is_muted(about, group) and not (trouble and coming.at_ns <= about.now_ns):
+    if about.is_muted(group) and not (trouble and coming.at_ns <= about.now_ns):
         return f"{name} is notified at {_when(coming)}, if the alert fires then."
     if group.min_age_ns and not (trouble or one.attempt) and coming.at_ns > about.now_ns:
         return f"{group.receiver} is notified at {_when(coming)} unless somebody acknowledges."
@@ -417,7 +376,7 @@ def _trouble(about: Explanation, group: Group, one: Integration) -> str:
         return line
     turn, began_ns = about.turn, group.flushed_at_ns
     if turn is not None and turn.before and began_ns is not None and about.now_ns < began_ns + turn.wait_ns:
-        return f"{_names(turn.before)} may notify first, until {_time(began_ns + turn.wait_ns)}"
+        return f"{listed(turn.before)} may notify first, until {_time(began_ns + turn.wait_ns)}"
     return ""
 
 
@@ -437,7 +396,7 @@ def _fallback(about: Explanation, group: Group, fallback: Fallback, one: Integra
         return f"The {name} {_attempt(one.attempt)}."
     if one.last is not None and (one.last.fires or about.state != "firing"):
         return f"The {name} was notified{_at(one.last, '' if one.last.fires else ' of the resolution')}."
-    if fallback.due_at_ns is None or about.state != "firing" or _is_muted(about, group):
+    if fallback.due_at_ns is None or about.state != "firing" or about.is_muted(group):
         return ""
     when = f"by {_time(fallback.due_at_ns)}" if fallback.due_at_ns > about.now_ns else "with the next attempt"
     return f"If {group.receiver} keeps failing, the {name} is notified {when}."
@@ -468,7 +427,7 @@ def _where_to(about: Explanation, group: Group) -> str:
         return (
             f"One would be sent to {group.receiver} although it is acknowledged, to correct the resolution."
         )
-    if _is_muted(about, group):
+    if about.is_muted(group):
         return f"One would be sent to {group.receiver} when nothing mutes it any more."
     if group.min_age_ns:
         age = format_duration(group.min_age_ns)
@@ -495,7 +454,7 @@ def _turn(about: Explanation, turn: Turn) -> Iterator[str]:
     if turn.before and not any(group.is_flushing for group in about.groups):
         wait = format_duration(-(-turn.wait_ns // NS) * NS)
         verb = "notifies" if len(turn.before) == 1 else "notify"
-        yield f"{_names(turn.before)} {verb} first; this node does so {wait} later if they have not."
+        yield f"{listed(turn.before)} {verb} first; this node does so {wait} later if they have not."
 
 
 # Wording
@@ -505,12 +464,8 @@ def _at(last: LastNotification, what: str = "") -> str:
     """The words after "was notified"."""
     by = f" by {last.node}" if last.node else ""
     when = " before" if last.at_ns is None else f" at {_time(last.at_ns)}{by}"
-    return f" of its group{when}{_CUT}" if last.is_cut else f"{when}{what}"
-
-
-def _names(members: Sequence[Member | str]) -> str:
-    *others, last = map(str, members)
-    return f"{', '.join(others)} and {last}" if others else last
+    but = f" (not all of it worked: {last.warning})" if last.warning else ""
+    return f" of its group{when}{_CUT}{but}" if last.is_cut else f"{when}{what}{but}"
 
 
 def _alert(labels: Labels) -> str:

@@ -16,6 +16,7 @@ from amfast.history.descriptions import Describe
 from amfast.history.extent import Extent, coverage_of, extent_in
 from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
 from amfast.history.selection import WEIGHT_MAX, Selected
+from amfast.history.sent_annotations import SENT, as_sent
 from amfast.history.sightings import Sightings, is_seen_by_many, wanted_for
 from amfast.model.entry_kinds import CHANGES, NOTIFICATIONS, TRAITS
 from amfast.model.json_text import encode
@@ -223,9 +224,12 @@ class _Page:
             members.setdefault("node", node)
         if entry.kind == "inhibited":
             members["by"] = members["by"] | {"labels": self._labels.get(members["by"]["fingerprint"], {})}
-        shown = zip(entry.alerts[: self._question.alerts], entry.states, strict=False)
-        described = [(self._details.get((alert, entry.position.at_ns)), state) for alert, state in shown]
-        listed = [_alert(entry, details, state) for details, state in described if details]
+        sent = members.pop(SENT, None)
+        listed = [
+            _alert(entry, as_sent(details, alert, sent) if sent else details, state)
+            for alert, state in zip(entry.alerts[: self._question.alerts], entry.states, strict=False)
+            if (details := self._details.get((alert, entry.position.at_ns)))
+        ]
         return f'{encode(members)[:-1]},"alerts":[{",".join(listed)}]}}'.encode("utf-8", "replace")
 
 
@@ -249,7 +253,9 @@ def _is_first_hand(entry: Selected) -> bool:
 
 
 def _alert(entry: Selected, details: str, state: int) -> str:
-    """Return the JSON of an alert with its state."""
+    """Return the JSON of an alert with its state. Only the entry of its start shows its routes."""
+    if entry.kind != "fired" and (routes_at := details.rfind(',"routes":[')) > 0:
+        details = f"{details[:routes_at]}}}"
     if entry.kind in CHANGES:
         cause = f',"endedBy":{encode(entry.members["endedBy"])}' if "endedBy" in entry.members else ""
         return f'{details[:-1]},"{TRAITS[entry.kind].alert_time}":"{format_ms(Time(state))}"{cause}}}'

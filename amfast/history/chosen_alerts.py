@@ -109,7 +109,7 @@ class ChosenAlerts:
 
     @cached_property
     def group_ids(self) -> set[str]:
-        """The groups that the alerts were in. The entry of a time interval names a group, and none of its alerts."""
+        """The groups that the alerts were in. The entry of a time interval may name only a group."""
         alerts, blamed, tags = self.all or set(), self._reader.current, set()
         for row in self._reader.alerts_rows():
             if not alerts.isdisjoint(row.hashes()):

@@ -83,6 +83,7 @@ class EventFormatter:
         firing: Sequence[int] = ()
         resolved: Sequence[int] = ()
         members: dict[str, object]
+        more_details = ""
         if isinstance(event, SilenceChanged):
             kind, members = "silence", {"silence": _silence(event.silence, at_ns)}
             if event.is_own:
@@ -93,6 +94,7 @@ class EventFormatter:
                 members["user"] = event.user
         elif isinstance(event, GroupMuted):
             kind, group, members = "muted", event.group, {"by": {"timeIntervals": event.intervals}}
+            firing = event.alerts
         else:
             kind, group, firing, resolved = "failed", event.group, event.firing, event.resolved
             members = {
@@ -101,7 +103,10 @@ class EventFormatter:
                 "attempts": event.attempts,
                 "triesAgain": event.goes_on,
             }
-        details = f",{write(members)[1:-1]}"
+            if event.may_have_arrived:
+                members["mayHaveArrived"] = True
+            more_details = event.details.decode(errors="replace")
+        details = f",{write(members)[1:-1]}{more_details}"
         self._rows.append(Row(at_ns, kind, group, details, firing, resolved))
 
     def _add_inhibited(self, at_ns: int, event: InhibitionMuted) -> None:

@@ -21,15 +21,16 @@ from amfast.events import (
     Recording,
     SilenceChanged,
 )
-from amfast.history import lookups
+from amfast.history import lookups, sent_annotations
 from amfast.history.batch import Batch, Changes, Notifications, Row
 from amfast.history.event_format import EventFormatter, number_of
 from amfast.history.extent import NOT_WRITTEN, Progress
 from amfast.history.files import ASIDE
+from amfast.history.muted_groups import MutedGroups
 from amfast.history.query import LAST_NS, Counting, NoHistory
 from amfast.history.store import DamageError, Store, Written
 from amfast.model.entry_kinds import MUTES
-from amfast.model.group_name import GroupName
+from amfast.model.flush_alerts import Alerts
 from amfast.model.json_text import encode_in_parts
 from amfast.model.members import NONSENSE
 from amfast.model.metric import Family, Kind, single
@@ -61,13 +62,10 @@ BATCH_BYTES: Final = 2 << 20
 """One write takes about this many bytes of labels and annotations at most."""
 MUCH_BYTES: Final = 256 << 10
 """After writing this much of labels and annotations, which takes several times the memory, that is given back."""
-MUTED_AGAIN_NS: Final = 3_600_000_000_000
-"""A group that time intervals mute is recorded again if no flush has reported that for this long."""
 RESTART_NS: Final = 3600 * NS
 """For this long after the start, while groups have their first flushes, mutes are compared with those in the file."""
 GOSSIP_NS: Final = 60 * NS
 """A person's change of a silence reaches the peers within this time."""
-MUTED_MAX: Final = 10_000
 WAIT_MAX_S: Final = 10.0
 """A disk that takes longer than this counts as hanging."""
 AHEAD_NS: Final = 3_600_000_000_000
@@ -107,8 +105,7 @@ class History:
         self._log = log
         self._notified: Notifications = []
         self._waiting: list[tuple[int, RareEvent]] = []
-        self._muted: dict[GroupName, tuple[tuple[str, ...], int]] = {}
-        """For each muted group, this has the time intervals that mute it and when a flush last reported them."""
+        self._muted = MutedGroups()
         self._found: list[Changes] = []
         """These changes of alerts wait for the database too."""
         self._looking = asyncio.Lock()
@@ -124,6 +121,8 @@ class History:
         self._kept = self._lost = self._lost_before = self._set_aside = self._size = 0
         self._handed_over = 0
         """This many bytes of labels and annotations were written since memory was last given back."""
+        self._sent_bytes = 0
+        """This many bytes of the annotations of messages wait for the database."""
         self._is_failing = False
         self._stored_ns = clock.now_ns()
         """All that has happened before this time is in the database, or in one of its gaps."""
@@ -138,6 +137,7 @@ class History:
     def begin(self) -> None:
         """Take events from now on. What the node has read from its files before is no news."""
         self._recording.keep = self.keep
+        self._recording.annotations_sent = self._annotations_sent
         self._stored_ns = self._looked_ns = self._now_ns()
 
     def keep(self, event: Delivered | RareEvent) -> None:
@@ -153,13 +153,20 @@ class History:
                 self._notified.append((self._time_of(event.at_ns), event))
             else:
                 self._lose(1, _TOO_MANY)
-            if self._muted:
-                self._muted.pop(event.group.name, None)
+            self._muted.forget(event.group.name)
         elif isinstance(event, SilenceChanged):
             if not self._is_copy_of_window(event):
                 self._waiting.append((self._time_of(event.automatic_ns or event.silence.edited_at_ns), event))
-        elif self._is_new(event):
-            self._waiting.append((self._now_ns(), event))
+        elif news := self._muted.news(event, self._now_ns()) if isinstance(event, GroupMuted) else event:
+            self._waiting.append((self._now_ns(), news))
+
+    def _annotations_sent(self, alerts: Alerts) -> bytes:
+        if self._finder is None:
+            return b""
+        room = min(sent_annotations.ENTRY_BYTES_MAX, sent_annotations.WAITING_BYTES_MAX - self._sent_bytes)
+        revised = self._finder.revised(alerts, max(room, 0))
+        self._sent_bytes += len(revised)
+        return revised and sent_annotations.details_of(revised)
 
     def _lose(self, count: int, why: str) -> None:
         """Count lost events. The next write leaves a gap from the last one up to now."""
@@ -188,17 +195,6 @@ class History:
 
     def _keep_from_ns(self) -> int:
         return self._now_ns() - self._retention_ns
-
-    def _is_new(self, event: RareEvent) -> bool:
-        """Return whether an event is worth recording. Every flush of a muted group reports again that it is muted."""
-        if not isinstance(event, GroupMuted):
-            return True
-        now_ns = self._now_ns()
-        before, reported_ns = self._muted.pop(event.group.name, ((), 0))
-        if len(self._muted) >= MUTED_MAX:
-            self._muted.clear()
-        self._muted[event.group.name] = event.intervals, now_ns
-        return before != event.intervals or now_ns - reported_ns > MUTED_AGAIN_NS
 
     async def run(self) -> None:
         """Record what happens, until cancelled."""
@@ -244,7 +240,8 @@ class History:
     def _is_due(self) -> bool:
         """Whether the events that wait are to be written now."""
         waited_us = self._clock.monotonic_us() - self._written_us
-        return waited_us >= WRITE_S * 1e6 or len(self._notified) + len(self._waiting) >= ROWS_MAX
+        is_much = len(self._notified) + len(self._waiting) >= ROWS_MAX or self._sent_bytes >= BATCH_BYTES
+        return waited_us >= WRITE_S * 1e6 or is_much
 
     async def finish(self) -> None:
         """Write what is left, if that takes only a moment. After this, another process may have the folder."""
@@ -337,7 +334,7 @@ class History:
             self._lose(0, _DISK_FAILED)  # Alerts may have come and gone since the last scan.
         progress = self._progress(self._looked_ns)
         events, self._waiting = self._waiting, []
-        notified, self._notified = self._notified, []
+        notified, self._notified, self._sent_bytes = self._notified, [], 0
         notified.sort(key=itemgetter(0))  # Those of peers arrive late.
         found, self._found = self._found, []
         rare: list[Row | Changes] = [*found, *await self._rows(events, run)]

@@ -20,6 +20,7 @@ from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, Histo
 from amfast.history.reading import Reader
 from amfast.history.rows import members_of
 from amfast.history.selection import Selected, Selection, position_of
+from amfast.history.sent_annotations import SENT
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
 from amfast.matching.regex import Pattern
 from amfast.matching.transfer import matchers_from, specs_of
@@ -143,6 +144,8 @@ def selection_in(reply: bytes) -> tuple[list[Selected], bool]:
         )
         if len(one.alerts) != len(one.states):
             raise ValueError("each alert has one state")
+        if not isinstance(one.members.get(SENT, {}), dict):
+            raise ValueError("annotations are listed by alert")  # noqa: TRY004 - it is foreign JSON
         if is_seen_by_many(one.kind, one.members):
             sighting_of(one)  # This raises now what would otherwise fail after the nodes are mixed.
         found.append(one)

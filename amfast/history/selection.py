@@ -14,6 +14,7 @@ from amfast.history.chosen_alerts import ChosenAlerts
 from amfast.history.query import LAST_NS, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.rows import Entry, members_of
+from amfast.history.sent_annotations import SENT, only_of
 from amfast.model.entry_kinds import AROUND_ALERTS, BY_ALERT, CHANGES, MUTED_GROUPS, NOTIFICATIONS
 
 WEIGHT_MAX: Final = 20_000
@@ -116,7 +117,7 @@ class Selection:
 
     def _has_chosen_alert(self, entry: Entry) -> bool:
         wanted, chosen = self._wanted(entry), self._chosen
-        if wanted is not None and entry.kind in MUTED_GROUPS:
+        if wanted is not None and entry.kind in MUTED_GROUPS and not entry.alerts:
             return chosen.were_current(entry.at_ns) and json.loads(entry.group)["id"] in chosen.group_ids
         if wanted is None or not wanted.isdisjoint(entry.alerts):
             return True
@@ -150,7 +151,11 @@ class Selection:
             members["total"] = len(alerts)
         keeps_all = self._is_compared and entry.kind in BY_ALERT
         shown = sorted(alerts) if keeps_all else nsmallest(self._question.alerts, alerts)
-        weight = len(shown) + (len(entry.group) + len(entry.details)) // _BYTES_A_WEIGHT
+        size = len(entry.group) + len(entry.details)
+        if SENT in members:
+            members[SENT] = only_of(members[SENT], shown)
+            size = len(json.dumps(members))
+        weight = len(shown) + size // _BYTES_A_WEIGHT
         return Selected(
             position, entry.number, entry.kind, members, shown, [states[it] for it in shown], weight
         )

@@ -68,7 +68,7 @@ def _sighting(
         about = members["by"]["fingerprint"]
     else:
         about = members["group"]["id"] if kind == "muted" else members["member"]
-    alerts = alerts if kind in BY_ALERT else [_NO_ALERT]
+    alerts = alerts if kind in BY_ALERT and alerts else [_NO_ALERT]
     return Sighting(f"{kind} {about}", at_ns, alerts, [at_ns] * len(alerts))
 
 

@@ -21,6 +21,7 @@ class Subject(Enum):
     """An integration was given firing and resolved alerts."""
     MUTED_ALERTS = auto()
     MUTED_GROUP = auto()
+    """A group was muted. Earlier versions, and receivers without integrations, do not list its alerts."""
     SILENCE = auto()
     NODE = auto()
 
@@ -69,7 +70,7 @@ NOTIFICATIONS: Final = _kinds_of(Subject.NOTIFICATION)
 MUTES: Final = _kinds_of(Subject.MUTED_ALERTS)
 MUTED_GROUPS: Final = _kinds_of(Subject.MUTED_GROUP)
 OF_NODES: Final = _kinds_of(Subject.NODE)
-BY_ALERT: Final = _kinds_of(Subject.CHANGE, Subject.MUTED_ALERTS)
+BY_ALERT: Final = _kinds_of(Subject.CHANGE, Subject.MUTED_ALERTS, Subject.MUTED_GROUP)
 """Every node makes its own entries of these kinds, each with the alerts that it saw within the same moment."""
 OF_FLUSHES: Final = _kinds_of(Subject.MUTED_ALERTS, Subject.MUTED_GROUP)
 """Every node finds these at its own flushes."""

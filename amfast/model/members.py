@@ -31,7 +31,9 @@ class Unasked(NamedTuple):
     """
 
     def as_json(self) -> dict[str, object]:
-        return {"node": self.node, "reason": self.reason, "lost": self.is_lost}
+        return {"node": self.node, "reason": self.reason, "lost": self.is_lost} | (
+            {"retired": True} if self.is_retired else {}
+        )
 
 
 class Members(Protocol):

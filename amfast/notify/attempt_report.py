@@ -93,7 +93,7 @@ class AttemptReport:
         if why != self._logged_error:
             self._logged_error = why
             self._log(logging.WARNING, "Sending failed, trying again", err=why)
-            self._record(due, why, is_retried=True)
+            self._record(due, error, is_retried=True)
         self._show(why, retry_us)
         self.note_overdue(due, why, is_down=not is_final)
 
@@ -156,13 +156,25 @@ class AttemptReport:
         self.is_failing = True
         self._counts.failures[error.reason] += 1
         self._show(str(error), None)
-        self._record(due, str(error), is_retried=False)
+        self._record(due, error, is_retried=False)
 
-    def _record(self, due: Due, why: str, *, is_retried: bool) -> None:
-        keep, group = self._context.recording.keep, self._flush.group_info
-        if keep is not None and group is not None:
-            whom = self._integration.kind, self._integration.index
-            keep(NotNotified(group, *whom, due.firing, due.resolved, why, self.attempt.number, is_retried))
+    def _record(self, due: Due, error: NotifyError, *, is_retried: bool) -> None:
+        recording, group = self._context.recording, self._flush.group_info
+        if recording.keep is not None and group is not None:
+            recording.keep(
+                NotNotified(
+                    group,
+                    self._integration.kind,
+                    self._integration.index,
+                    due.firing,
+                    due.resolved,
+                    str(error),
+                    self.attempt.number,
+                    goes_on=is_retried,
+                    may_have_arrived=self.is_unanswered or error.may_have_arrived,
+                    details=recording.annotations_sent(due.sent_alerts),
+                )
+            )
 
     def _show(self, why: str, retry_us: int | None) -> None:
         """Have the API show the error and the time of the next attempt, which may be one of the next flush."""

@@ -8,7 +8,7 @@ from typing import Final, Literal, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Acknowledged, Flush
-from amfast.events import Delivered, Notified
+from amfast.events import Delivered, Notified, warning_details
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
@@ -37,6 +37,8 @@ from amfast.notify.receiver_data import (
     ACKNOWLEDGED_AT,
     ALL_LISTED_AT,
     KEY_SUFFIX,
+    WARNING,
+    WARNING_CHARS_MAX,
     WAS_CUT,
     acknowledged_ns,
     all_listed_ns,
@@ -589,6 +591,8 @@ class Delivery:
             kept = {**kept, KEY_SUFFIX: key_suffix}
         if notification.is_cut:
             kept = {**kept, WAS_CUT: "true"}
+        if notification.trouble:
+            kept = {**kept, WARNING: notification.trouble[:WARNING_CHARS_MAX]}
         at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us, sent_us)
         if notification.alerts:
             self._record(flush, due, notification, at_ns)
@@ -597,7 +601,7 @@ class Delivery:
     def _notification(self, flush: Flush, due: Due) -> Notification:
         data = _receiver_data(due)
         kept = texts_in(data) if data else {}
-        for name in (ALL_LISTED_AT, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT):
+        for name in (ALL_LISTED_AT, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT, WARNING):
             kept.pop(name, None)
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:
@@ -731,7 +735,12 @@ class Delivery:
             resolved = due.sent_alerts.resolved if integration.send_resolved else tuple(sorted(due.missed))
             attempt = self.attempts.of(flush.group_key)
             whom, attempts = (integration.kind, integration.index), 1 if attempt is None else attempt.number
-            recording.keep(Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns))
+            details = recording.annotations_sent(notification.alerts)
+            if notification.trouble:
+                details += warning_details(notification.trouble[:WARNING_CHARS_MAX])
+            recording.keep(
+                Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns, details)
+            )
 
 
 def _must_be_noticed(flush: Flush, due: Due) -> bool:

@@ -158,4 +158,5 @@ def _report(
     context.log.error(text, extra={"attrs": {**attrs, "alerts": len(lost), "err": why}})
     if (keep := context.recording.keep) is not None and flush.group_info is not None:
         error = f"{NEVER_ARRIVED}: {why}"
-        keep(NotNotified(flush.group_info, key[2], key[3], tuple(sorted(lost)), (), error, 0, goes_on=False))
+        attempt = flush.group_info, key[2], key[3], tuple(sorted(lost)), (), error, 0
+        keep(NotNotified(*attempt, goes_on=False, may_have_arrived=cause.may_have_arrived))

@@ -488,7 +488,7 @@ class Outgoing:
             waiting.failures += 1
             self._note_unconfirmed()
             if self.failed_attempt_us and self._has_had_no_chance():
-                waiting.outage = NotifyError("no answer", retry=True)
+                waiting.outage = NotifyError("no answer", retry=True, is_unanswered=True)
         # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
         is_young = context.clock.monotonic_us() + TIMER_RESOLUTION_US < self._began_us + ANSWER_MIN_S * 1e6
         if is_young and self._ended is not None and self._error is not None and report.is_failing:

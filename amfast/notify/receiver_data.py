@@ -20,6 +20,9 @@ KEY_SUFFIX: Final = "fallback.key_suffix"
 """What the messages of an open incident have behind the key of their group. A reload must not change that."""
 WAS_CUT: Final = "amfast.cut"
 """An entry has this text if its message has only counted some of the alerts."""
+WARNING: Final = "amfast.warning"
+"""What did not work of a message that was delivered, such as a recipient whom the mail server refused."""
+WARNING_CHARS_MAX: Final = 300
 _TIME_DIGITS_MAX: Final = 20
 _FIELD: Final = b"\x42"
 """The tag of each field of the entry."""

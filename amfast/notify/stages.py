@@ -87,7 +87,7 @@ class _IntervalStage(Stage):
             quiet = self._muters.intervals.muted_spans(flush.shifts, awaited.since_ns, flush.now_ns)
             later = _begun_after(alerts, quiet[0].since_ns if quiet else flush.now_ns)
             return alerts.without([at for at in later if alerts.hashes[at] not in awaited.debts])
-        flush.group.mark_muted(muting)
+        flush.group.mark_muted(muting, alerts)
         return alerts.first(0) if muting else alerts
 
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:

@@ -58,7 +58,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {{ state: string }} [status]
  * @property {string} [updatedAt]
  */
-/** @typedef {{ node: string, reason: string }} Unasked */
+/** @typedef {{ node: string, reason: string, retired?: boolean }} Unasked */
 /** @typedef {{ node: string, asked: string[], unasked: Unasked[] }} Coverage */
 /**
  * @typedef {object} Explained
@@ -78,7 +78,9 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {number} [resolved]
  * @property {string} [reason]
  * @property {string} [error]
+ * @property {string} [warning] what did not work of a notification that was delivered
  * @property {boolean} [triesAgain]
+ * @property {boolean} [mayHaveArrived]
  * @property {"sender" | "expiry"} [endedBy]
  * @property {number} [attempts]
  * @property {string | null} [node] that acted

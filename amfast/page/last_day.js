@@ -43,7 +43,7 @@ export async function lastDay(id, known, group) {
   if (began === 0) {
     return [];
   }
-  const least = next !== null || cluster?.unasked.length ? "at least " : "";
+  const least = next !== null || cluster?.unasked.some(({ retired }) => !retired) ? "at least " : "";
   const often = times === 1 ? "once" : `${withCommas(times)} times`;
   const text =
     times > 0

@@ -137,7 +137,7 @@ export function notificationSections(id) {
 export function showUnasked(place, unasked) {
   show(
     place,
-    unasked,
+    unasked.filter(({ retired }) => !retired),
     ({ node }) => node,
     ({ node, reason }) => h("p", { class: "facts" }, `${node} could not be asked: `, withTimes(reason)),
   );
@@ -266,12 +266,16 @@ export function words(entry) {
       const states = [entry.firing && `${entry.firing} firing`, entry.resolved && `${entry.resolved} resolved`];
       const why = entry.fromLog ? "from the notification log" : entry.reason;
       const attempt = entry.attempts ? `, at attempt ${entry.attempts}` : "";
-      return [`${receiver} was notified: ${states.filter(Boolean).join(", ")} (${why}${attempt})`];
+      return [
+        `${receiver} was notified: ${states.filter(Boolean).join(", ")} (${why}${attempt})`,
+        ...(entry.warning ? [", but not all of it worked: ", h("span", { class: "problem" }, entry.warning)] : []),
+      ];
     }
     case "failed":
       return [
         `${receiver} could not be notified: `,
         h("span", { class: "problem" }, entry.error),
+        entry.mayHaveArrived ? " (an attempt without an answer may have arrived)" : "",
         entry.triesAgain ? ", it is tried again" : "",
       ];
     case "silenced":
@@ -284,7 +288,7 @@ export function words(entry) {
     case "inhibited":
       return [`${alerts} inhibited by ${nameOf(by.labels ?? {})}`];
     case "muted":
-      return [`muted by the time interval ${(by.timeIntervals ?? []).join(", ")}`];
+      return [`${total ? `${alerts} ` : ""}muted by the time interval ${(by.timeIntervals ?? []).join(", ")}`];
     default:
       return wordsAround(entry);
   }

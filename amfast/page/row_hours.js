@@ -103,7 +103,11 @@ function bars(hours, { since, knownSince, cluster }) {
   return draw(
     "svg",
     { viewBox: `0 0 ${HOURS * WIDTH} ${HEIGHT}`, preserveAspectRatio: "none" },
-    draw("title", {}, `${cluster?.unasked.length ? "At least " : ""}${began} began to fire ${when}. A bar is an hour.`),
+    draw(
+      "title",
+      {},
+      `${cluster?.unasked.some(({ retired }) => !retired) ? "At least " : ""}${began} began to fire ${when}. A bar is an hour.`,
+    ),
     draw("rect", { class: "known", x: unknown * WIDTH, y: HEIGHT - 1, width: (HOURS - unknown) * WIDTH, height: 1 }),
     draw("path", { d: d.join("") }),
   );

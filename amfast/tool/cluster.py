@@ -16,6 +16,11 @@ _EXIT_STATUS: Final = {"ok": 0, "failing": 2, "unknown": 3}
 """These are the numbers of monitoring plugins. The tool ends with 1 after an error of its own."""
 _VERDICTS: Final = {"ok": "all is well", "failing": "failing", "unknown": "not known in full"}
 
+_HOW_A_FAILURE_ENDS: Final = """
+An integration is failing until a node delivers to it, or its configuration changes. If you have mended it in another
+way, post an alert that is routed there. The command `receivers test` sends without the nodes.
+"""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ShowOptions:
@@ -81,6 +86,8 @@ def _health_text(cluster: Any, health: Any, *, is_extended: bool) -> str:  # noq
     findings += (f"Warning: {finding['text']}" for finding in health.get("warnings", ()))
     if findings:
         text += "\n" + "".join(f"- {formats.printable(finding)}\n" for finding in findings)
+    if any(finding["kind"] == "receiver" for finding in health["problems"]):
+        text += _HOW_A_FAILURE_ENDS
     if is_extended and cluster["status"] != "disabled":
         rows = [["Address", "Name", "Position", "Peer Wait", "Version", "Configuration"]]
         rows += map(_member_row, health["members"])

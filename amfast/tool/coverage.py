@@ -37,7 +37,7 @@ class Coverage:
             self.has_others |= len(cluster["asked"]) + len(cluster["unasked"]) > 1
             for one in cluster["unasked"]:
                 self.has_lost |= bool(one["lost"])
-                if one["node"] not in self._warned:
+                if one["node"] not in self._warned and not one.get("retired"):
                     self._warned.add(one["node"])
                     text = f"Warning: the answer is incomplete, as {one['node']} could not be asked: {one['reason']}"
                     self._call.warn(f"{formats.printable(text)}\n")

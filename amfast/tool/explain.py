@@ -11,6 +11,7 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 
 from amfast.cli.declare import flag, words
+from amfast.model.coverage import Coverage as HistoryCoverage
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 from amfast.tool import formats, times
@@ -131,12 +132,20 @@ def _show(answer: Any, call: Call) -> None:  # noqa: ANN401 - JSON
         layout = call.common.date_format
         lines = list(_lines(answer, call.common.output))
         if not answer["alerts"]:
-            lines.append("No alert matches.")
+            lines += ["No alert matches.", _what_was_searched(call)]
         elif answer["total"] > len(answer["alerts"]):
             lines.append(
                 f"{answer['total'] - len(answer['alerts'])} more match; name more labels, or use --limit."
             )
         call.write(in_local_time(formats.lines(lines), answer["time"], layout))
+
+
+def _what_was_searched(call: Call) -> str:
+    """An answer without alerts has no coverage, so the history is asked for it."""
+    covered = None
+    with formats.optional():
+        covered = HistoryCoverage.from_json(call.api.get("/history", [("limit", "1")]).get("coverage"))
+    return covered.sentence() if covered else "It is not known whether one has fired before."
 
 
 def _lines(answer: Any, output: str) -> Iterator[str]:  # noqa: ANN401 - JSON

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
-from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS, OF_FLUSHES
+from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS
 from amfast.model.errors import AmfastError
 from amfast.model.json_text import encode_for_html
 from amfast.model.timestamp import NS, ZERO, Time, format_nano
@@ -93,10 +93,17 @@ def run(options: Options, call: Call) -> None:
         call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
     if (stated := coverage.of_history) and not stated.is_complete and (stated.gaps or not is_cut):
         call.write(f"{formats.printable(stated.sentence())}\n")
-    if not count and options.matchers:
-        from amfast.tool.uncovered import why_no_alert  # noqa: PLC0415 - slow to load
+    if not count:
+        _warn_of_typing_errors(options, call)
 
-        call.warn(formats.lines(why_no_alert(call.words.matchers(options.matchers), call, needs_near=True)))
+
+def _warn_of_typing_errors(options: Options, call: Call) -> None:
+    from amfast.tool.uncovered import why_no_alert, why_no_receiver  # noqa: PLC0415 - slow to load
+
+    reasons = why_no_receiver(options.receiver, call)
+    if options.matchers:
+        reasons += why_no_alert(call.words.matchers(options.matchers), call, needs_near=True)
+    call.warn(formats.lines(reasons))
 
 
 def _export(options: Options, coverage: Coverage, call: Call) -> None:
@@ -192,7 +199,7 @@ def _node(entry: Mapping[str, Any], coverage: Coverage) -> str:
     """Name the node that acted, unless there is only one. Every node sees alerts begin, end and be muted."""
     if entry.get("fromLog"):
         return f"  [{entry['node'] or 'another node'}, from the notification log]"
-    is_seen_by_all = entry["event"] in (*BY_ALERT, *OF_FLUSHES)
+    is_seen_by_all = entry["event"] in BY_ALERT
     return f"  [{entry['node']}]" if coverage.has_others and entry.get("node") and not is_seen_by_all else ""
 
 
@@ -211,16 +218,18 @@ def _notified(entry: Mapping[str, Any]) -> str:
     counts = ", ".join(f"{entry[state]} {state}" for state in ("firing", "resolved") if entry[state])
     notes = [] if entry.get("fromLog") else [entry["reason"]]
     notes += [f"at attempt {entry['attempts']}"] if "attempts" in entry else []
+    notes += [f"not all of it worked: {entry['warning']}"] if "warning" in entry else []
     why = f" ({', '.join(notes)})" if notes else ""
     return f"notified   {_whom(entry)}: {counts}{why}: {_alerts(entry)}"
 
 
 def _failed(entry: Mapping[str, Any]) -> str:
+    doubt = " (an attempt without an answer may have arrived)" if entry.get("mayHaveArrived") else ""
     if not (entry["triesAgain"] or entry["attempts"]):
-        return f"FAILED     {_whom(entry)}: {entry['error']}: {_alerts(entry)}"
+        return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}: {_alerts(entry)}"
     then = "tries again" if entry["triesAgain"] else "gave up until the next flush of the group"
     attempts = "1 attempt" if entry["attempts"] == 1 else f"{entry['attempts']} attempts"
-    return f"FAILED     {_whom(entry)}: {entry['error']}; {then} after {attempts}: {_alerts(entry)}"
+    return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}; {then} after {attempts}: {_alerts(entry)}"
 
 
 def _reloaded(entry: Mapping[str, Any]) -> str:
@@ -239,9 +248,8 @@ def _damaged(entry: Mapping[str, Any]) -> str:
 
 def _muted(entry: Mapping[str, Any]) -> str:
     group, intervals = entry["group"], ", ".join(entry["by"]["timeIntervals"])
-    return (
-        f"muted      for {group['receiver']['name']} by time interval {intervals}: {_labels(group['labels'])}"
-    )
+    muted = _alerts(entry) if entry.get("alerts") else _labels(group["labels"])
+    return f"muted      for {group['receiver']['name']} by time interval {intervals}: {muted}"
 
 
 def _silenced(entry: Mapping[str, Any]) -> str:

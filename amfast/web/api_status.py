@@ -136,6 +136,7 @@ def _integration(status: IntegrationStatus) -> dict[str, object]:
         "lastNotifyAttempt": _time(status.attempted_at_ns),
         "lastNotifyAttemptDuration": None if status.took_ns is None else format_go_duration(status.took_ns),
         "lastNotifyAttemptError": status.error,
+        **({"lastNotifyAttemptWarning": status.warning} if status.warning else {}),
         "name": status.name,
         "nextNotifyAttempt": _time(status.next_at_ns),
         **({"node": status.node} if status.node or status.is_from_log else {}),

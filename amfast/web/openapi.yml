@@ -800,7 +800,7 @@ components:
       type: object
       description: A member that could not be asked, so that the answer may lack what it knows.
       required: [node, reason]
-      properties: {node: *string, reason: *string, lost: *boolean}
+      properties: {node: *string, reason: *string, lost: *boolean, retired: *boolean}
     Coverage:
       type: object
       description: Which members the answer is made of. It is absent if clustering is off.
@@ -876,6 +876,15 @@ components:
               startsAt: *time
               endsAt: *time
               endedBy: &endedBy {type: string, enum: [sender, expiry]}
+              routes:
+                type: array
+                description: The routes that took the alert when it began to fire.
+                items:
+                  type: object
+                  required: [group, receiver, groupWait, groupInterval]
+                  properties:
+                    {group: *string, receiver: *string, groupWait: *string, groupInterval: *string, minAge: *string,
+                     hasIntegrations: *boolean}
         endedBy: *endedBy
         total: {type: integer, description: The number of alerts. The entry may list fewer.}
         group:
@@ -889,6 +898,8 @@ components:
         attempts: *integer
         fromLog: &fromLog {type: boolean, description: Only the notification log shows this notification.}
         error: *string
+        warning: {type: string, description: What did not work of a notification that was delivered.}
+        mayHaveArrived: {type: boolean, description: The attempt has left the node and got no answer.}
         triesAgain: {type: boolean, description: It is false if the node gave up until the next flush.}
         by:
           type: object
@@ -1012,7 +1023,7 @@ components:
           type: [object, 'null']
           description: The last notification about the alert by any node.
           required: [at, state]
-          properties: {at: *timeOrNull, state: *alertState, node: *string, cut: *boolean}
+          properties: {at: *timeOrNull, state: *alertState, node: *string, cut: *boolean, warning: *string}
         notKnown: {<<: *stringOrNull, description: Why there may have been a notification that is not recorded.}
         nextTold:
           type: [object, 'null']
@@ -1060,6 +1071,7 @@ components:
               lastNotifyAttempt: *timeOrNull
               lastNotifyAttemptDuration: *stringOrNull
               lastNotifyAttemptError: {type: string, description: It is empty unless the attempt failed.}
+              lastNotifyAttemptWarning: {type: string, description: What did not work of an attempt that succeeded.}
               nextNotifyAttempt: *timeOrNull
               failingSince: *timeOrNull
               node: *stringOrNull

@@ -272,6 +272,8 @@ class IntegrationStatus:
     is_from_log: bool = False
     """Whether only the notification log shows the attempt: a success, or the first failure of an outage."""
     failing_since_ns: int | None = None
+    warning: str = ""
+    """What did not work of the last attempt, although it succeeded."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -34,7 +34,7 @@ from tests.support.api_calls import get
 
 NAMES: Final = ("calm", "outages", "restarts", "oncall")
 """Alerts flap in these scenarios."""
-_PARAMETERS: Final = {"explain": "", "history": "&event=notified&limit=1000"}
+_PARAMETERS: Final = {"explain": "", "history": "&event=notified&event=failed&limit=1000"}
 _ASKING_S: Final = 300
 """The questions may take so long, as a node waits for members that do not answer."""
 _NEAR_S: Final = 3.0
@@ -182,8 +182,13 @@ class _Witness:
     def against_history(self, page: Any) -> Iterator[str]:
         """Yield the entries that no service got, and the messages that are missing although their time is covered."""
         recorded = []
-        for entry in page["entries"]:
-            name = "{}/{name}[{index}]".format(entry["group"]["receiver"]["name"], **entry["integration"])
+        unanswered = [
+            (self._outlets[_name_in(entry)], _seconds(entry["at"]))
+            for entry in page["entries"]
+            if entry.get("mayHaveArrived")
+        ]
+        for entry in [entry for entry in page["entries"] if entry["event"] == "notified"]:
+            name = _name_in(entry)
             for state in (
                 alert["state"] for alert in entry["alerts"] if alert["labels"] == self._alert.labels
             ):
@@ -209,6 +214,11 @@ class _Witness:
                 continue
             if not coverage.covers(_ns(request.at_s), _ns(request.ended_s)):
                 self._counts["history: a message is missing, and its time is not covered"] += 1
+            elif any(
+                outlet == request.outlet and abs(at_s - request.ended_s) < _NEAR_S
+                for outlet, at_s in unanswered
+            ):
+                self._counts["history: an attempt that may have arrived has arrived"] += 1
             elif self._has_died_with(request):
                 self._counts["history: a message is missing that only a dead process knew of"] += 1
             else:
@@ -265,6 +275,10 @@ def _outlets_by_name(setup: Setup) -> dict[str, Outlet]:
             outlets[f"{receiver.name}/{kind}[{indexes[kind]}]"] = outlet
             indexes[kind] += 1
     return outlets
+
+
+def _name_in(entry: Any) -> str:
+    return "{}/{name}[{index}]".format(entry["group"]["receiver"]["name"], **entry["integration"])
 
 
 def _ns(at_s: float) -> int:

@@ -22,9 +22,17 @@ class Changes:
 
         The result begins with whether the scan is complete, and the time of the earliest change or else ``now_ns``.
         Then comes a line for each alert that began to fire: its JSON, and the id and receiver of each of its groups.
+        The JSON has its routes, each with the ``route_json`` of the group's details.
         ``identify`` returns the id of :class:`Members` as a number, and is called once for each group. The rest are
         signed 64-bit numbers: the hashes and starts of those alerts, and the hashes and ends of the resolved ones.
         Their ends are followed by the times at which they were last reported.
+        """
+
+    def revised(self, alerts: object, size: int) -> bytes:
+        """Return the annotations of those alerts of a snapshot that began to fire with others, as JSON members.
+
+        Each is named by the hash of its alert in hexadecimal. Beyond ``size`` bytes, ``"others":null`` ends the list.
+        Alerts of a first scan always count as changed, as the history may have them from an earlier process.
         """
 
     def begin_anew(self) -> None:

@@ -1,14 +1,20 @@
 # cython: freethreading_compatible=True
-"""Finds the alerts that began to fire or were resolved, by a scan, so that the history costs posting nothing."""
+"""Finds the alerts that began to fire or were resolved, by a scan, so that the history costs posting nothing.
+
+It keeps a digest of the annotations with which each alert began, and so finds those that a notification has changed.
+"""
 
 cimport cython
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free
+from libc.string cimport memset
 
 from amfast._ext.alerts.grouping cimport Members, Places
+from amfast._ext.alerts.snapshot cimport SnapshotAlerts
 from amfast._ext.codec.instant cimport ZERO_S, Instant, instant_of, is_before, is_unset
-from amfast._ext.messages.message cimport Text, hash_of, put_text, reserve
+from amfast._ext.codec.xxh64 cimport xxh64
+from amfast._ext.messages.message cimport Seen, Text, hash_of, put_text, reserve
 from amfast._ext.alerts.pieces cimport put, put_hex, put_pairs
 from amfast._ext.alerts.pool cimport WORD_BYTES, Pair, Pool
 from amfast._ext.containers.slots cimport NOTHING
@@ -18,6 +24,7 @@ cdef enum:
     ENDED_MAX = 2000  # alerts in one entry, whose row has to fit into the smallest history
     FRAME_BYTES = 160  # of an alert's JSON, without its pairs
     GROUP_BYTES = 18  # of what is written of a group, without its receiver
+    NOT_KNOWN = 0  # stands for the digest of annotations that an earlier process may have recorded
 
 cdef int64_t NEAR_S = 9000000000  # centuries, of which nanoseconds fit 64 bits
 
@@ -32,6 +39,7 @@ cdef class Changes:
     cdef Places places
     cdef uint32_t at
     cdef Text details, began, since, ended, ended_at, reported_at
+    cdef Text digests  # four bytes for each row: of the annotations with which its alert began to fire
     cdef Instant looked  # when the last look at all rows began
     cdef Instant next_end  # the first of those that fired then; unset if none ends
     cdef uint64_t turns, seen_turns  # of the table: when this look began, and the last whole one
@@ -43,6 +51,7 @@ cdef class Changes:
 
     def __dealloc__(self):
         self._free_texts()
+        free_text(&self.digests)
 
     cdef void _free_texts(self) noexcept:
         free_text(&self.details)
@@ -124,9 +133,13 @@ cdef class Changes:
         cdef Row* row = &self.table.rows[id]
         cdef int64_t hash = <int64_t>hash_of(self.table.pool, row.labels, row.labels_size)
         if fires:
+            self._note_digest(id)
             self._write_alert(id)
-            if row.place != NOTHING:
-                self._write_groups(row.place, identify)
+            if row.place == NOTHING:
+                write_text(&self.details, "}", 1)
+            else:
+                self._write_routes(row.place, identify)
+                self._write_groups(row.place)
             write_text(&self.details, "\n", 1)
             write_number(&self.began, hash)
             write_number(&self.since, near_ns(&row.starts))
@@ -136,12 +149,30 @@ cdef class Changes:
             write_number(&self.reported_at, near_ns(&row.updated))
         return 0
 
-    cdef int _write_groups(self, uint32_t place, identify) except -1:
+    cdef int _write_routes(self, uint32_t place, identify) except -1:
+        """End the JSON of an alert with the routes that have taken it."""
         cdef Members group
-        cdef uint8_t[GROUP_BYTES] start
+        cdef bytes route_json
+        cdef uint8_t[GROUP_BYTES] id_text
+        cdef bint follows = False
+        write_text(&self.details, ',"routes":[', 11)
         for group in <tuple>self.places.places[place].groups:
             if group.id == 0:
                 group.id = identify(group)
+            if follows:
+                write_text(&self.details, ",", 1)
+            follows = True
+            write_text(&self.details, '{"group":"', 10)
+            put(put_hex(id_text, group.id), b'",', 2)
+            write_text(&self.details, <const char*>id_text, GROUP_BYTES)
+            route_json = group.make_tail.route_json
+            write_text(&self.details, PyBytes_AS_STRING(route_json), PyBytes_GET_SIZE(route_json))
+        return write_text(&self.details, "]}", 2)
+
+    cdef int _write_groups(self, uint32_t place) except -1:
+        cdef Members group
+        cdef uint8_t[GROUP_BYTES] start
+        for group in <tuple>self.places.places[place].groups:
             start[0] = c"\t"
             put_hex(start + 1, group.id)
             start[GROUP_BYTES - 1] = c" "
@@ -176,9 +207,68 @@ cdef class Changes:
             at = put(at, b",", 1)
         at = put(at, b'"fingerprint":"', 15)
         at = put_hex(at, row.fingerprint)
-        at = put(at, b'"}', 2)
+        at = put(at, b'"', 1)
         text.size = at - text.bytes
         return 0
+
+    # Annotations that change while an alert fires
+
+    cdef int _note_digest(self, uint32_t id) except -1:
+        cdef Form* form = &self.table.forms[self.table.rows[id].current_form]
+        cdef size_t size = (<size_t>id + 1) * sizeof(uint32_t)
+        if size > self.digests.size:
+            reserve(&self.digests, size - self.digests.size)
+            memset(self.digests.bytes + self.digests.size, NOT_KNOWN, size - self.digests.size)
+            self.digests.size = size
+        (<uint32_t*>self.digests.bytes)[id] = (
+            digest_of(self.table.pool, notes_of(form), form.notes_size) if self.has_seen else NOT_KNOWN
+        )
+        return 0
+
+    cdef bint _is_revised(self, uint32_t id, Seen* seen, const uint32_t* notes) noexcept:
+        if id >= self.table.rows_size or self.table.rows[id].fingerprint != seen.fingerprint:
+            return True
+        if not (seen.has_ended or self.table.states[id] & NOTED):
+            return False  # The next scan records the alert as it is now.
+        if <size_t>id * sizeof(uint32_t) >= self.digests.size:
+            return True
+        return (<uint32_t*>self.digests.bytes)[id] != digest_of(self.table.pool, notes, seen.notes_size)
+
+    def revised(self, SnapshotAlerts alerts not None, size_t size):
+        cdef Pool pool = alerts.snapshot.table.pool
+        cdef Text text = Text(NULL, 0, 0)
+        cdef Seen* seen
+        cdef const uint32_t* notes
+        cdef uint32_t i, note
+        cdef size_t room
+        cdef bint is_own = alerts.snapshot.table is self.table
+        try:
+            for i in range(alerts.size):
+                seen = &alerts._seen()[alerts._place(i)]
+                notes = alerts.snapshot.pairs + seen.first + seen.labels_size
+                if is_own and not self._is_revised(alerts.snapshot.rows[alerts._place(i)], seen, notes):
+                    continue
+                room = 2 * WORD_BYTES + 8 + seen.notes_size
+                for note in range(seen.notes_size):
+                    room += pool.pairs[notes[note]].json_size
+                if text.size + room > size:
+                    write_text(&text, ',"others":null', 14)
+                    break
+                reserve(&text, room)
+                at = put(put_hex(put(text.bytes + text.size, b',"', 2), seen.hash), b'":{', 3)
+                text.size = put(put_pairs(at, pool.pairs, notes, seen.notes_size), b"}", 1) - text.bytes
+            return PyBytes_FromStringAndSize(<const char*>text.bytes + 1, text.size - 1) if text.size else b""
+        finally:
+            free(text.bytes)
+
+
+cdef inline uint32_t digest_of(Pool pool, const uint32_t* pairs, uint32_t size) noexcept:
+    """Digest the texts of pairs. Their numbers would not do, as the pool gives them to other texts later."""
+    cdef uint64_t digest = 0
+    cdef uint32_t i
+    for i in range(size):
+        digest = xxh64(pool.pairs[pairs[i]].bytes, pool.pairs[pairs[i]].json_size, digest)
+    return <uint32_t>digest | 1
 
 
 cdef inline int write_number(Text* text, int64_t number) except -1:

@@ -19,7 +19,7 @@ def notification_lines(list events, Py_ssize_t first, dict groups, dict whom, de
     cdef Text lines = Text(NULL, 0, 0)
     cdef Text hashes = Text(NULL, 0, 0)
     cdef tuple firing, resolved, key
-    cdef bytes group_json, whom_json
+    cdef bytes group_json, whom_json, more_json
     cdef uint8_t* at
     try:
         for at_ns, event in events:
@@ -40,7 +40,8 @@ def notification_lines(list events, Py_ssize_t first, dict groups, dict whom, de
             whom_json = <bytes>whom.get(key)
             if whom_json is None:
                 whom_json = whom[key] = describe_whom(*key)
-            reserve(&lines, FRAME_BYTES + PyBytes_GET_SIZE(group_json) + PyBytes_GET_SIZE(whom_json))
+            more_json = <bytes>PyTuple_GET_ITEM(event, 9)
+            reserve(&lines, FRAME_BYTES + len(group_json) + len(whom_json) + len(more_json))
             at = put_number(lines.bytes + lines.size, <uint64_t>at_ns)
             at = put(at, b"\tnotified\t", 10)
             at = put_number(at, len(firing))
@@ -50,6 +51,7 @@ def notification_lines(list events, Py_ssize_t first, dict groups, dict whom, de
             at = put(at, PyBytes_AS_STRING(group_json), PyBytes_GET_SIZE(group_json))
             at = put(at, b"\t", 1)
             at = put(at, PyBytes_AS_STRING(whom_json), PyBytes_GET_SIZE(whom_json))
+            at = put(at, PyBytes_AS_STRING(more_json), PyBytes_GET_SIZE(more_json))
             at = put(at, b"\n", 1)
             lines.size = at - lines.bytes
             put_hashes(&hashes, firing)

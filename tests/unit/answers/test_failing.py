@@ -6,6 +6,11 @@ import pytest
 
 from amfast.config.integration_digests import service_digest, settings_digest
 from amfast.config.load import loads
+from amfast.tool.history import describe
+from tests.support.alert_side import post
+from tests.support.alerts import alert
+from tests.support.api_calls import get
+from tests.support.histories import run_node
 from tests.support.nodes import Nodes
 
 PAGE = "{url: 'http://page/'}"
@@ -151,18 +156,43 @@ def test_the_end_of_a_group_that_a_peer_only_logs_is_no_delivery(mode):
         assert failing(nodes) == [0]
 
 
-def test_a_notification_that_has_worked_only_in_part_is_a_warning():
+def test_every_answer_warns_of_a_notification_that_has_worked_only_in_part(tmp_path):
     async def take(*_):
         return 200
 
     payload = "{url: 'http://page/', payload: {a: '{{ index .Alerts 1 }}'}}"
-    with Nodes(CONFIG.replace(PAGE, payload), 2) as nodes, pytest.MonkeyPatch.context() as patch:
+    nodes = Nodes(CONFIG.replace(PAGE, payload), 2).with_histories(tmp_path)
+    with nodes, pytest.MonkeyPatch.context() as patch:
         patch.setattr(nodes.receivers["page"], "take", take)
         nodes.post(ALERT)
         nodes.pass_s(20)
         (warning,) = nodes.get("cluster", 1)["warnings"]
-    assert warning["kind"] == "partly"
-    assert "page/webhook[0]" in warning["text"]
+        assert warning["kind"] == "partly"
+        assert "page/webhook[0]" in warning["text"]
+        flaw = nodes.get("receivers", 1)[0]["integrations"][0]["lastNotifyAttemptWarning"]
+        assert warning["text"].endswith(flaw)
+        nodes.crash(0)  # The notification log has it too, so it outlasts the node that has notified.
+        nodes.pass_s(60)
+        (entry,) = nodes.get("history?event=notified", 1)["entries"]
+        assert entry["fromLog"]
+        assert f"not all of it worked: {flaw}" in describe(entry)
+        assert (
+            f"(not all of it worked: {flaw})"
+            in nodes.get("explain?filter=i=a", 1)["alerts"][0]["sentences"][0]
+        )
+
+
+def test_health_and_explain_warn_while_the_limit_per_alertname_drops_alerts(tmp_path):
+    async def main(node):
+        post(node.app.store, *(alert(ends=1000, alertname="Down", instance=name) for name in "ab"))
+        (warning,) = (await get(node.app, "cluster"))["warnings"]
+        assert warning["text"].startswith("--alerts.per-alertname-limit drops alerts")
+        (explained,) = (await get(node.app, "explain?filter=alertname=Down&filter=instance=b"))["alerts"]
+        assert any(sentence.startswith("It may have been dropped") for sentence in explained["sentences"])
+        await node.clock.sleep(400)
+        assert (await get(node.app, "cluster"))["warnings"] == []
+
+    run_node(main, tmp_path, "--alerts.per-alertname-limit=1")
 
 
 def test_the_later_attempt_of_an_older_member_does_not_hide_since_when_an_integration_fails():

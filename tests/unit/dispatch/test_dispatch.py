@@ -592,9 +592,9 @@ def test_a_flush_carries_the_intervals_of_its_route_which_children_do_not_inheri
         has_receivers = True
         min_age_ns = 0
 
-        async def __call__(self, flush: Flush, _alerts: Alerts) -> frozenset[int]:
+        async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
             flushes[flush.receiver] = flush
-            flush.group.mark_muted(flush.mute_time_intervals)
+            flush.group.mark_muted(flush.mute_time_intervals, alerts)
             return frozenset()
 
     async def scenario(clock: VirtualClock) -> None:

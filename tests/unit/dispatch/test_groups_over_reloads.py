@@ -11,6 +11,7 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import build_routes
 from amfast.model.notification import NotifyError
 from amfast.runtime.slices import STEP_ITEMS
+from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
@@ -167,7 +168,7 @@ def test_a_group_that_a_time_interval_mutes_is_shown_so_after_a_reload_that_keep
         await node.load(mute_time_intervals=("night",))
         post(node.store, alert(team="t", i="1"))
         await clock.sleep(6)
-        node.recorder.whole[0].group.mark_muted(("night",))
+        node.recorder.whole[0].group.mark_muted(("night",), PlainAlerts((), 0))
         await node.load(mute_time_intervals=("night",))
         assert node.dispatcher is not None
         assert [members.muted_by for members in node.dispatcher.sorted_members()] == [("night",)]

@@ -11,6 +11,7 @@ from tests.support.nodes import Nodes
 from tests.unit.explain.test_explain_past import CONFIG, PAGE, answer, fire, said
 
 NOT_KNOWN = "It is not known whether anybody was notified that it fired: "
+NOBODY = "Nobody was notified that it fired: "
 PAGED = "pager/webhook[0] was notified at 08:01:00Z that it fired"
 
 
@@ -192,14 +193,97 @@ def test_a_cut_message_may_only_have_counted_the_alert(tmp_path: Path, max_alert
         assert (cut in said(nodes, "filter=instance=b")[1]) == is_cut
 
 
-def test_a_wait_of_a_later_configuration_is_not_given_as_a_fact(nodes: Nodes) -> None:
-    fire(nodes, PAGE, 10)
-    nodes.pass_s(100)
-    assert "present configuration" not in of_notifications(nodes)[0]
-    nodes.config += "\n# An edit"
+# The configuration changes
+
+
+def reload_with(nodes: Nodes, old: str, new: str) -> None:
+    assert old in nodes.config
+    nodes.config = nodes.config.replace(old, new)
     nodes.reload()
     nodes.pass_s(5)
+
+
+def test_a_wait_is_that_of_the_route_which_took_the_alert(nodes: Nodes) -> None:
+    reload_with(nodes, "group_wait: 30s", "group_wait: 5m")
+    fire(nodes, PAGE, 120)
+    nodes.pass_s(600)
+    reload_with(nodes, "group_wait: 5m", "group_wait: 30s")
+    assert of_notifications(nodes) == [f"{NOBODY}it fired for only 2m, less than the group_wait of 5m."]
+
+
+def test_an_alert_that_went_to_another_receiver_is_not_explained_by_the_mended_route(nodes: Nodes) -> None:
+    reload_with(nodes, "receivers:\n", "receivers:\n- {name: 'null'}\n")
+    reload_with(nodes, "[severity=page], receiver: pager", "[severity=page], receiver: 'null'")
+    fire(nodes, PAGE, 20)
+    nodes.pass_s(600)
+    reload_with(nodes, "receiver: 'null'", "receiver: pager")
+    assert of_notifications(nodes) == [f"{NOBODY}when it began to fire, it went only to null."]
+
+
+def test_a_receiver_that_had_no_integrations_then_is_the_reason(nodes: Nodes) -> None:
+    whole = '{name: pager, webhook_configs: [{url: "http://pager/"}]}'
+    reload_with(nodes, whole, "{name: pager}")
+    fire(nodes, PAGE, 100)
+    nodes.pass_s(600)
+    reload_with(nodes, "{name: pager}", whole)
+    assert of_notifications(nodes) == [f"{NOBODY}when it began to fire, pager had no integrations."]
+
+
+def test_a_time_interval_that_was_removed_since_is_named_also_for_a_later_alert_of_the_group(
+    nodes: Nodes,
+) -> None:
+    first, later = ({"alertname": "HostDown", "team": "day", "instance": name} for name in "ab")
+    nodes.post(first)
+    nodes.pass_s(100)
+    fire(nodes, later, 300)
+    nodes.pass_s(10)
+    reload_with(nodes, "receiver: pager, mute_time_intervals: [morning]", "receiver: pager")
+    assert of_notifications(nodes, "filter=instance=b") == [
+        f"{NOBODY}the time interval morning muted its route."
+    ]
+
+
+def test_without_a_record_of_its_routes_a_wait_of_a_later_configuration_is_not_given_as_a_fact(
+    nodes: Nodes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(100)
+    reload_with(nodes, "group_wait: 30s", "group_wait: 20s")
+    # An earlier version has written alerts without their routes.
+    monkeypatch.setattr(
+        "amfast.history.descriptions._detail",
+        lambda line, **_: line.partition(b',"routes":')[0].decode() + "}",
+    )
     assert (
         "by the present configuration, which was loaded later, it fired for only"
         in of_notifications(nodes)[0]
     )
+
+
+# Attempts and ends
+
+
+def test_an_attempt_without_an_answer_is_no_proof_that_nobody_was_notified(nodes: Nodes) -> None:
+    nodes.receivers["chat"].mode = "hangs"
+    fire(nodes, {"alertname": "HostDown"}, 100)
+    nodes.pass_s(1000)
+    (sentence,) = of_notifications(nodes)
+    assert sentence.startswith(f"{NOT_KNOWN}an attempt without an answer may have arrived.")
+    assert nodes.get("history?event=failed")["entries"][-1]["mayHaveArrived"]
+
+
+def test_a_node_that_was_away_when_an_alert_was_resolved_names_the_time_that_the_others_saw(
+    tmp_path: Path,
+) -> None:
+    with Nodes(CONFIG, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE)
+        nodes.until(400)
+        nodes.crash(1)
+        nodes.until(420)
+        for node in (0, 2):
+            nodes.post(PAGE, ends_in_s=0, began_s=390, only=node)
+        nodes.until(1900)
+        nodes.start(1)
+        nodes.until(2000)
+        (alert,) = nodes.get("explain?filter=alertname=HostDown", 1)["alerts"]
+        assert "08:07:00" in alert["sentences"][0]

@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator
 from itertools import pairwise
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -59,6 +60,98 @@ def test_an_entry_shows_the_annotations_of_its_own_firing(
             assert (await node.entries(f"limit=2&after={before['id']}"))[0] == entry
 
     run_node(main, tmp_path)
+
+
+def annotations_by_entry(entries: list[Any]) -> list[tuple[str, Any]]:
+    return [
+        (entry["event"], [alert["annotations"] for alert in entry["alerts"]]) for entry in reversed(entries)
+    ]
+
+
+def test_a_notification_shows_the_annotations_that_it_was_sent_with(tmp_path: Path) -> None:
+    async def main(node: Node) -> None:
+        for left, status in (("90 %", 200), ("3 %", 200), ("2 %", 400), ("90 %", 200)):
+            node.people.status = status
+            post(node.app.store, alert(ends=10**6, annotations={"left": left}, alertname="Disk"))
+            await node.clock.sleep(10 if left == "90 %" and not node.people.notifications else 4 * 3600 + 60)
+        entries = await node.entries("limit=1000")
+        sent = [[alert["annotations"] for alert in body["alerts"]] for _, body in node.people.notifications]
+        assert sent == [[{"left": "3 %"}], [{"left": "90 %"}]]
+        shown = annotations_by_entry(entries)
+        assert [annotations for kind, annotations in shown if kind == "notified"] == sent
+        assert shown[0] == ("fired", [{"left": "90 %"}])
+        assert shown[2] == ("failed", [{"left": "2 %"}])
+        assert not any("annotationsSent" in entry for entry in entries)
+
+    run_node(main, tmp_path)
+
+
+def test_annotations_that_changed_before_a_restart_are_shown_as_they_were_sent_after_it(
+    tmp_path: Path,
+) -> None:
+    async def first_life(node: Node) -> None:
+        for left in ("90 %", "3 %"):
+            post(node.app.store, alert(ends=10**6, annotations={"left": left}, alertname="Disk"))
+            await node.clock.sleep(5)
+
+    async def second_life(node: Node) -> None:
+        await node.clock.sleep(400)
+        assert annotations_by_entry(await node.entries("event=notified")) == [("notified", [{"left": "3 %"}])]
+
+    run_node(first_life, tmp_path)
+    run_node(second_life, tmp_path)
+
+
+def test_annotations_for_which_an_entry_has_no_room_are_left_out_and_not_taken_from_another_time(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("amfast.history.sent_annotations.ENTRY_BYTES_MAX", 70)
+
+    async def main(node: Node) -> None:
+        for left in ("90 %", "3 %"):
+            await node.clock.sleep(5)
+            for disk in "ab":
+                post(
+                    node.app.store, alert(ends=1000, annotations={"left": left}, alertname="Disk", disk=disk)
+                )
+        await node.clock.sleep(60)
+        ((_, annotations),) = annotations_by_entry(await node.entries("event=notified"))
+        assert sorted(annotations, key=len) == [{}, {"left": "3 %"}]
+
+    run_node(main, tmp_path)
+
+
+def test_only_the_start_of_an_alert_shows_the_routes_that_took_it(tmp_path: Path) -> None:
+    async def main(node: Node) -> None:
+        post(node.app.store, alert(ends=1000, alertname="Disk"))
+        await node.clock.sleep(60)
+        notified, fired = await node.entries()
+        route = {
+            "group": notified["group"]["id"],
+            "receiver": "team",
+            "groupWait": "30s",
+            "groupInterval": "5m",
+        }
+        assert fired["alerts"][0]["routes"] == [route]
+        assert "routes" not in notified["alerts"][0]
+
+    run_node(main, tmp_path)
+
+
+def test_a_time_interval_is_recorded_once_for_each_firing_that_it_mutes_and_for_no_other(
+    tmp_path: Path,
+) -> None:
+    config = CONFIG.replace("4h}", "4h, routes: [{mute_time_intervals: [late]}]}") + (
+        "time_intervals: [{name: late, time_intervals: [{times: [{start_time: '09:00', end_time: '24:00'}]}]}]\n"
+    )
+    with Nodes(config, 2).with_histories(tmp_path) as nodes:
+        for instance, at_s in (("before", 100), ("first", 3700), ("second", 4300), ("second", 6000)):
+            nodes.until(at_s)
+            nodes.post(DOWN | {"instance": instance}, ends_in_s=10_000 if instance == "first" else 700)
+        nodes.until(8000)
+        for instance, count in (("before", 0), ("first", 1), ("second", 2)):
+            entries = nodes.get(f"history?event=muted&filter=instance={instance}")["entries"]
+            assert [entry["alerts"][0]["labels"]["instance"] for entry in entries] == [instance] * count
 
 
 def test_nodes_of_the_last_release_describe_alerts_and_have_them_described(nodes: Nodes) -> None:

@@ -162,7 +162,11 @@ class Passing:
     def __init__(self, now_ns: int = MONDAY_NS, **names: tuple[str, ...]) -> None:
         self.suppressed: dict[str, int] = {}
         self.marks: list[tuple[str, ...]] = []
-        flush = flush_at(now_ns, group=SimpleNamespace(mark_muted=self.marks.append), **names)
+        flush = flush_at(
+            now_ns,
+            group=SimpleNamespace(mark_muted=lambda intervals, _alerts: self.marks.append(intervals)),
+            **names,
+        )
         self.alerts: Alerts = PlainAlerts((alert(i="a"), alert(i="b")), now_ns)
         for stage in (ActiveIntervals, MuteIntervals):
             if count := len(self.alerts):

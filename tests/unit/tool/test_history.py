@@ -40,7 +40,7 @@ def test_each_entry_is_a_sentence(tmp_path: Path) -> None:
             "Down instance=a severity=critical",
             "FAILED     team by webhook[0] of {alertname=Down}: unexpected status code 503; "
             "tries again after 1 attempt: Down instance=a severity=critical",
-            "muted      for night by time interval always: alertname=Disk",
+            "muted      for night by time interval always: Disk team=night",
             "silenced   until T by ops (node drain): Down instance=c",
             'inhibited  by Down instance=a severity=critical (rule "worse"): Down instance=b severity=warning',
             "fired      4 alerts, Down, Disk",

@@ -1,0 +1,83 @@
+"""Says what has kept an alert that is over from an integration.
+
+The configuration may have changed since. So the reasons come from the history, which has the routes that took the
+alert. Only where it lacks them does the present route stand in.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from amfast.explain.explanation import Explanation, Group, Integration, Past, PastRoute
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, listed
+from amfast.model.duration import format_duration
+from amfast.model.timestamp import NS
+
+
+def why_not(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
+    """What is known to have kept a firing from an integration; empty if nothing is."""
+    if error := past.errors.get((group.receiver, integration.name)):
+        return f"{integration.name} failed ({error})"
+    if integration.has_waited or (group.receiver, integration.name) in past.ended_in_line:
+        return "it ended while its notification waited in line"
+    if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
+        return "it was resolved already when it arrived"
+    if mutes := list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else ()):
+        return f"it was {listed(mutes[:LISTED_MAX])}"
+    may_have_been_muted = about.is_muted(group) or bool(integration.doubt)
+    by_routes = _by_recorded_routes if past.routes else _by_present_route
+    return by_routes(about, past, group, may_have_been_muted=may_have_been_muted)
+
+
+def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_have_been_muted: bool) -> str:
+    routes = [route for route in past.routes if route.receiver == group.receiver]
+    if not routes:
+        receivers = list(dict.fromkeys(route.receiver for route in past.routes))
+        return f"when it began to fire, it went only to {listed(receivers[:LISTED_MAX])}"
+    if not routes[0].has_integrations:
+        return f"when it began to fire, {group.receiver} had no integrations"
+    # Of a route for the day and one for the night to the same receiver, one is always muted.
+    unmuted = [route for route in routes if route.group_id not in past.muted_groups]
+    if not unmuted:
+        return _muted_by(past.muted_groups[routes[0].group_id])
+    if group.muted_then and not about.was_reloaded:
+        return _muted_by(group.muted_then)  # It has ended before any flush could record that.
+    route = next((route for route in unmuted if route.group_id == group.id), unmuted[0])
+    return _too_short(about, past, route, may_have_been_muted=may_have_been_muted)
+
+
+def _by_present_route(about: Explanation, past: Past, group: Group, *, may_have_been_muted: bool) -> str:
+    route = PastRoute(
+        group.id, group.receiver, group.group_wait_ns, group.group_interval_ns, group.min_age_ns
+    )
+    if group.muted_then:
+        reason = _muted_by(group.muted_then)
+    else:
+        reason = _too_short(about, past, route, may_have_been_muted=may_have_been_muted)
+    if reason and about.was_reloaded:
+        return f"by the present configuration, which was loaded later, {reason}"
+    return reason
+
+
+def _muted_by(intervals: Sequence[str]) -> str:
+    return f"the time interval {', '.join(intervals)} muted its route"
+
+
+def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_been_muted: bool) -> str:
+    """The wait that an alert has not outlasted; empty if none is known."""
+    if about.firing_ns is None:
+        return ""
+    starts_ns, ends_ns = about.firing_ns
+    length_ns = ends_ns - starts_ns
+    short = f"it fired for only {format_duration(length_ns // NS * NS)}"
+    age_ns = length_ns if about.incident_began_ns is None else ends_ns - about.incident_began_ns
+    if 0 <= age_ns < route.min_age_ns:
+        young = f"its incident had lasted only {format_duration(age_ns // NS * NS)}"
+        is_one_firing = 0 <= length_ns - age_ns <= ARRIVAL_NS and length_ns < route.min_age_ns
+        return f"{short if is_one_firing else young}, less than the min_age of {format_duration(route.min_age_ns)}"
+    if length_ns < route.group_wait_ns and not route.min_age_ns:
+        return f"{short}, less than the group_wait of {format_duration(route.group_wait_ns)}"
+    was_unmuted = past.starts_at_ns is not None and not (past.was_muted_otherwise or may_have_been_muted)
+    if length_ns < route.group_interval_ns and was_unmuted:
+        return f"{short}, and changes of its group are sent every {format_duration(route.group_interval_ns)}"
+    return ""
