@@ -18,7 +18,7 @@ from amfast.tool.commands import command
 from amfast.tool.formats import printable
 
 if TYPE_CHECKING:
-    from amfast.configtest.report import Suite
+    from amfast.tool.test_report import Suite
 
 _ABOUT: Final = """\
 Run tests for a configuration: which receivers are notified of which alerts, and when.
@@ -48,7 +48,7 @@ class Options:
 def run(options: Options, call: Call) -> int:
     """Run all tests, and print those that fail. Raises AmfastError."""
     from amfast.configtest.file import json_schema  # noqa: PLC0415 - slow to load
-    from amfast.configtest.report import Suite, junit  # noqa: PLC0415
+    from amfast.tool.test_report import Suite, junit  # noqa: PLC0415
 
     if options.schema:
         call.write(json.dumps(json_schema(), indent=2) + "\n")
@@ -80,9 +80,9 @@ def _run_file(suite: Suite, wanted: Callable[[str], bool], call: Call) -> None:
     """Run the tests of a file, and print each failure at once. Raises AmfastError."""
     from amfast.configtest.file import read_tests  # noqa: PLC0415 - slow to load
     from amfast.configtest.messages import Messages  # noqa: PLC0415
-    from amfast.configtest.report import failure  # noqa: PLC0415
     from amfast.configtest.run import run_test  # noqa: PLC0415
     from amfast.receivers.template_warnings import typos  # noqa: PLC0415
+    from amfast.tool.test_report import failure  # noqa: PLC0415
 
     config, tests = read_tests(suite.path, call.words.mode)
     with closing(Messages(config)) as messages:
