@@ -37,6 +37,8 @@ class Secret:
     _value: str
     parts: tuple[str, ...] = field(default=(), compare=False)
     """The parts that came from the environment. Errors mask each, as a server may repeat one without the rest."""
+    written: str = field(default="", compare=False)
+    """The text in the file if it has ``${``, whether or not variables were replaced."""
 
     def reveal(self) -> str:
         return self._value
@@ -62,7 +64,7 @@ def secret_of(place: Place, *, may_be_template: bool) -> Secret | None:
     if not place.key and place.walk.environment is None and is_variable(text):
         place.warn(unreplaced(place.walk, "", ()))
     found = expanded(place, text, may_be_template=may_be_template)
-    return None if found is None else Secret(*found)
+    return None if found is None else Secret(*found, written=text if "${" in text else "")
 
 
 def may_equal(place: Place, secret: Secret | None, text: str) -> bool:

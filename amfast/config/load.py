@@ -40,7 +40,8 @@ def load(
 
     ``mode`` decides which matchers and label names are valid, and ``template_problem`` which texts are templates. With
     ``expand_env``, secrets may refer to variables of the environment; the hashes stay those of the files. With
-    ``keeps_variables`` they may do so too, but no variable is read, so that the configuration is only good for tests.
+    ``keeps_variables`` they may do so too, and a variable that is not read or not set stays as it is written. Such a
+    configuration is only good for tests and replays.
     Valid settings that amfast does not support are in :attr:`Config.unsupported`. Raises ConfigError with one line for
     each problem: file, line, column and reason.
     """
@@ -75,7 +76,8 @@ def loads(
 ) -> Config:
     """Read and check a configuration given as texts. ``name`` and ``extra_name`` are the names of their files."""
     data = _bytes(text)
-    environment = os.environ if expand_env or keeps_variables else None
+    no_variables: dict[str, str] | None = {} if keeps_variables else None
+    environment = os.environ if expand_env else no_variables
     walk = Walk(
         mode,
         _folder(name),

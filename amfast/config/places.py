@@ -51,7 +51,7 @@ class Walk:
     environment: AnyMapping[str, str] | None = field(default=None, repr=False)
     """The variables that secrets may refer to; None without ``--config.expand-env``."""
     keeps_variables: bool = False
-    """Whether a variable stays in its secret as ``${NAME}``, and stands for a value that is right but not known."""
+    """Whether a variable that ``environment`` lacks stays as ``${NAME}``, for a value that is right but not known."""
     found: dict[str, Any] = field(default_factory=dict)
     """Values that a block passes to blocks that are read later, by name."""
     problems: list[tuple[Node, str]] = field(default_factory=list)

@@ -35,6 +35,11 @@ def has_variable(text: str) -> bool:
     return re.search(_ANYWHERE, text) is not None
 
 
+def names_in(text: str) -> list[str]:
+    """The names of the variables that a secret refers to, in order."""
+    return [name for name in re.findall(_REFERENCE, text) if name]
+
+
 def unreplaced(walk: Walk, key: str, known: Container[str]) -> str:
     """The warning about a variable that is the value of a key."""
     or_file = f", or use {key}_file" if f"{key}_file" in known else ""
@@ -57,7 +62,8 @@ def expanded(place: Place, text: str, *, may_be_template: bool) -> tuple[str, tu
     try:
         return _expanded(place.walk, text, may_be_template=may_be_template)
     except _ExpansionError as error:
-        if place.walk.keeps_variables:  # The file may be meant for a node that takes the text as it is.
+        # If no environment is read, the file may be meant for a node that takes the text as it is.
+        if place.walk.keeps_variables and not place.walk.environment:
             place.warn(f"a node that replaces variables would refuse this: {error}")
             return text, ()
         place.refuse(str(error))
@@ -93,10 +99,10 @@ def _value(walk: Walk, name: str | None) -> str:
         raise _ExpansionError(
             "${ begins a variable, which is written ${NAME}; write $${ for these two characters"
         )
-    if walk.keeps_variables:
-        return f"${{{name}}}"
     environment = walk.environment or {}
     value = environment.get(name, "").strip("\r\n")
+    if not value and walk.keeps_variables:
+        return f"${{{name}}}"
     if not value:
         raise _ExpansionError(
             f"the environment variable {name} is {'empty' if name in environment else 'not set'}"

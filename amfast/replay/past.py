@@ -31,3 +31,5 @@ class Past:
     silences: Sequence[Silence] = field(default=())
     gaps: Sequence[str] = ()
     """Why alerts of the time that was asked for may be missing, in sentences; empty if none are."""
+    short_gaps: Sequence[str] = ()
+    """The same for restarts that are too short to leave a verdict in doubt."""

@@ -17,6 +17,7 @@ from amfast.config.receivers.robots import ROBOTS
 from amfast.config.schema import Block, rows_of
 from amfast.config.secret_digests import EXTRA_FILE, FIRST_FILE, secrets_in
 from amfast.config.types import Config, Receiver
+from amfast.config.variables import names_in
 from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
 from amfast.replay.node import named
@@ -43,7 +44,7 @@ class Settings(NamedTuple):
 
     changed: list[Setting]
     hidden: list[str]
-    """These keys could not be compared, because the present configuration has their secrets masked."""
+    """These keys could not be compared, because a secret is masked, or has a variable whose value is not known."""
 
 
 class _Value(NamedTuple):
@@ -78,7 +79,15 @@ def compare_settings(old: Config, new: Config, *, is_masked: bool) -> dict[str, 
 
 def compare_general(old: Config, new: Config, *, is_masked: bool) -> list[Setting]:
     """Compare the keys that bear on notifications and belong to no receiver."""
-    return _compared(_general(old), _general(new), is_masked=is_masked).changed
+    before, after = _general(old), _general(new)
+    # The amfast.yml that a node prints has the inherited values in it, so its robots would not show new ones.
+    if is_masked and all(
+        any(receiver.extra.robots for receiver in config.receivers) for config in (old, new)
+    ):
+        for keys, config in (before, old), (after, new):
+            if config.global_.http_config is not None:
+                keys.update(_values(config.global_.http_config, "global.http_config."))
+    return _compared(before, after, is_masked=is_masked).changed
 
 
 def prints_as(config: Config, printed: str) -> bool:
@@ -103,11 +112,22 @@ def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> Settings:
         looks_same = _is_printed_as(key, old.shown, new.shown) if is_masked else old.text == new.text
         if looks_same and old.secrets == new.secrets:
             continue
-        if looks_same and is_masked:
+        if looks_same and (is_masked or _depends_on_variables(old.secrets, new.secrets)):
             settings.hidden.append(key)
         else:
             settings.changed.append(Setting(key, old.text, new.text))
     return settings
+
+
+def _depends_on_variables(before: Mapping[str, Secret], after: Mapping[str, Secret]) -> bool:
+    """Whether secrets that read differently may be the same, given the right values for their variables."""
+
+    def unset(secret: Secret) -> list[str]:
+        return [name for name in names_in(secret.written) if f"${{{name}}}" in secret.parts]
+
+    return before.keys() == after.keys() and all(
+        secret == after[path] or unset(secret) != unset(after[path]) for path, secret in before.items()
+    )
 
 
 def _is_printed_as(key: str, printed: Tree, written: Tree) -> bool:

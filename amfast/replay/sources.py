@@ -16,6 +16,7 @@ from amfast.model.labels import make_labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING, reminded_of
 from amfast.model.silence import RELEASED, MatcherSpec, Silence
 from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.replay.gaps import with_coverage, with_gaps, with_short_gap
 from amfast.replay.past import Change, Past
 from amfast.template.quoting import unquote
 
@@ -26,7 +27,7 @@ _MATCHER: Final = re.compile(rf"[{{,]({_QUOTED}|.*?)(=~|!=|!~|=|\?)({_QUOTED})(?
 _SPACE: Final = re.compile(r"[\s\ufeff]*")
 _RESEND_NS: Final = 300 * NS
 """Prometheus repeats every firing alert within this time."""
-_NO_COVERAGE: Final = "The history does not say whether it is complete."
+_NO_HISTORY: Final = "The node keeps no history, so only the alerts that fire now are replayed."
 _NO_SNAPSHOT: Final = (
     "The file may lack alerts that fired all the time. "
     "amfast-tool history --limit=0 --output=json adds them, unless it is given a filter or --until."
@@ -118,22 +119,23 @@ def of_history(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: Co
 
     The replay begins where the history does, if that is later than was asked for.
     """
+    return _with_coverage(_of_entries(entries, snapshot, coverage), snapshot, coverage)
+
+
+def of_snapshot(snapshot: Mapping[str, Any]) -> Past:
+    """Read what a node without a history has."""
+    return with_gaps(_of_entries((), snapshot, None), _NO_HISTORY)
+
+
+def _of_entries(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: Coverage | None) -> Past:
     begin_ns, end_ns = _ns(snapshot["since"]), _ns(snapshot["at"])
     oldest_ns = _ns(entries[-1]["at"]) if entries else end_ns
     begin_ns = min(max(begin_ns, coverage.since_ns) if coverage else begin_ns, oldest_ns)
-    past = of_node(entries, snapshot["alerts"], snapshot["silences"], begin_ns, end_ns)
-    return _with_gaps(past, _uncovered(coverage))
+    return of_node(entries, snapshot["alerts"], snapshot["silences"], begin_ns, end_ns)
 
 
-def _with_gaps(past: Past, gaps: Iterable[str]) -> Past:
-    return replace(past, gaps=tuple(dict.fromkeys((*past.gaps, *gaps))))
-
-
-def _uncovered(coverage: Coverage | None) -> Iterator[str]:
-    if coverage is None:
-        yield _NO_COVERAGE
-    elif not coverage.is_complete:
-        yield coverage.sentence()
+def _with_coverage(past: Past, snapshot: Mapping[str, Any], coverage: Coverage | None) -> Past:
+    return with_coverage(past, coverage, _ns(snapshot["since"]), _ns(snapshot["at"]))
 
 
 def _unnamed(entries: Iterable[Any]) -> Iterator[str]:
@@ -252,17 +254,19 @@ def _of_exports(values: Sequence[Any]) -> Past:
         exports = sorted(values, key=lambda export: _ns(export["snapshot"]["at"]))
         snapshots = [export["snapshot"] for export in exports]
         coverages = [Coverage.from_json(export.get("coverage")) for export in exports]
-        past = of_history(entries, snapshots[-1] | {"since": snapshots[0]["since"]}, coverages[0])
+        past = _of_entries(entries, snapshots[-1] | {"since": snapshots[0]["since"]}, coverages[0])
+        for snapshot, coverage in zip(snapshots, coverages, strict=True):
+            past = _with_coverage(past, snapshot, coverage)
         between = (
             f"The file has nothing from {earlier['at']} to {later['since']}."
             for earlier, later in pairwise(snapshots)
             if _ns(earlier["at"]) < _ns(later["since"])
         )
-        return _with_gaps(past, (*between, *(gap for coverage in coverages for gap in _uncovered(coverage))))
+        return with_gaps(past, *between)
     if not entries:
         raise AmfastError("there is nothing in it")
     past = of_node(entries, None, (), _ns(entries[-1]["at"]), _ns(entries[0]["at"]) + 1)
-    return _with_gaps(past, (_NO_SNAPSHOT,))
+    return with_gaps(past, _NO_SNAPSHOT)
 
 
 def _number(entry: Any) -> int:  # noqa: ANN401 - JSON
@@ -307,19 +311,21 @@ def _of_events(events: Sequence[Any]) -> Past:
                 silence = {"createdBy": "", "comment": "", **data[kind]["silence"]}
                 _add_silence(timeline, silence, tuple(_recorded_sets(silence)))
     past = timeline.past(_ns(events[0]["@timestamp"]), _ns(events[-1]["@timestamp"]) + 1)
-    return _with_gaps(past, _unrecorded(events, past))
+    return _with_unrecorded(past, events)
 
 
-def _unrecorded(events: Sequence[Any], past: Past) -> Iterator[str]:
+def _with_unrecorded(past: Past, events: Sequence[Any]) -> Past:
     """The recorder has an event for each report of an alert, so only a short file or a restart hides one."""
     if past.end_ns - past.begin_ns < _RESEND_NS:
-        yield "The file has less than five minutes, in which not every firing alert is reported."
+        past = with_gaps(
+            past, "The file has less than five minutes, in which not every firing alert is reported."
+        )
     for earlier, later in pairwise(events):
-        if (
-            "alertmanagerStartupEvent" in later["data"]
-            and _ns(later["@timestamp"]) - _ns(earlier["@timestamp"]) > _RESEND_NS
-        ):
-            yield f"The file has nothing from {earlier['@timestamp']} to a start at {later['@timestamp']}."
+        if "alertmanagerStartupEvent" in later["data"]:
+            since, until = earlier["@timestamp"], later["@timestamp"]
+            noted = with_gaps if _ns(until) - _ns(since) > _RESEND_NS else with_short_gap
+            past = noted(past, f"The file has nothing from {since} to a start at {until}.")
+    return past
 
 
 def _recorded_sets(silence: Any) -> Iterator[tuple[MatcherSpec, ...]]:  # noqa: ANN401 - JSON

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
-from amfast.config.secret_digests import digest, secrets_by_file
+from amfast.config.secret_digests import VARIABLES_OF, digest, secrets_by_file, variables_digest
 from amfast.config.types import Config
 from amfast.replay.compare import Difference
 from amfast.replay.past import Past
@@ -19,7 +19,7 @@ from amfast.replay.routing import rerouted, routes_alike
 from amfast.replay.settings import Setting, Settings, compare_general, compare_settings, file_of
 
 Hidden = Mapping[str, Sequence[str]]
-"""The keys with a secret that the node hides, by integration."""
+"""By integration, the keys with a secret that the node hides, or with a variable whose value is not known."""
 
 
 class Outcome(StrEnum):
@@ -53,6 +53,9 @@ class Verdict:
     """Whether a secret is known to change, though not which of the ``hidden`` ones."""
     unknown: Sequence[str]
     """The open questions, each of which begins with "whether"."""
+    is_masked: bool = True
+    """Whether the present configuration is what a node has printed."""
+    is_replayed: bool = True
 
     @property
     def outcome(self) -> Outcome:
@@ -101,7 +104,17 @@ def judge(
     if hidden and not changes_secret:
         doubts.append(f"whether {keys_of(hidden)} changes for {', '.join(hidden)}")
     general = compare_general(old, new, is_masked=is_masked)
-    return Verdict(past, is_alike, findings, general, hidden, changes_secret, doubts)
+    return Verdict(past, is_alike, findings, general, hidden, changes_secret, doubts, is_masked)
+
+
+def without_present(past: Past, reason: str) -> Verdict:
+    """The verdict if the present configuration is not known."""
+    question = (
+        f"whether anything changes, as what the node prints of its configuration cannot be read ({reason})"
+    )
+    return Verdict(
+        past, False, (), (), {}, False, (f"{question}. Give its file as --present",), is_replayed=False
+    )
 
 
 def keys_of(hidden: Hidden) -> str:
@@ -138,9 +151,10 @@ def _secrets(
         if digest(after[file], digests["salt"]) == digests[file]:
             files.remove(file)
         elif before[file].keys() == after[file].keys():
-            # A reload takes variables from the environment of the node, which may have other values than ours.
-            is_written = not any(secret.parts for secret in after[file].values())
-            changes_secret |= is_written and all(is_chosen(whom) for whom, _, home in masked if home == file)
+            # Another variable may have the same value at the node.
+            has_same_variables = variables_digest(after[file]) == digests[VARIABLES_OF[file]]
+            is_all_chosen = all(is_chosen(whom) for whom, _, home in masked if home == file)
+            changes_secret |= has_same_variables and is_all_chosen
     hidden: dict[str, list[str]] = {}
     for whom, key, file in masked:
         if file in files and is_chosen(whom):

@@ -52,7 +52,7 @@ MODULES: Final = {
 EXPAND_ENV: Final = (
     "Replace ${NAME} in secrets by that variable of the environment, as a node with this flag does."
 )
-"""The help of ``--config.expand-env``, which every command has that reads a configuration file."""
+"""The help of ``--config.expand-env``, for the commands that need the values."""
 Options = TypeVar("Options")
 
 

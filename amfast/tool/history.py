@@ -41,6 +41,10 @@ Matchers choose it by the labels of alerts; a first word without an operator is 
   amfast-tool history --since=24h --limit=0 --output=json > day.json     for amfast-tool replay"""
 
 
+class NoHistoryError(AmfastError):
+    """The node keeps no history."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Options:
     """The flags of ``history``."""
@@ -151,7 +155,7 @@ def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None
         except ApiError as error:
             if error.status != _NOT_FOUND:
                 raise
-            raise AmfastError(f"this node keeps no history: {error}") from None
+            raise NoHistoryError(f"this node keeps no history: {error}") from None
         with formats.expected():
             coverage.take(page)
             chosen = [

@@ -12,22 +12,23 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from amfast.cli.declare import flag
-from amfast.model.errors import AmfastError, ConfigError
+from amfast.model.errors import AmfastError
 from amfast.tool import formats, history, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
-from amfast.tool.commands import EXPAND_ENV, command
+from amfast.tool.commands import command
 from amfast.tool.coverage import Coverage
 from amfast.tool.typed_times import Side
 
 if TYPE_CHECKING:
     from amfast.config.types import Config
     from amfast.replay.past import Past
+    from amfast.replay.verdict import Verdict
 
 _EXIT_STATUS: Final = {"unchanged": 0, "changes": 2, "unknown": 3}
 _BAR: Final = 30
 _NAMES_SHOWN: Final = 10
-_NODES_EXTRA: Final = "the amfast.yml of the node"
+_DIGESTS: Final = "salt", "original", "extra", "originalVariables", "extraVariables", "emptyLists"
 _ABOUT: Final = """\
 Say what another configuration would have notified, and what its reload would send.
 
@@ -47,7 +48,12 @@ class Options:
     config_extra: str = flag(
         "config.extra", "file", None, "The amfast.yml to try; the present one by default."
     )
-    config_expand_env: bool = flag("config.expand-env", "switch", None, EXPAND_ENV)
+    config_expand_env: bool = flag(
+        "config.expand-env",
+        "switch",
+        None,
+        "With --present, compare ${NAME} in secrets by its value where that is set. No variable has to be set.",
+    )
     present: str = flag("present", "file", None, "The one to compare it with; that of the node by default.")
     present_extra: str = flag("present.extra", "file", None, "The amfast.yml that belongs to --present.")
     events: str = flag(
@@ -68,23 +74,32 @@ def run(options: Options, call: Call) -> int:
     """Replay with both configurations, and print the differences. Raises AmfastError."""
     if not options.config_file:
         raise AmfastError("required flag --config.file not provided")
-    from amfast.replay.compare import compare  # noqa: PLC0415 - slow to load
-    from amfast.replay.verdict import judge  # noqa: PLC0415
-    from amfast.tool import replay_report  # noqa: PLC0415
+    from amfast.tool import replay_report  # noqa: PLC0415 - slow to load
 
-    old, new = _configurations(options, call)
+    verdict = _verdict(options, call)
+    if options.json or call.common.output == "json":
+        call.write(formats.json_line(replay_report.as_json(verdict)))
+    else:
+        call.write(replay_report.in_words(verdict))
+    return _EXIT_STATUS[verdict.outcome]
+
+
+def _verdict(options: Options, call: Call) -> Verdict:
+    from amfast.replay.compare import compare  # noqa: PLC0415 - slow to load
+    from amfast.replay.printed import UnreadableError  # noqa: PLC0415
+    from amfast.replay.verdict import judge, without_present  # noqa: PLC0415
+
+    try:
+        old, new = _configurations(options, call)
+    except UnreadableError as error:
+        return without_present(_past(options, call), str(error))
     names = [receiver.name for config in (old, new) for receiver in config.receivers]
     is_chosen = _chosen(options.receivers, names)
     past = _past(options, call)
     with _progress() as shown:
         differences = compare(old, new, past, shown)
     digests = None if options.present else partial(_digests, call)
-    verdict = judge(old, new, past, differences, is_chosen=is_chosen, digests=digests)
-    if options.json or call.common.output == "json":
-        call.write(formats.json_line(replay_report.as_json(verdict)))
-    else:
-        call.write(replay_report.in_words(verdict))
-    return _EXIT_STATUS[verdict.outcome]
+    return judge(old, new, past, differences, is_chosen=is_chosen, digests=digests)
 
 
 def _digests(call: Call) -> dict[str, str]:
@@ -95,7 +110,7 @@ def _digests(call: Call) -> dict[str, str]:
     except ApiError:
         return {}
     with formats.expected():
-        return {name: str(answer[name]) for name in ("salt", "original", "extra")}
+        return {name: str(answer[name]) for name in _DIGESTS}
 
 
 def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
@@ -106,52 +121,49 @@ def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
         return _load(options.present, options.present_extra, None, options, call), new
     if options.present_extra:
         raise AmfastError("--present.extra needs --present: without it, both files are those of the node")
-    from amfast.config.load import loads  # noqa: PLC0415 - slow to load
+    from amfast.replay.printed import extra_as_in_a_file, read_printed  # noqa: PLC0415 - slow to load
 
     with formats.expected():
         shown = call.api.status["config"]
         text, its_extra = str(shown["original"]), shown.get("extra")
+    its_extra = its_extra and extra_as_in_a_file(its_extra)
     new = _load(options.config_file, options.config_extra, its_extra, options, call)
     if options.config_extra and _has_read("amfast_config_hash", new.hash_of_both, call):
         return new, new
     if _has_read("alertmanager_config_hash", new.hash, call) or _means_the_same(new, text, call):
         return _load(options.config_file, "", its_extra, options, call), new
-    name = "the configuration of the node"
-    try:
-        return loads(text, name, call.words.mode, extra=its_extra, extra_name=_NODES_EXTRA), new
-    except ConfigError as error:
-        raise AmfastError(
-            f"{error}\nWhat the node prints cannot be read again. Give its file as --present."
-        ) from None
+    empty_lists = _digests(call).get("emptyLists", "")
+    return read_printed(text, its_extra, call.words.mode, empty_lists), new
 
 
 def _means_the_same(new: Config, printed: str, call: Call) -> bool:
     """Whether the first file differs from that of the node only in how it is written, as in comments."""
-    from amfast.config.secret_digests import FIRST_FILE, digest, secrets_by_file  # noqa: PLC0415 - slow to load
+    from amfast.config import secret_digests  # noqa: PLC0415 - slow to load
     from amfast.replay.settings import prints_as  # noqa: PLC0415
 
     if not prints_as(new, printed) or not (digests := _digests(call)):
         return False
-    return digest(secrets_by_file(new)[FIRST_FILE], digests["salt"]) == digests[FIRST_FILE]
+    return secret_digests.is_first_file(new, digests)
 
 
 def _load(path: str, extra_path: str, nodes_extra: str | None, options: Options, call: Call) -> Config:
     """Check files as a node does. In the result, relative file names stay as they are, to be compared."""
     from amfast.config.files import read_bytes  # noqa: PLC0415 - slow to load
     from amfast.config.load import loads, read_extra_bytes  # noqa: PLC0415
+    from amfast.replay.printed import NODES_EXTRA  # noqa: PLC0415
     from amfast.template import gotime  # noqa: PLC0415
     from amfast.template.loading import load_templates  # noqa: PLC0415
     from amfast.template.rendering import problem  # noqa: PLC0415
 
     data, mode = read_bytes(path, "the configuration file"), call.words.mode
     extra = read_extra_bytes(extra_path) if extra_path else nodes_extra
-    name, expand = extra_path or _NODES_EXTRA, options.config_expand_env
-    checked = loads(data, path, mode, problem, extra=extra, extra_name=name, expand_env=expand)
+    read = partial(loads, data, extra=extra, expand_env=options.config_expand_env, keeps_variables=True)
+    checked = read(path, mode, problem, extra_name=extra_path or NODES_EXTRA)
     if path == options.config_file:  # The reload would fail at a template that does not parse.
         load_templates(checked.templates, lambda: gotime.Time(0))
     for line in checked.unsupported:
         call.warn(f"Warning: amfast would refuse this file: {line}\n")
-    return loads(data, "", mode, extra=extra, expand_env=expand)
+    return read("", mode)
 
 
 def _has_read(metric: str, its_hash: int, call: Call) -> bool:
@@ -175,7 +187,11 @@ def _past(options: Options, call: Call) -> Past:
             raise AmfastError(f"{options.events}: {getattr(error, 'strerror', error)}") from None
     asked = history.Options(since=options.since, events=("fired", "ended", "silence"), limit=0)
     since, coverage = times.given(options.since, Side.SINCE), Coverage(call)
-    entries = list(history.entries(asked, call, history.ALERTS_MAX, coverage))
+    try:
+        entries = list(history.entries(asked, call, history.ALERTS_MAX, coverage))
+    except history.NoHistoryError:
+        with formats.expected():
+            return sources.of_snapshot(history.snapshot(since, call))
     with formats.expected():
         return sources.of_history(entries, history.snapshot(since, call), coverage.of_history)
 

@@ -39,7 +39,7 @@ def as_json(verdict: Verdict) -> object:
         "outcome": verdict.outcome.value,
         "from": _moment(verdict.past.begin_ns),
         "to": _moment(verdict.past.end_ns),
-        "missing": list(verdict.past.gaps),
+        "missing": [*verdict.past.gaps, *verdict.past.short_gaps],
         "notKnown": list(verdict.unknown),
         "receivers": [_as_json(finding) for finding in verdict.findings],
         "settings": [setting._asdict() for setting in verdict.general],
@@ -53,6 +53,7 @@ def _report(verdict: Verdict) -> Iterator[str]:
     fired = sum(change.ends_ns is None for change in past.changes)
     yield f"{_many(fired, 'alert')} fired between {_time(past.begin_ns)} and {_time(past.end_ns)}."
     yield from past.gaps
+    yield from past.short_gaps
     if verdict.routes_alike and (past.gaps or not fired):
         yield "That does not matter here: both configurations route, group and mute all alerts alike."
     names = defaultdict(list)
@@ -70,7 +71,7 @@ def _report(verdict: Verdict) -> Iterator[str]:
         yield from ("", f"{'Nothing else' if verdict.general else 'Nothing'} changes for {same}.")
     if same := ", ".join(names[Outcome.UNKNOWN]):
         yield from ("", f"These alerts would be notified at the same times to {same}.")
-    if not verdict.findings and fired:
+    if not verdict.findings and fired and verdict.is_replayed:
         yield from (
             "",
             "None of these alerts would be notified to these receivers, with either configuration.",
@@ -86,8 +87,10 @@ def _open_questions(verdict: Verdict) -> Iterator[str]:
     yield from (f"Not known: {question}." for question in verdict.unknown)
     if verdict.changes_secret:
         yield f"A secret changes. It may be {keys_of(verdict.hidden)} of {', '.join(verdict.hidden)}."
-    if verdict.hidden:
+    if verdict.hidden and verdict.is_masked:
         yield "The node hides its secrets. --present=FILE compares them one by one."
+    elif verdict.hidden:
+        yield "The files name other variables. --config.expand-env compares the values of those that are set."
 
 
 def _lines(difference: Difference, end_ns: int) -> Iterator[str]:

@@ -424,13 +424,19 @@ paths:
       tags: [amfast]
       responses:
         '200':
-          description: The digests and their salt. That of a file without secrets is empty.
+          description: The digests and their salt. That of a file without secrets, or without variables in them, is empty.
           content:
             application/json:
               schema:
                 type: object
-                required: [salt, original, extra]
-                properties: {salt: {type: string}, original: {type: string}, extra: {type: string}}
+                required: [salt, original, extra, originalVariables, extraVariables, emptyLists]
+                properties:
+                  salt: {type: string}
+                  original: {type: string}
+                  extra: {type: string}
+                  originalVariables: {type: string}
+                  extraVariables: {type: string}
+                  emptyLists: {type: string, description: 'The paths of the empty lists that the status leaves out, with spaces between them.'}
         <<: *reading
 
   /api/v2/cluster:

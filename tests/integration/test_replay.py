@@ -70,7 +70,7 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
         sink.wait_for(2)
 
 
-def test_a_comment_changes_nothing_even_if_what_the_node_prints_cannot_be_read_again(
+def test_a_slack_app_is_compared_although_the_node_prints_keys_that_no_file_may_have(
     tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
     config = "route: {receiver: a}\nreceivers: [{name: a, slack_configs: [{app_token: t, channel: c}]}]\n"
@@ -79,8 +79,51 @@ def test_a_comment_changes_nothing_even_if_what_the_node_prints_cannot_be_read_a
         (tmp_path / "new.yml").write_text(f"# A comment\n{config}")
         assert main(words) == 0
         (tmp_path / "new.yml").write_text(config.replace("channel: c", "channel: d"))
-        assert main(words) == 1
-        assert b"Give its file as --present." in capsysbinary.readouterr().err
+        assert main(words) == 2
+        assert b"channel changes from c to d" in capsysbinary.readouterr().out
+
+
+def test_a_node_without_a_history_is_asked_for_its_alerts_and_the_tool_needs_none_of_its_variables(
+    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    class WithoutHistory(OurAlertmanager):
+        def command(self) -> list[str]:
+            return [*super().command(), "--history.size=0", "--config.expand-env"]
+
+    config, new = CONFIG.replace("URL", "${HOOK}"), tmp_path / "new.yml"
+    with closing(PostSink()) as sink:
+        monkeypatch.setenv("HOOK", sink.url)
+        with closing(WithoutHistory(tmp_path, config)) as node:
+            monkeypatch.delenv("HOOK")
+            node.post_alerts([{"labels": {"alertname": "Disk"}}])
+            sink.wait_for(1)
+            for routes, expected in (
+                ("[] # A comment\n", 0),
+                ("[{matchers: [alertname=Other]}]", 3),
+                ("[{matchers: [alertname=Disk]}]", 2),
+            ):
+                new.write_text(config.replace("routes: []", f"routes: {routes}"))
+                status = main(["replay", f"--alertmanager.url={node.url}", f"--config.file={new}"])
+                out = b"".join(capsysbinary.readouterr()).decode()
+                assert status == expected, out
+                assert "The node keeps no history" in out
+
+
+def test_an_empty_list_of_times_which_the_node_does_not_print_is_not_taken_for_all_times(
+    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+) -> None:
+    config = """
+route: {receiver: a, routes: [{mute_time_intervals: [never]}]}
+receivers: [{name: a}]
+time_intervals: [{name: never, time_intervals: [{times: []}]}]
+"""
+    with closing(OurAlertmanager(tmp_path, config)) as node:
+        words = ["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path / 'new.yml'}"]
+        (tmp_path / "new.yml").write_text(f"# A comment\n{config}")
+        assert main(words) == 0
+        (tmp_path / "new.yml").write_text(config.replace("times: []", ""))
+        assert main(words) == 3
+        assert b"whether anything changes for the alerts" in capsysbinary.readouterr().out
 
 
 def test_a_template_with_which_the_reload_would_fail_is_an_error(

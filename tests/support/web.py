@@ -12,6 +12,8 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from typing import NamedTuple, Self
 
+from amfast.config.load import loads
+from amfast.config.secret_digests import digests
 from amfast.matching.matcher import Matcher
 from amfast.model.cluster_health import ClusterHealth
 from amfast.model.labels import Labels
@@ -102,7 +104,7 @@ class StandIns:
         return ""
 
     async def secret_digests(self) -> dict[str, str]:
-        return {"salt": "0", "original": "", "extra": ""}
+        return digests(loads("route: {receiver: a}\nreceivers: [{name: a}]", ""))
 
     def cluster(self) -> ClusterStatus:
         return ClusterStatus(None, "disabled", ())

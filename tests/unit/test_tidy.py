@@ -18,6 +18,7 @@ FUNCTION_LINES_MAX = 70
 
 LEAVES = ("model", "runtime", "matching", "events", "_ext")
 STATION = (*LEAVES, "config")
+DRY_NODE = (*STATION, "daemon", "dispatch", "notify", "oncall", "receivers", "template")
 EVERYTHING = ("",)
 ALLOWED = {
     "_ext": (),
@@ -67,8 +68,8 @@ ALLOWED = {
     ),
     "daemon": EVERYTHING,
     "sim": EVERYTHING,
-    "replay": EVERYTHING,
-    "configtest": EVERYTHING,
+    "replay": (*DRY_NODE, "cli.flags", "history.extent", "mute", "sim.contract"),
+    "configtest": (*DRY_NODE, "client", "replay", "web.ports"),
     "svg": (),
     "load": ("model", "runtime", "matching", "svg"),
     "tool": EVERYTHING,

@@ -156,11 +156,11 @@ def test_every_command_that_reads_a_file_takes_the_flag_and_shows_no_value(
         json.dumps({"@timestamp": alert["startsAt"], "data": {"alertCreated": {"alert": alert}}})
     )
     given = f"--config.file={file}"
+    assert main(("replay", given, f"--present={file}", f"--events={events}")) == 0, "it needs no variable"
     for words, status in (
         (("check-config", str(file)), 0),
         (("config", "routes", "show", given), 0),
         (("config", "routes", "test", given, "a=b"), 0),
-        (("replay", given, f"--present={file}", f"--events={events}"), 0),
         (("receivers", "test", given, "--dry-run"), 0),
         (("receivers", "test", given), 1),
     ):

@@ -12,6 +12,8 @@ import pytest
 
 from amfast.config.load import loads
 from amfast.config.receivers import BUILT
+from amfast.history.extent import NOT_WRITTEN
+from amfast.model.coverage import NOT_RUNNING
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ACKNOWLEDGED, REPEAT, UNTIL
 from amfast.model.timestamp import NS, Time, format_ms, parse_rfc3339
@@ -269,6 +271,80 @@ def test_beyond_what_the_history_covers_it_is_not_known_whether_a_route_changes_
     assert said in report["missing"][0]
     assert tool(CONFIG.replace("group_wait: 1s", "group_wait: 9s"), *STORY, **members)[0] == 2
     assert tool(f"# A comment\n{CONFIG}", *STORY, **members)[0] == 0
+
+
+def with_gaps(*spans_s: tuple[float, float], reason: str = NOT_RUNNING, **members: object) -> object:
+    gaps = [{"from": at(from_s), "to": at(to_s), "reason": reason} for from_s, to_s in spans_s]
+    return YOUNG | {"gaps": gaps} | members
+
+
+DAY = change(0, "Disk"), until(86_400)
+
+
+@pytest.mark.parametrize(
+    ("story", "coverage"),
+    [
+        (STORY, with_gaps((100, 130))),
+        (DAY, with_gaps((100, 130), (900, 1500))),
+        (DAY, with_gaps((100, 430), reason=f"{NOT_RUNNING}; {NOT_WRITTEN}")),
+    ],
+)
+def test_short_restarts_leave_a_verdict_and_are_named_whatever_it_is(
+    tool: Replay, story: tuple[object, ...], coverage: object
+) -> None:
+    slower = CONFIG.replace("group_wait: 1s", "group_wait: 9s")
+    for new, expected in (OTHER_ROUTE, 0), (CONFIG, 0), (slower, 2):
+        status, out = tool(new, *story, coverage=coverage)
+        assert status == expected, out
+        assert NOT_RUNNING in out
+        assert "An alert that began and ended within" in out
+    report = json.loads(tool(OTHER_ROUTE, *story, coverage=coverage, flags=("--json",))[1])
+    assert NOT_RUNNING in report["missing"][0]
+
+
+@pytest.mark.parametrize(
+    "coverage",
+    [
+        with_gaps((100, 701)),
+        with_gaps((100, 600), (900, 1400)),
+        with_gaps((100, 101), reason="events came faster than they could be written"),
+        with_gaps((100, 101), unasked=["am-2"]),
+        with_gaps((100, 101), since=at(50)),
+    ],
+)
+def test_long_or_many_gaps_and_lost_events_leave_no_verdict(tool: Replay, coverage: object) -> None:
+    status, out = tool(OTHER_ROUTE, *DAY, coverage=coverage)
+    assert status == 3, out
+
+
+@pytest.mark.parametrize(
+    ("url", "flags", "expected"),
+    [
+        ("${HOOK}/a", (), 0),
+        ("${HOOK}/a", ("--config.expand-env",), 0),
+        ("${HOOK}/b", (), 2),
+        ("${OTHER}/a", (), 3),
+        ("http://team/a", (), 3),
+        ("http://team/a", ("--config.expand-env",), 3),
+    ],
+)
+def test_no_variable_and_no_file_of_a_secret_has_to_exist(
+    tool: Replay, url: str, flags: tuple[str, ...], expected: int
+) -> None:
+    old = CONFIG.replace("'http://team/hunter2'}", "'${HOOK}/a'}, {url_file: /nowhere/url}")
+    status, out = tool(old.replace("${HOOK}/a", url), *STORY, old=old, flags=flags)
+    assert status == expected, out
+    assert "The node hides" not in out
+
+
+@pytest.mark.parametrize(("value", "expected"), [("http://team/hunter2", 0), ("http://other/", 2)])
+def test_a_variable_that_is_set_is_compared_by_its_value_only_with_the_flag(
+    tool: Replay, monkeypatch: pytest.MonkeyPatch, value: str, expected: int
+) -> None:
+    monkeypatch.setenv("HOOK", value)
+    new = CONFIG.replace("http://team/hunter2", "${HOOK}")
+    assert tool(new, *STORY, flags=("--config.expand-env",))[0] == expected
+    assert tool(new, *STORY)[0] == 3
 
 
 def test_a_replay_claims_no_time_before_the_history_begins(tool: Replay) -> None:

@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
+import json
 from functools import cache
 
 import pytest
+import yaml
 
+from amfast.config.empty_lists import empty_lists
 from amfast.config.load import loads
+from amfast.config.receivers import BLOCKS, BUILT
+from amfast.config.schema import rows_of
 from amfast.config.secret_digests import digests, secrets_by_file
 from amfast.config.types import Config
+from amfast.matching.matcher import MatcherMode
+from amfast.model.errors import ConfigError
 from amfast.replay.past import Past
-from amfast.replay.settings import prints_as
+from amfast.replay.printed import extra_as_in_a_file, read_printed
+from amfast.replay.routing import routes_alike
+from amfast.replay.settings import compare_settings, prints_as
 from amfast.replay.verdict import Outcome, Verdict, judge
 from tests.support.corpus import cases
+from tests.support.every_kind import entry
 
 FIRST = """
 global: {smtp_smarthost: 'x.example:25', smtp_from: a@x.example, smtp_auth_password: hunter1, smtp_auth_username: u}
@@ -38,16 +48,18 @@ NO_PAST = Past(0, 1, (), gaps=("The history is young.",))
 
 
 @cache
-def at_node() -> tuple[Config, dict[str, str]]:
+def at_node(first: str = FIRST) -> tuple[Config, dict[str, str]]:
     """What the API of a node with these files shows."""
-    config = loads(FIRST, "/etc/am/am.yml", extra=EXTRA)
+    config = loads(first, "/etc/am/am.yml", extra=EXTRA, expand_env=True)
     assert config.printed_extra is not None
     return loads(config.original, "", extra=config.printed_extra.text), digests(config)
 
 
-def judged(first: str, extra: str = EXTRA, *, chosen: str = "", has_digests: bool = True) -> Verdict:
-    printed, answer = at_node()
-    new = loads(first, "", extra=extra, expand_env=True)
+def judged(
+    first: str, extra: str = EXTRA, *, chosen: str = "", has_digests: bool = True, old: str = FIRST
+) -> Verdict:
+    printed, answer = at_node(old)
+    new = loads(first, "", extra=extra, keeps_variables=True)
     return judge(
         printed,
         new,
@@ -78,9 +90,26 @@ def test_a_changed_secret_that_may_be_that_of_another_receiver_is_not_known() ->
     assert judged(FIRST.replace("hunter2", "other"), chosen="mail/").outcome is Outcome.UNKNOWN
 
 
-def test_a_variable_that_has_another_value_here_is_not_known(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("TOKEN", "dummy")
+def test_a_variable_in_place_of_a_written_secret_is_not_known() -> None:
     assert judged(FIRST.replace("hunter2", "${TOKEN}")).outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "outcome"),
+    [
+        ("global:", "# A comment\nglobal:", Outcome.UNCHANGED),
+        ("hunter1", "other", Outcome.CHANGES),
+        ("team/${TOKEN}", "other/${TOKEN}", Outcome.CHANGES),
+        ("${TOKEN}", "${OTHER}", Outcome.UNKNOWN),
+        ("${TOKEN}", "hunter2", Outcome.UNKNOWN),
+    ],
+)
+def test_the_variables_of_a_node_are_compared_by_their_names(
+    monkeypatch: pytest.MonkeyPatch, before: str, after: str, outcome: Outcome
+) -> None:
+    monkeypatch.setenv("TOKEN", "hunter2")
+    old = FIRST.replace("hunter2", "${TOKEN}")
+    assert judged(old.replace(before, after), old=old).outcome is outcome
 
 
 def test_without_digests_the_secrets_are_not_known() -> None:
@@ -99,3 +128,49 @@ def test_every_good_file_is_recognized_in_what_a_node_in_another_folder_prints()
         assert prints_as(new, node.original), case.title
         assert secrets_by_file(new) == secrets_by_file(node), case.title
         assert not prints_as(new, at_node()[0].original), case.title
+
+
+def assert_is_read_again(text: str, extra: str | None = None) -> None:
+    node, new = loads(text, "/etc/am/am.yml", extra=extra), loads(text, "", extra=extra)
+    printed_extra = node.printed_extra and extra_as_in_a_file(node.printed_extra.text)
+    old = read_printed(node.original, printed_extra, MatcherMode.FALLBACK, " ".join(empty_lists(node)))
+    settings = compare_settings(old, new, is_masked=True)
+    assert [keys.changed for keys in settings.values() if keys.changed] == [], text
+    assert routes_alike(old, new), text
+    assert secrets_by_file(old)["original"].keys() == secrets_by_file(new)["original"].keys(), text
+
+
+def test_what_a_node_prints_of_any_good_file_is_read_as_that_file() -> None:
+    for case in cases():
+        if case.good:
+            assert_is_read_again(case.text)
+
+
+@pytest.mark.parametrize("kind", BUILT)
+def test_a_key_that_is_set_to_nothing_is_not_read_as_its_default(kind: str) -> None:
+    keys = yaml.safe_load(f"{{{entry(kind, 1, 'ca.pem')}}}")
+    for row in rows_of(BLOCKS[kind]):
+        receiver = {"name": "a", f"{kind}_configs": [keys | {row.name: ""}]}
+        text = json.dumps({"route": {"receiver": "a"}, "receivers": [receiver]})
+        try:
+            loads(text, "")
+        except ConfigError:
+            continue
+        assert_is_read_again(text)
+
+
+def test_an_empty_group_by_and_an_empty_title_of_a_robot_are_read_again() -> None:
+    first = FIRST.replace("  receiver: team", "  receiver: team\n  group_by: [a]")
+    assert_is_read_again(
+        first.replace("receiver: mail", "group_by: []"), EXTRA.replace("url:", "title: '', url:")
+    )
+
+
+def test_global_settings_that_only_robots_inherit_are_compared() -> None:
+    first = (
+        "route: {receiver: team}\nreceivers: [{name: team}]\nglobal: {http_config: {proxy_url: 'http://a'}}"
+    )
+    old, answer = at_node(first)
+    assert old.printed_extra is not None
+    new = loads(first.replace("//a", "//b"), "", extra=old.printed_extra.text)
+    assert judge(old, new, NO_PAST, (), is_chosen=bool, digests=lambda: answer).outcome is Outcome.CHANGES
