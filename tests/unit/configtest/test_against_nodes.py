@@ -1,6 +1,6 @@
 """``amfast-tool test`` sees the notifications that a whole node sends, for random configurations and alerts.
 
-The whole node skips no flush, has all routes, runs the real webhooks, and gets its alerts again each minute as from
+The whole node skips no flush, has all routes, runs the real integrations, and gets its alerts again each minute as from
 Prometheus. ``AMFAST_SEEDS="$(seq 500)"`` tries more.
 """
 
@@ -19,13 +19,14 @@ from urllib.parse import quote
 
 import pytest
 
+from amfast.client.answers import Answer
 from amfast.configtest.file import read_tests
 from amfast.configtest.messages import Messages
-from amfast.configtest.run import run_test
+from amfast.configtest.run import Result, run_test
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sim.contract.loop import START_NS
-from amfast.sim.contract.receiver import Receiver
+from amfast.sim.contract.receiver import Client, Receiver
 from tests.support.nodes import Nodes
 
 SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "0 1 2 3 4 5 6 7").split()]
@@ -37,6 +38,15 @@ GRID_S = 30
 RECOVERY_S = 16
 """A service recovers this far into the grid, so that the retry at a random time comes before anything else happens."""
 RECEIVERS = "chat", "pager", "lead", "sms"
+WEBHOOKS = dict.fromkeys(RECEIVERS, "webhook")
+SERVICES = {"chat": "slack", "pager": "pagerduty", "lead": "slack", "sms": "pagerduty"}
+NAMES = "|".join(
+    "{{ range .Alerts }}{{ if eq .Status `"
+    + status
+    + "` }}{{ or .Labels.id .Labels.alertname }} {{ end }}{{ end }}"
+    for status in ("firing", "resolved")
+)
+"""With this template, a message names its alerts as the body of a webhook does."""
 MATCHERS = "severity=critical", "severity=warning", "team=a", "team!=a", "alertname=~A|B"
 
 
@@ -53,7 +63,28 @@ def name_of(labels: Labels) -> str:
     return labels.get("id", labels["alertname"])
 
 
-def random_config(random: Random) -> tuple[dict[str, Any], dict[str, Any]]:
+def integration(kind: str, host: str) -> dict[str, Any]:
+    url = f"http://{host}/"
+    keys = {
+        "webhook": {"url": url},
+        "slack": {"api_url": url, "text": NAMES},
+        "pagerduty": {"url": url, "routing_key": host, "description": NAMES},
+    }
+    return keys[kind]
+
+
+def names_in(kind: str, message: Any) -> list[list[str]]:
+    """The firing and the resolved alerts of a request."""
+    if kind == "webhook":
+        return [
+            sorted(name_of(alert["labels"]) for alert in message["alerts"] if alert["status"] == status)
+            for status in ("firing", "resolved")
+        ]
+    text = message["attachments"][0]["text"] if kind == "slack" else message["payload"]["summary"]
+    return [sorted(names.split()) for names in text.removeprefix("PARTLY RESOLVED:").split("|")]
+
+
+def random_config(random: Random, kinds: dict[str, str]) -> tuple[dict[str, Any], dict[str, Any]]:
     """The contents of the two files."""
 
     def route(depth: int) -> dict[str, Any]:
@@ -78,9 +109,12 @@ def random_config(random: Random) -> tuple[dict[str, Any], dict[str, Any]]:
             "routes": [route(depth + 1) for _ in range(random.randint(0, 3 - depth) * (depth < 2))]
         }
 
-    def webhooks(name: str) -> list[dict[str, Any]]:
+    def integrations(name: str) -> list[dict[str, Any]]:
         count = random.choice((1, 1, 2))
-        return [{"url": f"http://{name}-{n}/", "send_resolved": random.random() < 0.7} for n in range(count)]
+        return [
+            integration(kinds[name], f"{name}-{n}") | {"send_resolved": random.random() < 0.7}
+            for n in range(count)
+        ]
 
     rule = {
         "source_matchers": ["severity=critical"],
@@ -90,7 +124,7 @@ def random_config(random: Random) -> tuple[dict[str, Any], dict[str, Any]]:
     times = [{"times": [{"start_time": "08:20", "end_time": "08:35"}]}]
     config = {
         "route": route(0),
-        "receivers": [{"name": name, "webhook_configs": webhooks(name)} for name in RECEIVERS],
+        "receivers": [{"name": name, f"{kinds[name]}_configs": integrations(name)} for name in RECEIVERS],
         "inhibit_rules": [rule] * random.randint(0, 1),
         "time_intervals": [{"name": "break", "time_intervals": times}],
     }
@@ -170,36 +204,52 @@ def with_units(value: Any) -> Any:
 
 
 class Prompt(Receiver):
-    """A webhook that answers at once, as those of a test do."""
+    """A service that answers at once, as those of a test do."""
 
-    def __init__(self, whom: str, node: WholeNode) -> None:
+    def __init__(self, whom: str, kind: str, node: WholeNode) -> None:
         super().__init__(whom, lambda: 0, Random(0))
+        self.spacing_s = 0
+        """It refuses a message that follows the last one sooner."""
+        self._taken_s = 0.0
+        self._kind = kind
         self._node = node
 
     async def take(self, _node: int, body: bytes) -> int:
         if self.mode == "fails":
             return 503
-        alerts = json.loads(body)["alerts"]
-        firing, resolved = (
-            sorted(name_of(alert["labels"]) for alert in alerts if alert["status"] == status)
-            for status in ("firing", "resolved")
-        )
+        if self._node.now_s < self._taken_s + self.spacing_s:
+            return 429
+        self._taken_s = self._node.now_s
+        firing, resolved = names_in(self._kind, json.loads(body))
         self._node.got.append(Message(self.name, firing, resolved, self._node.now_s - BEGIN_S))
         return 200
+
+
+class SlackLike(Client):
+    """Gives the answers of the services the body and the header that Slack's have."""
+
+    async def request(self, *arguments: Any, **keywords: Any) -> Answer:
+        status = (await super().request(*arguments, **keywords)).status
+        return Answer(status, b"ok", {"retry-after": "1"} if status == 429 else {})
 
 
 class WholeNode(Nodes):
     """Plays a test."""
 
-    def __init__(self, config: dict[str, Any], extra: dict[str, Any], test: dict[str, Any]) -> None:
+    def __init__(
+        self, config: dict[str, Any], extra: dict[str, Any], test: dict[str, Any], kinds: dict[str, str]
+    ) -> None:
+        self._kinds = kinds
         hosts = " ".join(f"{name}-{n}" for name in RECEIVERS for n in range(2))
         super().__init__(json.dumps(config), receivers=hosts, extra=json.dumps(extra))
+        self.nodes[0].clients = lambda process: (SlackLike(0, self.receivers, process), None)
         self.got: list[Message] = []
         self.has_refused = False
         self._test = test
 
     def _receiver(self, name: str) -> Receiver:
-        return Prompt(f"{name[:-2]}/webhook[{name[-1]}]", self)
+        kind = self._kinds[name[:-2]]
+        return Prompt(f"{name[:-2]}/{kind}[{name[-1]}]", kind, self)
 
     def play(self) -> None:
         for at_ms, step in sorted(self._steps(), key=itemgetter(0)):
@@ -246,15 +296,29 @@ class WholeNode(Nodes):
                 self._report(alert, 240)
 
 
+def result_of(config: object, extra: object, test: dict[str, Any], notified: object, folder: Path) -> Result:
+    head = {"name": "it", "start": format_nano(Time(START_NS + BEGIN_S * NS)), "duration": f"{DURATION_S}s"}
+    tests = {
+        "config": "am.yml",
+        "extra": "x.yml",
+        "tests": [head | with_units(test) | {"notified": notified}],
+    }
+    for name, content in (("am.yml", config), ("x.yml", extra), ("t.yml", tests)):
+        (folder / name).write_text(json.dumps(content))
+    loaded, (read,) = read_tests(str(folder / "t.yml"))
+    with closing(Messages(loaded)) as messages:
+        return run_test(read, loaded, messages)
+
+
+@pytest.mark.parametrize("kinds", [WEBHOOKS, SERVICES], ids=["webhooks", "services"])
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_test_sees_what_a_whole_node_sends(seed: int, tmp_path: Path) -> None:
+def test_a_test_sees_what_a_whole_node_sends(seed: int, kinds: dict[str, str], tmp_path: Path) -> None:
     random = Random(seed)
-    (config, extra), test = random_config(random), random_test(random)
-    with WholeNode(config, extra, test) as node:
+    (config, extra), test = random_config(random, kinds), random_test(random)
+    with WholeNode(config, extra, test, kinds) as node:
         node.play()
     slack_s = 12 if test["failing"] else 1
     receivers = sorted({message.whom for message in node.got})
-    head = {"name": "it", "start": format_nano(Time(START_NS + BEGIN_S * NS)), "duration": f"{DURATION_S}s"}
     notified = [
         {
             "receiver": whom,
@@ -264,17 +328,7 @@ def test_a_test_sees_what_a_whole_node_sends(seed: int, tmp_path: Path) -> None:
         for whom in receivers
         for first in [next(message for message in node.got if message.whom == whom)]
     ]
-    tests = {
-        "config": "am.yml",
-        "extra": "x.yml",
-        "tests": [head | with_units(test) | {"notified": notified}],
-    }
-    for name, content in (("am.yml", config), ("x.yml", extra), ("t.yml", tests)):
-        (tmp_path / name).write_text(json.dumps(content))
-
-    loaded, (read,) = read_tests(str(tmp_path / "t.yml"))
-    with closing(Messages(loaded)) as messages:
-        result = run_test(read, loaded, messages)
+    result = result_of(config, extra, test, notified, tmp_path)
 
     seen = sorted(
         Message(
@@ -288,3 +342,22 @@ def test_a_test_sees_what_a_whole_node_sends(seed: int, tmp_path: Path) -> None:
         message._replace(at_s=pytest.approx(message.at_s, abs=slack_s)) for message in sorted(node.got)
     ]
     assert bool(result.problems) == node.has_refused, result.problems
+
+
+@pytest.mark.parametrize(("count", "by_s"), [(5, 10), (30, 10), (30, 25), (30, 45), (100, 60), (100, 150)])
+def test_a_test_warns_just_if_a_slack_that_keeps_its_pace_gets_the_messages_too_late(
+    count: int, by_s: int, tmp_path: Path
+) -> None:
+    config = {
+        "route": {"receiver": "chat", "group_by": ["id"], "group_wait": "1s"},
+        "receivers": [{"name": "chat", "slack_configs": [integration("slack", "chat-0")]}],
+    }
+    alerts = [{"labels": {"alertname": "A", "id": str(number)}, "from": 0} for number in range(count)]
+    test = {"alerts": alerts, "silences": [], "acknowledgements": [], "failing": [], "restarts": []}
+    with WholeNode(config, {}, test, SERVICES) as node:
+        node.receivers["chat-0"].spacing_s = 1
+        node.play()
+    assert len(node.got) == count
+    result = result_of(config, {}, test, [{"receiver": "chat", "by": f"{by_s}s", "count": count}], tmp_path)
+    assert result.problems == []
+    assert bool(result.warnings) == (node.got[-1].at_s > by_s), node.got[-1]
