@@ -27,6 +27,7 @@ from amfast.model.alert import Alert
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
 from amfast.model.notification import Integration, Notification
+from amfast.model.own_alerts import HEARTBEAT_MISSING
 from amfast.model.pace import DestinationOf
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.notify.delivery import Target
@@ -261,7 +262,10 @@ class Node:
 
     def _on_posted(self, posted: Sequence[tuple[bool, Alert]]) -> None:
         record, now_ns = self.record, self.now_ns
-        self._checks.on_change()
+        if all(self._is_renewal(alert) for _, alert in posted):
+            self._checks.on_renewal()
+        else:
+            self._checks.on_change()
         for _, alert in posted:
             its_hash = alert_hash(alert.labels)
             if alert.resolved_at(now_ns):
@@ -272,6 +276,10 @@ class Node:
                 record.fired_ns.setdefault(its_hash, []).append(now_ns)
             if self._skipping is not None:
                 self._skipping.on_change(alert.labels)
+
+    def _is_renewal(self, alert: Alert) -> bool:
+        is_own = alert.labels.get("alertname") == HEARTBEAT_MISSING
+        return is_own and alert_hash(alert.labels) in self._firing and not alert.resolved_at(self.now_ns)
 
     # What the caller does
 
@@ -325,6 +333,7 @@ class Node:
         self._end_process()
         self._build_process()
         self.call(self._start())
+        self._checks.on_restart()
 
     async def _stop(self) -> None:
         if self._skipping is not None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 from collections.abc import Callable
 from pathlib import Path
@@ -13,6 +14,7 @@ import yaml
 
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
+from amfast.daemon.own_alerts import Watchers
 from amfast.tool.__main__ import main
 from tests.support.every_kind import entry
 from tests.support.manual import ROOT
@@ -575,3 +577,30 @@ def test_no_message_recommends_a_flag_that_the_command_lacks(
     assert actual == status, out
     assert said in out
     assert "--" not in out
+
+
+@pytest.mark.parametrize("comes_back", ["", ", {labels: {alertname: Backup}, from: 3d}"])
+def test_a_long_wait_for_a_heartbeat_and_its_long_absence_take_few_checks(
+    run: Run, monkeypatch: pytest.MonkeyPatch, comes_back: str
+) -> None:
+    check, checks = Watchers.check, itertools.count()
+
+    async def counted(watchers: Watchers) -> None:
+        next(checks)
+        await check(watchers)
+
+    monkeypatch.setattr(Watchers, "check", counted)
+    missing = "receiver: a, matchers: [alertname=HeartbeatMissing]"
+    resolved = "after: 3d, by: 3d6m, count: 1" if comes_back else "count: 0"
+    status, out = run(
+        f"alerts: [{{labels: {{alertname: Backup}}, to: 1h}}, {{labels: {{a: b}}, from: 9h}}{comes_back}]",
+        "duration: 4d",
+        "notified:",
+        "- {receiver: a, matchers: [alertname=Backup]}",
+        f"- {{{missing}, after: 2d1h30s, by: 2d1h34s}}",
+        f"- {{{missing}, status: resolved, {resolved}}}",
+        config="route: {receiver: a, group_by: ['...']}\nreceivers: [{name: a, webhook_configs: [{url: 'http://a/'}]}]",
+        extra="expect: [{name: backup, matchers: [alertname=Backup], within: 2d}]",
+    )
+    assert status == 0, out
+    assert next(checks) < 5000, "a node makes 172,800 in four days"
