@@ -21,6 +21,7 @@ from amfast.config.load import loads
 from amfast.config.receivers import BLOCKS
 from amfast.config.receivers.jira import JiraField
 from amfast.config.receivers.robots import ROBOTS
+from amfast.config.scalars import reads_as_text
 from amfast.config.schema import Row, rows_of
 from amfast.config.types import Config
 from amfast.matching.matcher import MatcherMode
@@ -49,7 +50,7 @@ def read_printed(text: str, extra: str | None, mode: MatcherMode, empty_lists: s
 def extra_as_in_a_file(text: str) -> str:
     """The ``amfast.yml`` of a node. Raises UnreadableError."""
     with _reading():
-        tree = yaml.load(text, yaml.CSafeLoader)
+        tree = _tree_of(yaml.compose(text, yaml.CBaseLoader))
         for receiver in (tree.get("receivers") or {}).values():
             for kind in ROBOTS:
                 name = f"{kind}_configs"
@@ -66,6 +67,15 @@ def _reading() -> Iterator[None]:
         raise UnreadableError(str(error).partition("\n")[0]) from None
     except (yaml.YAMLError, AttributeError, KeyError, TypeError, ValueError, RecursionError):
         raise UnreadableError("it does not have the form of a configuration") from None
+
+
+def _tree_of(node: yaml.Node | None) -> Any:  # noqa: ANN401 - it is whatever the node prints
+    """PyYAML takes more words for numbers and the like than a node does, which prints those without quotes."""
+    if isinstance(node, yaml.MappingNode):
+        return {_tree_of(name): _tree_of(value) for name, value in node.value}
+    if isinstance(node, yaml.ScalarNode):
+        return node.value if node.style or reads_as_text(node.value) else yaml.safe_load(node.value)
+    return [] if node is None else [_tree_of(item) for item in node.value]
 
 
 def _rows_below(row: Row) -> Iterator[Row]:
@@ -85,7 +95,7 @@ def _restore_empty(keys: _Keys, rows: Iterable[Row]) -> None:
 
 
 def _as_in_a_file(text: str) -> str:
-    tree = yaml.load(text, yaml.CSafeLoader)
+    tree = _tree_of(yaml.compose(text, yaml.CBaseLoader))
     tree.pop("event_recorder", None)  # Its URLs may not be masks, and it has no bearing on notifications.
     common = tree.get("global") or {}
     _restore_empty(common, rows_of(Global))

@@ -11,7 +11,7 @@ import yaml
 from amfast.config.containers import BlockOf
 from amfast.config.emit import Tree
 from amfast.config.extra import Expectation
-from amfast.config.kinds import Secret
+from amfast.config.kinds import SECRET_TEXT, Secret
 from amfast.config.pace import PACE
 from amfast.config.receivers.robots import ROBOTS
 from amfast.config.schema import Block, rows_of
@@ -71,6 +71,8 @@ def compare_settings(old: Config, new: Config, *, is_masked: bool) -> dict[str, 
     for whom in {**before, **after}:
         if whom in before and whom in after:
             settings[whom] = _compared(before[whom], after[whom], is_masked=is_masked)
+            if is_masked:
+                settings[whom].hidden.extend(_copied_masks(whom, before[whom], after[whom]))
         else:
             kinds = (side[whom][INTEGRATION].text if whom in side else "" for side in (before, after))
             settings[whom] = Settings([Setting(INTEGRATION, *kinds)], [])
@@ -117,6 +119,14 @@ def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> Settings:
         else:
             settings.changed.append(Setting(key, old.text, new.text))
     return settings
+
+
+def _copied_masks(whom: str, before: _Keys, after: _Keys) -> Iterator[str]:
+    """The keys for which the new file has the mask that the node prints. That is not the secret of the node."""
+    for key, value in after.items():
+        is_mask = Secret(SECRET_TEXT) in value.secrets.values()
+        if is_mask and before.get(key) == value and file_of(whom, key) == FIRST_FILE:
+            yield key
 
 
 def _depends_on_variables(before: Mapping[str, Secret], after: Mapping[str, Secret]) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from functools import cache
 
 import pytest
@@ -16,11 +17,12 @@ from amfast.config.secret_digests import digests, secrets_by_file
 from amfast.config.types import Config
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import ConfigError
-from amfast.replay.past import Past
-from amfast.replay.printed import extra_as_in_a_file, read_printed
+from amfast.replay.past import Change, Past
+from amfast.replay.printed import UnreadableError, extra_as_in_a_file, read_printed
 from amfast.replay.routing import routes_alike
 from amfast.replay.settings import compare_settings, prints_as
-from amfast.replay.verdict import Outcome, Verdict, judge
+from amfast.replay.verdict import Outcome, Verdict, judge, without_present
+from amfast.tool.replay_report import in_words
 from tests.support.corpus import cases
 from tests.support.every_kind import entry
 
@@ -174,3 +176,25 @@ def test_global_settings_that_only_robots_inherit_are_compared() -> None:
     assert old.printed_extra is not None
     new = loads(first.replace("//a", "//b"), "", extra=old.printed_extra.text)
     assert judge(old, new, NO_PAST, (), is_chosen=bool, digests=lambda: answer).outcome is Outcome.CHANGES
+
+
+def test_a_mask_that_was_copied_from_the_status_is_another_secret() -> None:
+    copied = re.sub(r"http://team/hunter2|hunter[14]", "<secret>", FIRST).replace("u:hunter3", "u:xxxxx")
+    assert judged(copied, chosen="mail/").outcome is Outcome.UNKNOWN
+    old = FIRST.replace("u:hunter3@", "")
+    assert judged(copied.replace("u:xxxxx@", ""), old=old).outcome is Outcome.CHANGES
+
+
+@pytest.mark.parametrize("printed", ["route: {receiver: a, of_a_later_version: 1}", "receivers: 7", "{", ""])
+def test_a_configuration_that_cannot_be_read_leaves_the_outcome_open(printed: str) -> None:
+    with pytest.raises(UnreadableError) as raised:
+        read_printed(printed, None, MatcherMode.FALLBACK)
+    verdict = without_present(Past(0, 1, [Change(0, {"a": "b"}, 0)]), str(raised.value))
+    assert verdict.outcome is Outcome.UNKNOWN
+    assert in_words(verdict).endswith("Give its file as --present.\n")
+    assert "would be notified" not in in_words(verdict)
+
+
+@pytest.mark.parametrize("text", ["=", "<<", "1:30", "2020-01-01", "0o7", "1_0", "y", "1e3", "null", "a\\nb"])
+def test_a_text_that_looks_like_another_type_is_read_again(text: str) -> None:
+    assert_is_read_again(FIRST.replace("to: b@x.example", f'to: b@x.example, headers: {{A: "{text}"}}'))
