@@ -77,8 +77,7 @@ class Slack(Sender[SlackConfig]):
         url = self.secret_url(config.api_url, config.api_url_file, "api_url_file")
         fallback = FallbackTexts(texts)
         body = message(config, fallback)
-        for error in fallback.errors:
-            self._warn(notification, "A template failed, the rest of the message is sent", error)
+        notification.trouble = "; ".join(fallback.errors)
         # An edit notifies nobody, and a reply only those who follow the thread.
         if not notification.must_be_noticed and await self._follow_up(notification, url, body):
             return
@@ -136,7 +135,8 @@ class Slack(Sender[SlackConfig]):
                 raise
             answer = await self.ask(Request(url, json_body(body | {"attachments": [plain]})))
             reply = self._reply(answer, body)
-            notification.trouble = resent(error, differences(attachment, plain))
+            how = resent(error, differences(attachment, plain))
+            notification.trouble = f"{notification.trouble}; {how}".removeprefix("; ")
             return reply
 
     def _reply(self, answer: Answer, body: dict[str, Any]) -> Mapping[str, Any]:

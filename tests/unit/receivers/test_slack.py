@@ -112,12 +112,12 @@ def test_an_error_names_the_channel_and_no_secret() -> None:
     )
 
 
-def test_a_failing_template_is_marked_and_the_rest_is_sent(caplog: pytest.LogCaptureFixture) -> None:
+def test_a_failing_template_is_marked_and_the_rest_is_sent() -> None:
     http = GivenHttp([OK])
     broken = "{{ .CommonLabels.alertname }} is {{ .Nothing }}"
     config = {"channel": broken, "color": broken, "title": broken, "pretext": "{{ .Nothing }}"}
     fields = (SlackField(title="{{ .Status }}", value=broken),)
-    notify(slack(http, **config, text="{{ .Status }}", fields=fields), alert(alertname="X"))
+    sent = notify(slack(http, **config, text="{{ .Status }}", fields=fields), alert(alertname="X"))
     ((_, body),) = posted(http)
     (attachment,) = body["attachments"]
     assert "channel" not in body
@@ -126,8 +126,7 @@ def test_a_failing_template_is_marked_and_the_rest_is_sent(caplog: pytest.LogCap
     assert attachment["pretext"] == "(the template failed, see the log)"
     assert attachment["text"] == "firing"
     assert attachment["fields"] == [{"title": "firing", "value": attachment["title"], "short": False}]
-    assert [record.attrs["integration"] for record in caplog.records] == ["slack[0]"] * 2
-    assert all("can't evaluate field Nothing" in record.attrs["err"] for record in caplog.records)
+    assert sent.trouble.count("can't evaluate field Nothing") == 2
 
 
 def test_an_endless_text_is_cut_before_the_remark_that_it_failed() -> None:
