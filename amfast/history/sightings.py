@@ -163,13 +163,25 @@ class Sightings:
         )
 
     def _has_same_end(self, node: str, alert: int, record: Record) -> bool:
-        """Whether this very end was recorded before, as when an alert runs out just before its resolution arrives."""
-        for name, topics in self._records.items():
-            records = topics.get("ended", {}).get(alert, ())
-            for onset_ns, at_ns in records[(first := bisect_left(records, record[:1])) : first + 1]:
-                if onset_ns == record[0] and (at_ns, name) < (record[1], node):
-                    return True
-        return False
+        """Whether another node has recorded this very end before, however much earlier.
+
+        A sender repeats its resolution, so an alert that another sender has made fire again ends twice with one time.
+        A node's second record of an end is therefore the same as the second of another node.
+        """
+        end_ns, at_ns = record
+        times_ns = {
+            name: _times_of_end(topics.get("ended", {}).get(alert, ()), end_ns)
+            for name, topics in self._records.items()
+        }
+        turn = bisect_left(times_ns.pop(node), at_ns)
+        return any(
+            (other_ns, name) < (at_ns, node) for name in times_ns for other_ns in times_ns[name][turn:]
+        )
+
+
+def _times_of_end(records: Sequence[Record], end_ns: int) -> list[int]:
+    same = records[bisect_left(records, (end_ns, 0)) : bisect_left(records, (end_ns + 1, 0))]
+    return [at_ns for _, at_ns in same]
 
 
 def _nearest(records: Sequence[Record], other: Record) -> Record:

@@ -154,6 +154,22 @@ def test_a_time_interval_is_recorded_once_for_each_firing_that_it_mutes_and_for_
             assert [entry["alerts"][0]["labels"]["instance"] for entry in entries] == [instance] * count
 
 
+def test_an_alert_that_one_sender_resolves_twice_while_another_still_fires_has_both_ends(
+    nodes: Nodes,
+) -> None:
+    nodes.post(DOWN)
+    nodes.until(100)
+    for ended_ago_s in (0, 120):
+        nodes.post(DOWN, ends_in_s=-ended_ago_s, began_s=70 + ended_ago_s)
+        nodes.until(130 + ended_ago_s)
+        if not ended_ago_s:
+            nodes.post(DOWN, began_s=40)
+            nodes.until(220)
+    for node in range(2):
+        entries = nodes.get("history?event=fired&event=ended", node)["entries"]
+        assert [entry["event"] for entry in entries] == ["ended", "fired"] * 2
+
+
 def test_nodes_of_the_last_release_describe_alerts_and_have_them_described(nodes: Nodes) -> None:
     text = '{"labels":{}}'
     reply = json.dumps([[[7, text]], {}, False]).encode()
