@@ -1,8 +1,8 @@
 """Decides between the three outcomes of a replay: something changes, nothing does, or it is not known.
 
 A change needs one piece of evidence: an alert that is notified otherwise, or a key that differs. "Nothing changes"
-needs more. Either both configurations route alike, so that the past does not matter, or the past is whole and has
-tried each receiver whose routes differ. And no secret may be left uncompared.
+needs more. Either both configurations route alike, so that the past does not matter, or the past is whole and no
+other alert can be found that would fare otherwise. And no secret may be left uncompared, and no template be broken.
 """
 
 from __future__ import annotations
@@ -15,8 +15,9 @@ from amfast.config.secret_digests import VARIABLES_OF, digest, secrets_by_file, 
 from amfast.config.types import Config
 from amfast.replay.compare import Difference
 from amfast.replay.past import Past
-from amfast.replay.routing import rerouted, routes_alike
+from amfast.replay.routing import routes_alike
 from amfast.replay.settings import Setting, Settings, compare_general, compare_settings, file_of
+from amfast.replay.untried import untried
 
 Hidden = Mapping[str, Sequence[str]]
 """By integration, the keys with a secret that the node hides, or with a variable whose value is not known."""
@@ -76,6 +77,7 @@ def judge(
     *,
     is_chosen: Callable[[str], bool],
     digests: Callable[[], Mapping[str, str]] | None,
+    template_flaws: Sequence[str] = (),
 ) -> Verdict:
     """Weigh the differences of a replay with what it cannot show.
 
@@ -87,20 +89,20 @@ def judge(
     hidden, changes_secret = _secrets(old, new, settings, is_chosen, digests or dict)
     notified = {difference.whom: difference for difference in differences if is_chosen(difference.whom)}
     changed = {whom: keys.changed for whom, keys in settings.items() if keys.changed and is_chosen(whom)}
-    quiet = [whom for whom in settings if is_chosen(whom) and whom not in notified and whom not in changed]
     doubts = list(_doubts(old, new, past, is_alike=is_alike))
+    reasons = {} if is_alike else untried(old, new)
     findings = []
     for whom in sorted({*notified, *changed}):
         difference = notified.get(whom, Difference(whom))
-        outcome = Outcome.UNKNOWN if doubts or whom in hidden else Outcome.UNCHANGED
+        outcome = (
+            Outcome.UNKNOWN if doubts or whom in hidden or _receiver(whom) in reasons else Outcome.UNCHANGED
+        )
         if difference.is_one or whom in changed:
             outcome = Outcome.CHANGES
         findings.append(Finding(outcome, difference, changed.get(whom, ())))
-    moved = rerouted(old, new)
-    if untried := [whom for whom in quiet if whom.rpartition("/")[0] in moved]:
-        doubts.append(
-            f"whether anything changes for {', '.join(untried)}, whose routes differ and got no alert"
-        )
+    known = {finding.difference.whom for finding in findings if finding.outcome is Outcome.CHANGES}
+    doubts += _of_other_alerts([whom for whom in settings if is_chosen(whom) and whom not in known], reasons)
+    doubts += [f"whether all messages can be made: {flaw}" for flaw in template_flaws]
     if hidden and not changes_secret:
         doubts.append(f"whether {keys_of(hidden)} changes for {', '.join(hidden)}")
     general = compare_general(old, new, is_masked=is_masked)
@@ -120,6 +122,21 @@ def without_present(past: Past, reason: str) -> Verdict:
 def keys_of(hidden: Hidden) -> str:
     """The names of the keys, each once."""
     return ", ".join(sorted({key for keys in hidden.values() for key in keys}))
+
+
+def _receiver(whom: str) -> str:
+    return whom.rpartition("/")[0]
+
+
+def _of_other_alerts(integrations: Sequence[str], reasons: Mapping[str, str]) -> list[str]:
+    """The open questions about alerts that were not replayed, one for each reason."""
+    by_reason: dict[str, list[str]] = {}
+    for whom in integrations:
+        if reason := reasons.get(_receiver(whom)):
+            by_reason.setdefault(reason, []).append(whom)
+    return [
+        f"whether anything changes for {', '.join(names)}, as {reason}" for reason, names in by_reason.items()
+    ]
 
 
 def _doubts(old: Config, new: Config, past: Past, *, is_alike: bool) -> Iterator[str]:

@@ -92,14 +92,36 @@ def _verdict(options: Options, call: Call) -> Verdict:
     try:
         old, new = _configurations(options, call)
     except UnreadableError as error:
+        _template_flaws(options, call)
         return without_present(_past(options, call), str(error))
+    flaws = _template_flaws(options, call)
     names = [receiver.name for config in (old, new) for receiver in config.receivers]
     is_chosen = _chosen(options.receivers, names)
     past = _past(options, call)
     with _progress() as shown:
         differences = compare(old, new, past, shown)
     digests = None if options.present else partial(_digests, call)
-    return judge(old, new, past, differences, is_chosen=is_chosen, digests=digests)
+    return judge(old, new, past, differences, is_chosen=is_chosen, digests=digests, template_flaws=flaws)
+
+
+def _template_flaws(options: Options, call: Call) -> list[str]:
+    """Why texts of the new files can never be rendered. Raises AmfastError if a template file would fail the reload."""
+    from amfast.config.files import read_bytes  # noqa: PLC0415 - slow to load
+    from amfast.config.load import loads, read_extra_bytes  # noqa: PLC0415
+    from amfast.receivers.template_warnings import typos  # noqa: PLC0415
+    from amfast.template import globs, gotime  # noqa: PLC0415
+    from amfast.template.loading import load_templates  # noqa: PLC0415
+
+    data = read_bytes(options.config_file, "the configuration file")
+    extra = read_extra_bytes(options.config_extra) if options.config_extra else None
+    read = partial(loads, data, mode=call.words.mode, extra=extra, keeps_variables=True)
+    config = read(options.config_file, extra_name=options.config_extra)
+    templates = load_templates(config.templates, lambda: gotime.Time(0))
+    # A path such as /etc/alertmanager/*.tmpl is one of the node's machine, and this may be another.
+    if absent := [glob for glob in read("").templates if glob.startswith("/") and not globs.expand(glob)]:
+        call.warn(f"Warning: templates are not checked, as this machine has no {', '.join(absent)}.\n")
+        return []
+    return list(typos(config, templates))
 
 
 def _digests(call: Call) -> dict[str, str]:
@@ -151,16 +173,12 @@ def _load(path: str, extra_path: str, nodes_extra: str | None, options: Options,
     from amfast.config.files import read_bytes  # noqa: PLC0415 - slow to load
     from amfast.config.load import loads, read_extra_bytes  # noqa: PLC0415
     from amfast.replay.printed import NODES_EXTRA  # noqa: PLC0415
-    from amfast.template import gotime  # noqa: PLC0415
-    from amfast.template.loading import load_templates  # noqa: PLC0415
     from amfast.template.rendering import problem  # noqa: PLC0415
 
     data, mode = read_bytes(path, "the configuration file"), call.words.mode
     extra = read_extra_bytes(extra_path) if extra_path else nodes_extra
     read = partial(loads, data, extra=extra, expand_env=options.config_expand_env, keeps_variables=True)
     checked = read(path, mode, problem, extra_name=extra_path or NODES_EXTRA)
-    if path == options.config_file:  # The reload would fail at a template that does not parse.
-        load_templates(checked.templates, lambda: gotime.Time(0))
     for line in checked.unsupported:
         call.warn(f"Warning: amfast would refuse this file: {line}\n")
     return read("", mode)

@@ -414,11 +414,31 @@ def test_another_route_to_a_pager_that_got_no_alert_cannot_be_judged(tool: Repla
     changed = PAGER.replace("[severity=page]", new)
     status, out = tool(changed, *STORY, old=PAGER)
     assert status == 3, out
-    assert (
-        "Nothing changes for team/webhook[0].\n\nNot known: whether anything changes for mail/email[0],"
-        in out
-    )
-    assert tool(changed, *STORY, old=PAGER, flags=("--receivers=team",))[0] == 0
+    assert "Not known: whether anything changes for mail/email[0], as an alert such as {" in out
+    # What the pager no longer takes goes to the team.
+    is_lost = "paeg" in new
+    assert ("Nothing changes for team/webhook[0]." in out) != is_lost
+    assert tool(changed, *STORY, old=PAGER, flags=("--receivers=team",))[0] == (3 if is_lost else 0)
+
+
+def test_the_alerts_of_one_route_do_not_vouch_for_another_route_to_the_same_pager(tool: Replay) -> None:
+    routes = "[{matchers: [alertname=Disk], receiver: mail}, {matchers: [alertname=Quiet], receiver: mail}]"
+    old = CONFIG.replace("routes: []", f"routes: {routes}")
+    status, out = tool(old.replace("Quiet", "Quite"), change(0, "Disk"), until(410), old=old)
+    assert status == 3, out
+    assert 'for mail/email[0], as an alert such as {alertname="Quiet"} would no longer go there.' in out
+
+
+def test_a_template_that_the_new_file_calls_and_that_is_gone_leaves_no_verdict(tool: Replay) -> None:
+    config = CONFIG.replace("to: a@x.example", "text: '{{ template \"ours\" . }}', to: a@x.example")
+    config += "templates: [a.tmpl]\n"
+    for name, expected in ("ours", 0), ("ourz", 3):
+        Path("a.tmpl").write_text(f'{{{{ define "{name}" }}}}text{{{{ end }}}}')
+        status, out = tool(config, *STORY, old=config)
+        assert (status, 'no template is named "ours"' in out) == (expected, bool(expected)), out
+    elsewhere = config.replace("[a.tmpl]", "[/of/the/node/a.tmpl]")
+    status, out = tool(elsewhere, *STORY, old=elsewhere)
+    assert (status, "templates are not checked" in out) == (0, True)
 
 
 def test_another_resolve_timeout_cannot_be_judged(tool: Replay) -> None:

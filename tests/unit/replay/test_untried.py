@@ -1,0 +1,86 @@
+"""A receiver is in doubt when some alert can be made up that two configurations notify otherwise."""
+
+from itertools import product
+from random import Random
+
+import pytest
+
+from amfast.config.load import loads
+from amfast.dispatch.route import build_routes
+from amfast.replay.untried import untried
+
+DB = "{matchers: [team=db], receiver: chat, continue: true}"
+PAGER = "{matchers: [severity=page], receiver: pager}"
+WEEKEND = "time_intervals: [{name: weekend, time_intervals: [{weekdays: [saturday]}]}]"
+
+
+def config(*routes, more=""):
+    text = f"""
+route: {{receiver: chat, routes: [{", ".join(routes)}]}}
+receivers: [{{name: chat}}, {{name: pager}}, {{name: mail}}]
+{more}"""
+    return loads(text, "alertmanager.yml")
+
+
+def to_pager(*matchers):
+    return f"{{matchers: {list(matchers)}, receiver: pager}}"
+
+
+@pytest.mark.parametrize(
+    ("routes", "more", "is_in_doubt"),
+    [
+        ((DB.replace("true", "false"), PAGER), "", True),
+        ((DB, "{matchers: ['severity=~page|info']}", PAGER), "", True),
+        ((DB, PAGER), "inhibit_rules: [{target_matchers: [severity=page]}]", True),
+        ((DB, PAGER.replace("}", ", mute_time_intervals: [weekend]}")), WEEKEND, True),
+        ((DB, PAGER.replace("}", ", repeat_interval: 100h}")), "", True),
+        ((DB, to_pager("severity=page", "env!=dev")), "", True),
+        ((DB, "{matchers: ['host=~db[0-9]+']}", PAGER), "", True),
+        ((DB, "{matchers: [severity=info]}", PAGER), "", False),
+        ((DB, PAGER, "{matchers: [team=web]}"), "", False),
+        ((DB, PAGER), "inhibit_rules: [{target_matchers: [severity=info]}]", False),
+        ((DB, to_pager("severity=page", "env=dev"), to_pager("severity=page", "env!=dev")), "", False),
+    ],
+)
+def test_the_pager_is_in_doubt_only_by_what_can_change_its_alerts(routes, more, is_in_doubt):
+    assert ("pager" in untried(config(DB, PAGER), config(*routes, more=more))) == is_in_doubt
+
+
+def test_a_typing_error_in_one_of_two_routes_is_shown_with_an_alert_that_it_loses():
+    old, new = (config(to_pager("team=db"), to_pager(f"team={team}")) for team in ("web", "wbe"))
+    assert (
+        untried(old, new)["pager"]
+        == 'an alert such as {alertname="Example",team="web"} would no longer go there'
+    )
+
+
+def test_a_value_that_an_expression_loses_is_found():
+    old, new = (config(to_pager(f"severity=~{values}")) for values in ("page|critical", "page"))
+    assert 'severity="critical"' in untried(old, new)["pager"]
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_the_samples_find_a_difference_whenever_any_alert_has_one(seed):
+    draw = Random(seed)
+    names, values = ("team", "env", "severity"), ("a", "b", "c")
+
+    def route():
+        matchers = [
+            name + draw.choice(("=a", "=b", "=c", "=c", "!=a", "=~a|b"))
+            for name in draw.sample(names, draw.randint(1, 2))
+        ]
+        receiver, goes_on = draw.choice(("chat", "pager", "mail")), draw.random() < 0.3
+        return f"{{matchers: {matchers}, receiver: {receiver}, continue: {str(goes_on).lower()}}}"
+
+    def receivers(routes):
+        root = build_routes(config(*routes).route)
+        alerts = (dict(zip(names, chosen, strict=True)) for chosen in product(("", "d", *values), repeat=3))
+        return [sorted(taker.options.receiver for taker in root.match(labels)) for labels in alerts]
+
+    for _ in range(15):
+        old = [route() for _ in range(draw.randint(2, 6))]
+        new = old.copy()
+        moved = new.pop(draw.randrange(len(new)))
+        for added in draw.choice(([], [moved], [moved], [route()], [moved, route()])):
+            new.insert(draw.randint(0, len(new)), added)
+        assert bool(untried(config(*old), config(*new))) == (receivers(old) != receivers(new)), (old, new)
