@@ -156,7 +156,10 @@ class _Secret(Kind["Secret | None"]):
         if secret is None or (not secret.reveal() and self._empty_is_unset):
             return None
         # A block of YAML ends with a line break, and a tool that inlines a file brings its byte order mark along.
-        return Secret(secret.reveal().removeprefix("\ufeff").strip("\r\n"), secret.parts)
+        value, written = (
+            text.removeprefix("\ufeff").strip("\r\n") for text in (secret.reveal(), secret.written)
+        )
+        return Secret(value, secret.parts, written)
 
     def show(self, value: Secret | None) -> Tree:
         return SECRET_TEXT if value is not None and value.reveal() else None

@@ -114,6 +114,23 @@ def test_the_variables_of_a_node_are_compared_by_their_names(
     assert judged(old.replace(before, after), old=old).outcome is outcome
 
 
+@pytest.mark.parametrize("secret", ["hunter1", "hunter2", "hunter4"])
+def test_no_kind_of_secret_puts_the_value_of_a_variable_into_the_digest(
+    monkeypatch: pytest.MonkeyPatch, secret: str
+) -> None:
+    old = (
+        FIRST.replace(f"[{secret}]", "['${TOKEN}']")
+        .replace(f"{secret},", "'${TOKEN}',")
+        .replace(secret, "${TOKEN}")
+    )
+    answers = []
+    for value in ("one", "another"):
+        monkeypatch.setenv("TOKEN", value)
+        answers.append(digests(loads(old, "", expand_env=True)))
+    assert answers[0] == answers[1]
+    assert judged(f"# A comment\n{old}", old=old).outcome is Outcome.UNCHANGED
+
+
 def test_without_digests_the_secrets_are_not_known() -> None:
     verdict = judged(FIRST, has_digests=False)
     assert verdict.outcome is Outcome.UNKNOWN
