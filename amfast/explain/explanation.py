@@ -238,7 +238,7 @@ class Past:
     was_muted_otherwise: bool = False
     """Whether a mute was recorded earlier in its incident or after its end, and may have had a part."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
-    """As ``notified``, for the earlier firings of the same incident."""
+    """As ``notified``, for the latest earlier firing of the same incident that each has got."""
     still_open: set[tuple[str, str]] = field(default_factory=set)
     """Those of these integrations that got no resolution before the last firing began."""
     acknowledged_earlier: list[str] = field(default_factory=list)
@@ -248,7 +248,7 @@ class Past:
         """The past of a further firing of the incident, which was too short for the history."""
         return Past(
             since_ns=self.since_ns,
-            notified_earlier=self.notified | self.notified_earlier,
+            notified_earlier=self.notified_earlier | self.notified,
             acknowledged_earlier=self.acknowledged_earlier,
         )
 

@@ -45,16 +45,7 @@ def past_of(mentions: Sequence[Mention]) -> Past:
     last, *earlier = _firings([mention for mention in mentions if mention.kind not in OF_FLUSHES])
     for mention in last:
         _note(past, mention)
-    was_told_of_end = set()
-    for mention in (mention for firing in earlier for mention in firing):
-        if mention.kind == "fired":
-            _note_start(past, mention)
-        elif mention.kind == "notified" and mention.alert["state"] != "firing":
-            was_told_of_end.add(_integration(mention))
-        elif mention.kind == "notified":
-            _note_notified(past.notified_earlier, mention)
-            if _integration(mention) not in was_told_of_end:
-                past.still_open.add(_integration(mention))
+    _note_earlier(past, earlier)
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
     for mention in mentions:
         if mention.kind in MUTED_GROUPS and past.arrived_ns <= mention.at_ns < (past.ends_at_ns or NEVER_NS):
@@ -109,6 +100,23 @@ def _note(past: Past, mention: Mention) -> None:
         past.notified_last.setdefault(_integration(mention), _notification(mention))
 
 
+def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:
+    """Add the firings of the incident before the last one, which come the latest first."""
+    was_told_of_end = set()
+    for firing in firings:
+        notified: dict[tuple[str, str], LastNotification] = {}
+        for mention in firing:
+            if mention.kind == "fired":
+                _note_start(past, mention)
+            elif mention.kind == "notified" and mention.alert["state"] != "firing":
+                was_told_of_end.add(_integration(mention))
+            elif mention.kind == "notified":
+                _note_notified(notified, mention)
+                if _integration(mention) not in was_told_of_end:
+                    past.still_open.add(_integration(mention))
+        past.notified_earlier = notified | past.notified_earlier
+
+
 def _note_start(past: Past, fired: Mention) -> None:
     past.since_ns = may_have_fired_ns(_ns(fired.alert["startsAt"]), fired.at_ns)
 
@@ -121,14 +129,15 @@ def _note_notified(notified: dict[tuple[str, str], LastNotification], mention: M
 
 
 def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
-    """Add the mutes that a flush has found while the alert fired. They come the earliest first."""
+    """Add the mutes that a flush found while the alert fired, or that held from its start. The earliest is first."""
     if past.since_ns is None:
         return
     for mention in mutes:
         by = mention.entry["by"]
         # Earlier versions have not recorded when a mute began.
         began_ns = max(mention.at_ns, _ns(by["startsAt"])) if "startsAt" in by else mention.at_ns
-        is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns
+        has_held_throughout = "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
+        is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
         was_over = "endsAt" in by and _ns(by["endsAt"]) <= past.arrived_ns
         if mention.at_ns < past.since_ns - _BATCH_NS or was_over:
             continue

@@ -36,6 +36,32 @@ def test_an_alert_that_pauses_between_two_flushes_stays_open_at_its_receiver(nod
     assert of_notifications(nodes) == [f"{PAGED}, and got no resolution before it fired again."]
 
 
+def test_of_an_alert_that_flaps_for_hours_the_last_page_is_named_and_not_the_first(nodes: Nodes) -> None:
+    for _ in range(3):
+        fire(nodes, PAGE, 310)
+        nodes.pass_s(290)
+    fire(nodes, PAGE, 60)
+    nodes.pass_s(20)
+    fire(nodes, PAGE, 20)
+    nodes.pass_s(400)
+    last_page = nodes.get("history?event=notified&limit=2")["entries"][1]
+    assert (last_page["firing"], last_page["at"][11:19]) == (1, "08:31:00")
+    assert of_notifications(nodes)[0].startswith("pager/webhook[0] was notified at 08:31:00Z that it fired")
+
+
+def test_a_silence_that_held_all_the_time_is_the_reason_although_no_flush_saw_the_alert_fire(
+    nodes: Nodes,
+) -> None:
+    nodes.post(PAGE | {"instance": "other"})
+    nodes.pass_s(60)
+    nodes.silence("instance=a", for_s=9000)
+    fire(nodes, PAGE, 100)
+    nodes.pass_s(600)
+    assert of_notifications(nodes, "filter=instance=a") == [
+        f"{NOBODY}it was silenced by ops@example.org (node drain)."
+    ]
+
+
 def test_without_a_history_a_short_relapse_does_not_deny_the_first_page() -> None:
     with Nodes(CONFIG, 1, "chat pager lead") as nodes:
         fire(nodes, PAGE, 320)
