@@ -18,6 +18,7 @@ class InForce(Protocol):
     resolve_timeout_ns: int
     warnings: Sequence[str]
     holes: Sequence[str]
+    templates_digest: str
 
     @property
     def config(self) -> Config: ...

@@ -58,7 +58,8 @@ class StatusQueries:
         config = self._in_force.config
         if config.hash_of_both not in self._digests:
             self._digests = {config.hash_of_both: asyncio.ensure_future(asyncio.to_thread(digests, config))}
-        return await asyncio.shield(self._digests[config.hash_of_both])
+        of_templates = {"templates": self._in_force.templates_digest}
+        return await asyncio.shield(self._digests[config.hash_of_both]) | of_templates
 
     def resolve_timeout_ns(self) -> int:
         return self._in_force.resolve_timeout_ns

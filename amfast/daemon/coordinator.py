@@ -128,6 +128,8 @@ class Coordinator:
         """What ``check-config`` would warn of in the configuration in force."""
         self.holes: Sequence[str] = ()
         """See :meth:`amfast.daemon.config_warnings.SafetyNets.holes`."""
+        self.templates_digest = ""
+        """See :attr:`amfast.template.rendering.Renderer.digest`."""
 
     @property
     def loaded_ns(self) -> int:
@@ -425,6 +427,7 @@ class Coordinator:
         """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""
         log, broken_texts = self._parts.log, list(typos(new.config, new.templates))
         self.warnings, self.holes = (*new.config.warnings, *broken_texts, *findings.warnings), findings.holes
+        self.templates_digest = new.templates.digest
         for typo in broken_texts:
             log.warning("A text of a receiver can never be rendered", extra={"attrs": {"err": typo}})
         for warning in findings.warnings:

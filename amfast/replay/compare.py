@@ -158,6 +158,7 @@ def _difference(
     usual, coming = before.between(end_ns, near_ns), reloaded.between(end_ns, near_ns)
     lost = _resolved(usual) - _resolved(coming)
     unresolved = [before.firing(its_hash, end_ns) for its_hash in lost]
+    coming = _without_old_resolutions(coming, usual)
     unusual = list(_unusual(coming, usual, end_ns))
     named = {its_hash for one in unusual for its_hash in one.firing}
     moved = {
@@ -194,6 +195,25 @@ def _shifted(own: _Notified, other: _Notified, end_ns: int, near_ns: int) -> int
 
 def _resolved(notifications: Iterable[RecordedNotification]) -> set[int]:
     return {its_hash for one in notifications for its_hash in one.resolved}
+
+
+def _without_old_resolutions(
+    coming: Sequence[RecordedNotification], usual: Sequence[RecordedNotification]
+) -> list[RecordedNotification]:
+    """Make the notifications that come with or without a reload alike.
+
+    Every reload puts the resolved alerts that the node still stores into their groups again, as in Alertmanager. That
+    a message which is due anyway lists them once more is no effect of the new file.
+    """
+    old = _resolved(coming) - _resolved(usual)
+    bare = [
+        notification._replace(resolved=tuple(alert for alert in notification.resolved if alert not in old))
+        for notification in coming
+    ]
+    unmatched = set(map(id, _without(bare, usual)))
+    return [
+        whole if id(stripped) in unmatched else stripped for whole, stripped in zip(coming, bare, strict=True)
+    ]
 
 
 def _without(

@@ -27,6 +27,8 @@ INTEGRATION: Final = "integration"
 """This stands for a key if the whole integration is added or removed. Its value is the kind."""
 REACHED: Final = "reached"
 """This stands for a key if a receiver gets its first route or loses its last. Being a fallback counts as a route."""
+TEMPLATE_FILES: Final = "templateFiles"
+"""This stands for a key if the content of the template files differs. It has no values."""
 _OAUTH2: Final = "smtp_oauth2."
 _FILE_KEYS: Final = "_file", "files", "path", "templates"
 

@@ -16,7 +16,14 @@ from amfast.config.types import Config
 from amfast.replay.compare import Difference
 from amfast.replay.past import Past
 from amfast.replay.routing import routes_alike
-from amfast.replay.settings import Setting, Settings, compare_general, compare_settings, file_of
+from amfast.replay.settings import (
+    TEMPLATE_FILES,
+    Setting,
+    Settings,
+    compare_general,
+    compare_settings,
+    file_of,
+)
 from amfast.replay.untried import untried
 
 Hidden = Mapping[str, Sequence[str]]
@@ -77,15 +84,18 @@ def judge(
     *,
     is_chosen: Callable[[str], bool],
     digests: Callable[[], Mapping[str, str]] | None,
-    template_flaws: Sequence[str] = (),
+    flaws: Sequence[str] = (),
+    are_templates_changed: bool = False,
 ) -> Verdict:
     """Weigh the differences of a replay with what it cannot show.
 
     ``digests`` is None if ``old`` was read from files. Otherwise a node has printed it, and the function asks that node
-    for the digests of its secrets. The answer is empty if it gives none.
+    for the digests of its secrets. The answer is empty if it gives none. ``flaws`` are mistakes in the new files that a
+    node would run with.
     """
     is_masked, is_alike = digests is not None, routes_alike(old, new)
     settings = compare_settings(old, new, is_masked=is_masked)
+    general = compare_general(old, new, is_masked=is_masked)
     hidden, changes_secret = _secrets(old, new, settings, is_chosen, digests or dict)
     notified = {difference.whom: difference for difference in differences if is_chosen(difference.whom)}
     changed = {whom: keys.changed for whom, keys in settings.items() if keys.changed and is_chosen(whom)}
@@ -97,15 +107,17 @@ def judge(
         outcome = (
             Outcome.UNKNOWN if doubts or whom in hidden or _receiver(whom) in reasons else Outcome.UNCHANGED
         )
-        if difference.is_one or whom in changed:
+        # If nothing differs that decides about notifications, the reload sends only what every reload would.
+        if whom in changed or (difference.is_one and (general or not is_alike)):
             outcome = Outcome.CHANGES
         findings.append(Finding(outcome, difference, changed.get(whom, ())))
     known = {finding.difference.whom for finding in findings if finding.outcome is Outcome.CHANGES}
     doubts += _of_other_alerts([whom for whom in settings if is_chosen(whom) and whom not in known], reasons)
-    doubts += [f"whether all messages can be made: {flaw}" for flaw in template_flaws]
+    doubts += [f"whether the new configuration does its job: {flaw}" for flaw in flaws]
     if hidden and not changes_secret:
         doubts.append(f"whether {keys_of(hidden)} changes for {', '.join(hidden)}")
-    general = compare_general(old, new, is_masked=is_masked)
+    if are_templates_changed:
+        general.append(Setting(TEMPLATE_FILES, "", ""))
     return Verdict(past, is_alike, findings, general, hidden, changes_secret, doubts, is_masked)
 
 

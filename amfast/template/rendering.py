@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import difflib
+import hashlib
 import re
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
@@ -32,6 +33,7 @@ _QUOTED: Final = r"""
     "(?:\\.|[^"\\])*" | `[^`]*` | '[^']*'
     """
 """This finds quotations in an error of the parser. Names, keywords and single characters cannot be secret."""
+_DIGEST_CHARS: Final = 16
 _NEAR: Final = 0.7
 """A suggested function name must be this similar, so that ``len`` is not suggested for ``env``."""
 _IN_ZONE: Final = "TIME | tz ZONE | date LAYOUT"
@@ -82,6 +84,12 @@ class Renderer:
         found = templates.Templates.of(self._sources, _functions(self._now, self._route_label))
         found.fixed = self.fixed
         return found
+
+    @cached_property
+    def digest(self) -> str:
+        """Stands for the names and the content of the user's files; empty if there are none."""
+        own = [source for source in self._sources if source[0]]
+        return hashlib.sha256(ascii(own).encode()).hexdigest()[:_DIGEST_CHARS] if own else ""
 
     async def aside(self, work: Callable[[Renderer], T]) -> T:
         """Run long work in a thread, with a copy of this renderer. Calls run one after the other."""

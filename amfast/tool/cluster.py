@@ -86,7 +86,7 @@ def _health_text(cluster: Any, health: Any, *, is_extended: bool) -> str:  # noq
     findings += (f"Warning: {finding['text']}" for finding in health.get("warnings", ()))
     if findings:
         text += "\n" + "".join(f"- {formats.printable(finding)}\n" for finding in findings)
-    if any(finding["kind"] == "receiver" for finding in health["problems"]):
+    if any(finding.get("kind") == "receiver" for finding in health["problems"]):
         text += _HOW_A_FAILURE_ENDS
     if is_extended and cluster["status"] != "disabled":
         rows = [["Address", "Name", "Position", "Peer Wait", "Version", "Configuration"]]

@@ -28,7 +28,15 @@ if TYPE_CHECKING:
 _EXIT_STATUS: Final = {"unchanged": 0, "changes": 2, "unknown": 3}
 _BAR: Final = 30
 _NAMES_SHOWN: Final = 10
-_DIGESTS: Final = "salt", "original", "extra", "originalVariables", "extraVariables", "emptyLists"
+_DIGESTS: Final = (
+    "salt",
+    "original",
+    "extra",
+    "originalVariables",
+    "extraVariables",
+    "emptyLists",
+    "templates",
+)
 _ABOUT: Final = """\
 Say what another configuration would have notified, and what its reload would send.
 
@@ -92,36 +100,50 @@ def _verdict(options: Options, call: Call) -> Verdict:
     try:
         old, new = _configurations(options, call)
     except UnreadableError as error:
-        _template_flaws(options, call)
+        _templates(options, call)
         return without_present(_past(options, call), str(error))
-    flaws = _template_flaws(options, call)
+    flaws, are_templates_changed = _templates(options, call)
     names = [receiver.name for config in (old, new) for receiver in config.receivers]
     is_chosen = _chosen(options.receivers, names)
     past = _past(options, call)
     with _progress() as shown:
         differences = compare(old, new, past, shown)
     digests = None if options.present else partial(_digests, call)
-    return judge(old, new, past, differences, is_chosen=is_chosen, digests=digests, template_flaws=flaws)
+    return judge(
+        old,
+        new,
+        past,
+        differences,
+        is_chosen=is_chosen,
+        digests=digests,
+        flaws=[*flaws, *_new_holes(old, new)],
+        are_templates_changed=are_templates_changed,
+    )
 
 
-def _template_flaws(options: Options, call: Call) -> list[str]:
-    """Why texts of the new files can never be rendered. Raises AmfastError if a template file would fail the reload."""
-    from amfast.config.files import read_bytes  # noqa: PLC0415 - slow to load
-    from amfast.config.load import loads, read_extra_bytes  # noqa: PLC0415
-    from amfast.receivers.template_warnings import typos  # noqa: PLC0415
-    from amfast.template import globs, gotime  # noqa: PLC0415
-    from amfast.template.loading import load_templates  # noqa: PLC0415
+def _templates(options: Options, call: Call) -> tuple[list[str], bool]:
+    """The flaws of the new templates, and whether their files differ from the present ones. Raises AmfastError."""
+    from amfast.tool.replay_templates import read_templates  # noqa: PLC0415 - slow to load
 
-    data = read_bytes(options.config_file, "the configuration file")
-    extra = read_extra_bytes(options.config_extra) if options.config_extra else None
-    read = partial(loads, data, mode=call.words.mode, extra=extra, keeps_variables=True)
-    config = read(options.config_file, extra_name=options.config_extra)
-    templates = load_templates(config.templates, lambda: gotime.Time(0))
-    # A path such as /etc/alertmanager/*.tmpl is one of the node's machine, and this may be another.
-    if absent := [glob for glob in read("").templates if glob.startswith("/") and not globs.expand(glob)]:
-        call.warn(f"Warning: templates are not checked, as this machine has no {', '.join(absent)}.\n")
-        return []
-    return list(typos(config, templates))
+    new = read_templates(options.config_file, options.config_extra, call.words.mode)
+    if new.absent:
+        call.warn(f"Warning: templates are not checked, as this machine has no {', '.join(new.absent)}.\n")
+        return [], False
+    if not options.present:
+        return new.flaws, _digests(call).get("templates", new.digest) != new.digest
+    try:
+        return new.flaws, read_templates(options.present, "", call.words.mode).digest != new.digest
+    except AmfastError:  # The new files mend a template that does not parse.
+        return new.flaws, True
+
+
+def _new_holes(old: Config, new: Config) -> list[str]:
+    """The safety nets that would catch nothing after the reload, by which the health of the cluster would fail."""
+    from amfast.daemon.config_warnings import examine  # noqa: PLC0415 - slow to load
+    from amfast.dispatch.route import build_routes  # noqa: PLC0415
+
+    before, after = (examine(config, build_routes(config.route)).holes for config in (old, new))
+    return [hole for hole in after if hole not in before]
 
 
 def _digests(call: Call) -> dict[str, str]:

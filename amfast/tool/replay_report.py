@@ -10,7 +10,7 @@ from typing import Final
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.replay.compare import Case, Difference
-from amfast.replay.settings import INTEGRATION, REACHED, Setting
+from amfast.replay.settings import INTEGRATION, REACHED, TEMPLATE_FILES, Setting
 from amfast.replay.verdict import Finding, Outcome, Verdict, keys_of
 from amfast.tool.formats import printable
 
@@ -24,6 +24,7 @@ _VALUE_CHARS: Final = 80
 _WHOLE: Final = {
     INTEGRATION: ("the integration is removed", "the integration is added"),
     REACHED: ("no route leads to it any more", "a route leads to it for the first time"),
+    TEMPLATE_FILES: ("the content of the template files changes",) * 2,
 }
 """The words for what is lost, and for what is gained."""
 

@@ -429,13 +429,14 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [salt, original, extra, originalVariables, extraVariables, emptyLists]
+                required: [salt, original, extra, originalVariables, extraVariables, emptyLists, templates]
                 properties:
                   salt: {type: string}
                   original: {type: string}
                   extra: {type: string}
                   originalVariables: {type: string}
                   extraVariables: {type: string}
+                  templates: {type: string, description: The digest of the template files; empty if there are none.}
                   emptyLists: {type: string, description: 'The paths of the empty lists that the status leaves out, with spaces between them.'}
         <<: *reading
 

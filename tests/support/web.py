@@ -104,7 +104,7 @@ class StandIns:
         return ""
 
     async def secret_digests(self) -> dict[str, str]:
-        return digests(loads("route: {receiver: a}\nreceivers: [{name: a}]", ""))
+        return digests(loads("route: {receiver: a}\nreceivers: [{name: a}]", "")) | {"templates": ""}
 
     def cluster(self) -> ClusterStatus:
         return ClusterStatus(None, "disabled", ())

@@ -234,4 +234,10 @@ def test_a_replay_says_what_a_cluster_sends_when_it_reloads(seed: int, tmp_path:
     if not any(one.is_one for one in differences):
         _, usual = lived(seed, old, None, RELOAD_S + 59, tmp_path / "left alone")
         soon = [one for one in real if one.at_s < RELOAD_S + 59]
+        # Every reload has a message that is due anyway list old resolutions again, which is no difference.
+        due = {alert for one in usual if one.at_s >= RELOAD_S for alert in one.resolved}
+        soon = [
+            one._replace(resolved=[alert for alert in one.resolved if alert in due or one.at_s < RELOAD_S])
+            for one in soon
+        ]
         assert (only_in(soon, usual), only_in(usual, soon)) == ([], [])

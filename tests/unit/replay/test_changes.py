@@ -85,12 +85,14 @@ def tool(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> Iterator[Replay]:
     def tool(
-        new: str, *entries: object, flags: tuple[str, ...] = (), old: str = CONFIG, **members: object
+        new: str, *entries: object, flags: tuple[str, ...] = (), old: str | None = CONFIG, **members: object
     ) -> tuple[int, str]:
-        Path("old.yml").write_text(old)
+        if old is not None:
+            Path("old.yml").write_text(old)
+            flags = ("--present=old.yml", *flags)
         Path("new.yml").write_text(new)
         Path("events").write_bytes(exported(*entries, **members))
-        status = main(["replay", "--present=old.yml", "--config.file=new.yml", "--events=events", *flags])
+        status = main(["replay", "--config.file=new.yml", "--events=events", *flags])
         return status, b"".join(capsysbinary.readouterr()).decode()
 
     with monkeypatch.context() as patch:
@@ -131,6 +133,19 @@ team/webhook[0]: 2 notifications, then 2
 def test_other_changes_that_page_at_the_reload_are_named(tool: Replay, old: str, new: str, said: str) -> None:
     status, out = tool(CONFIG.replace(old, new), change(0, "Disk", instance="a"), until(600))
     assert (status, said in out) == (2, True), out
+
+
+def test_a_notification_that_is_due_anyway_is_no_change_because_it_lists_an_old_resolution_again(
+    tool: Replay,
+) -> None:
+    entries = [change(0, "Disk", instance=name) for name in "ab"]
+    entries += [change(100, "Disk", "ended", instance="a"), change(400, "Disk", instance="c"), until(410)]
+    for new, expected in (
+        (f"# A comment\n{CONFIG}", 0),
+        (f"{CONFIG}inhibit_rules: [{{source_matchers: [a=b]}}]", 3),
+    ):
+        status, out = tool(new, *entries)
+        assert (status, "the reload itself" in out) == (expected, False), out
 
 
 def test_a_resolution_that_the_reload_drops_is_named(tool: Replay) -> None:
@@ -439,6 +454,24 @@ def test_a_template_that_the_new_file_calls_and_that_is_gone_leaves_no_verdict(t
     elsewhere = config.replace("[a.tmpl]", "[/of/the/node/a.tmpl]")
     status, out = tool(elsewhere, *STORY, old=elsewhere)
     assert (status, "templates are not checked" in out) == (0, True)
+
+
+def test_an_edit_of_a_template_file_alone_is_a_change(tool: Replay) -> None:
+    config = f"{CONFIG}templates: [a.tmpl]\n"
+    Path("before").mkdir()
+    Path("before/am.yml").write_text(config)
+    Path("before/a.tmpl").write_text('{{ define "to" }}a@x.example{{ end }}')
+    for address, expected in ("a@x.example", 0), ("b@x.example", 2):
+        Path("a.tmpl").write_text(f'{{{{ define "to" }}}}{address}{{{{ end }}}}')
+        status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
+        assert (status, "the content of the template files changes" in out) == (expected, bool(expected)), out
+
+
+def test_a_misspelt_receiver_in_the_second_file_leaves_no_verdict(tool: Replay) -> None:
+    Path("amfast.yml").write_text("receivers: {taem: {min_age: 15m}}")
+    status, out = tool(CONFIG, *STORY, flags=("--config.extra=amfast.yml",))
+    assert (status, "amfast.yml names the receiver 'taem', which does not exist" in out) == (3, True), out
+    assert tool(CONFIG, *STORY, flags=("--present.extra=amfast.yml",))[0] == 0
 
 
 def test_another_resolve_timeout_cannot_be_judged(tool: Replay) -> None:
