@@ -498,11 +498,11 @@ class _Explainer:
             return True
         if since_ns < self._parts.loaded_ns:
             return False  # The group may have had another key.
-        is_first_firing = about.firing_ns is None or about.firing_ns[0] <= since_ns
-        if is_followed and is_first_firing:
-            return True
-        # An entry would not have expired yet.
-        return not logged_ns and about.now_ns - since_ns < route.options.repeat_interval_ns
+        if not logged_ns:
+            return (
+                about.now_ns - since_ns < route.options.repeat_interval_ns
+            )  # An entry would not have expired yet.
+        return is_followed and (about.firing_ns is None or about.firing_ns[0] <= since_ns)
 
     def _attempt(self, attempt: Attempt | None, notified_ns: int = 0) -> ex.Attempt | None:
         if attempt is None or (began_ns := self._wall_ns(attempt.began_us)) is None:

@@ -298,6 +298,18 @@ def test_an_attempt_without_an_answer_is_no_proof_that_nobody_was_notified(nodes
     assert nodes.get("history?event=failed")["entries"][-1]["mayHaveArrived"]
 
 
+def test_a_page_is_not_denied_after_its_entry_of_the_log_has_expired_while_the_repeats_fail(
+    nodes: Nodes,
+) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(600)
+    nodes.receivers["pager"].mode = "refuses"
+    nodes.pass_s(40_000)
+    assert said(nodes)[0].startswith(
+        "pager/webhook[0] was notified at 08:01:00Z; the next notification has not"
+    )
+
+
 def test_a_node_that_was_away_when_an_alert_was_resolved_names_the_time_that_the_others_saw(
     tmp_path: Path,
 ) -> None:
