@@ -103,7 +103,7 @@ class Alerts(Protocol):
         ...
 
     def starts_ns(self, start: int, count: int, /) -> list[int]:
-        """The start times of ``count`` alerts from the position ``start``."""
+        """The start times of ``count`` alerts from the position ``start``. Without texts, as they are now."""
         ...
 
     def incidents_ns(self, start: int, count: int, /) -> list[int]:

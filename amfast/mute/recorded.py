@@ -157,7 +157,7 @@ class RecordingInhibitor:
 
     def _record(self, alerts: Alerts, position: int, key: int, verdict: Verdict | None) -> None:
         record, keep = self._recording.record, self._recording.keep
-        muted_by = verdict and (verdict[1].fingerprint, _starts_ns(alerts, position))
+        muted_by = verdict and (verdict[1].fingerprint, alerts.starts_ns(position, 1)[0])
         if keep is not None and not self._last.has_changed(key, muted_by):
             keep = None
         if verdict is None or (record is None and keep is None):
@@ -310,7 +310,7 @@ class RecordingSilences:
 
     def _record(self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...]) -> None:
         record, keep = self._recording.record, self._recording.keep
-        muted_by = (ids, _starts_ns(alerts, position)) if ids else None
+        muted_by = (ids, alerts.starts_ns(position, 1)[0]) if ids else None
         if keep is not None and not self._last.has_changed(key, muted_by):
             keep = None
         if not ids or (record is None and keep is None):
@@ -325,11 +325,6 @@ class RecordingSilences:
                 record(SilenceMuted(silence, labels, fingerprint))
         if keep is not None:
             keep(Silenced(self._stored, labels))
-
-
-def _starts_ns(alerts: Alerts, position: int) -> int:
-    """The start of an alert, or 0 if the flush has not taken it."""
-    return alerts.starts_ns(position, 1)[0] if alerts.has_texts else 0
 
 
 def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:

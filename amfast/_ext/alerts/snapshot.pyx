@@ -281,9 +281,13 @@ cdef class SnapshotAlerts:
         return self.snapshot.has_texts
 
     def starts_ns(self, uint32_t start, uint32_t count):
-        cdef Seen* seen = self._seen()
+        cdef Seen* seen = self.snapshot.seen
+        cdef Row* rows = self.snapshot.table.rows
         cdef uint32_t i
-        return [total_ns(&seen[self._place(i)].starts) for i in range(start, min(self.size, start + count))]
+        return [
+            total_ns(&seen[self._place(i)].starts if seen else &rows[self.snapshot.rows[self._place(i)]].starts)
+            for i in range(start, min(self.size, start + count))
+        ]
 
     def incidents_ns(self, uint32_t start, uint32_t count):
         cdef Seen* seen = self._seen()

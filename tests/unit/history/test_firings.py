@@ -170,6 +170,22 @@ def test_an_alert_that_one_sender_resolves_twice_while_another_still_fires_has_b
         assert [entry["event"] for entry in entries] == ["ended", "fired"] * 2
 
 
+@pytest.mark.parametrize("receivers", [("nobody",), ("nobody", "page")])
+def test_a_receiver_without_integrations_has_each_firing_recorded_as_silenced_once(
+    receivers: tuple[str, ...], tmp_path: Path
+) -> None:
+    routes = ", ".join(f"{{receiver: {name}, continue: true}}" for name in receivers)
+    config = CONFIG.replace("4h}", f"4h, routes: [{routes}]}}").replace(
+        "receivers:", "receivers:\n- {name: nobody}"
+    )
+    with Nodes(config).with_histories(tmp_path) as nodes:
+        nodes.silence("instance=a", for_s=9000)
+        for _ in range(2):
+            nodes.post(DOWN, ends_in_s=500)
+            nodes.pass_s(700)
+        assert len(nodes.get("history?event=silenced")["entries"]) == 2
+
+
 def test_nodes_of_the_last_release_describe_alerts_and_have_them_described(nodes: Nodes) -> None:
     text = '{"labels":{}}'
     reply = json.dumps([[[7, text]], {}, False]).encode()
