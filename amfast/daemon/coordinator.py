@@ -284,6 +284,11 @@ class Coordinator:
             one.name: carried_over(one.integrations, before.get(one.name, ())) for one in config.receivers
         }
         pipelines, integrations = self._pipelines(config, root, stages, templates, known)
+        known |= {
+            one.name: carried_over(one.integrations, ())
+            for one in config.receivers
+            if one.name not in pipelines
+        }
         return Prepared(config, templates, root, destinations, inhibitor, pipelines, integrations, known)
 
     async def _put_in_force(self, new: Prepared, timers: Mapping[GroupName, int] | None = None) -> None:
@@ -319,7 +324,9 @@ class Coordinator:
         dispatcher.begin()
         before, self._in_force = self._in_force, new
         for receiver_name, integrations in new.known.items():
-            follow_configuration(self.nflog, receiver_name, integrations)
+            follow_configuration(
+                self.nflog, receiver_name, integrations, is_used=receiver_name in new.pipelines
+            )
         parts.context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers

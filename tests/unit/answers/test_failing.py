@@ -95,6 +95,18 @@ def test_only_a_change_of_its_own_settings_ends_the_failure(before, after, index
         assert failing(nodes) == indexes
 
 
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_receiver_that_loses_its_last_route_is_failing_no_more(is_restarted):
+    config = CONFIG.replace("]}]", f"]}}, {{name: other, webhook_configs: [{OTHER}]}}]")
+    with Nodes(config, receivers="page other") as nodes:
+        lose_a_page(nodes)
+        assert failing(nodes) == [0]
+        nodes.config = config.replace("receiver: page", "receiver: other")
+        nodes.restart(0) if is_restarted else nodes.reload()
+        nodes.pass_s(30)
+        assert failing(nodes) == []
+
+
 def test_an_attempt_that_a_stop_cuts_off_after_a_moment_is_no_failure():
     with Nodes(CONFIG) as nodes:
         nodes.receivers["page"].mode = "hangs"
