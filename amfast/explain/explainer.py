@@ -429,7 +429,8 @@ class _Explainer:
             doubt = about.doubt or _UNANSWERED
         is_unrecorded &= not (last and last.fires)
         if is_unrecorded:
-            is_followed = has_alert and integration.send_resolved
+            is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
+            is_followed = has_alert and integration.send_resolved and not is_on_its_way
             has_resolution = last is not None and about.is_over
             if has_resolution or not self._log_is_proof(about, key, route, pipeline, is_followed=is_followed):
                 doubt = about.doubt or doubt
@@ -460,7 +461,9 @@ class _Explainer:
         if last and last.at_ns and not last.fires and about.firing_ns and last.at_ns < about.firing_ns[0]:
             return None  # That was the resolution of an earlier firing.
         if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
-            return None  # A resolution is owed only because an attempt without an answer may have arrived.
+            last = (
+                None  # A resolution may be owed only because an attempt without an answer may have arrived.
+            )
         if about.past is None:
             return last
         if (last is None or last.at_ns is None) and not about.is_over:

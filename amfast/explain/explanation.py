@@ -236,7 +236,7 @@ class Past:
     mutes: dict[str, None] = field(default_factory=dict)
     """What a flush has found to mute it while it fired, in order and in words such as ``silenced by ada``."""
     was_muted_otherwise: bool = False
-    """Whether a mute was recorded earlier in its incident or after its end, and may have had a part."""
+    """Whether a mute was recorded earlier in its incident, and may have had a part."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """As ``notified``, for the latest earlier firing of the same incident that each has got."""
     still_open: set[tuple[str, str]] = field(default_factory=set)

@@ -136,16 +136,17 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         by = mention.entry["by"]
         # Earlier versions have not recorded when a mute began.
         began_ns = max(mention.at_ns, _ns(by["startsAt"])) if "startsAt" in by else mention.at_ns
-        has_held_throughout = "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
+        # An inhibition has the start of its source, which may be older than the rule.
+        has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
         was_over = "endsAt" in by and _ns(by["endsAt"]) <= past.arrived_ns
-        if mention.at_ns < past.since_ns - _BATCH_NS or was_over:
+        if mention.at_ns < past.since_ns - _BATCH_NS or was_over or is_too_late:
             continue
-        if mention.at_ns >= past.arrived_ns - _BATCH_NS and not is_too_late:
+        if mention.at_ns >= past.arrived_ns - _BATCH_NS:
             past.mutes[_mute(mention.kind, by)] = None
             continue
         past.was_muted_otherwise = True
-        if "acknowledgedAt" in by and not is_too_late:
+        if "acknowledgedAt" in by:
             past.acknowledged_earlier = [_mute(mention.kind, by)]
 
 

@@ -305,7 +305,9 @@ def _not_yet(
         return f"It is not known whether {name} has been notified: {one.doubt}. No notification is recorded: {why}."
     is_alone = len(about.groups) == len(about.groups[0].integrations) == 1
     if trouble or not is_alone or _may_others_know(about):
-        return f"{name} has not been notified yet: {why}."
+        twice = sum(other.receiver == group.receiver for other in about.groups) > 1
+        route = f" by the route {format_matchers(group.matchers)}" if twice else ""
+        return f"{name} has not been notified yet{route}: {why}."
     starts_ns = min(about.starts_at_ns or 0, about.now_ns)
     has_fired_before = (about.incident_began_ns or about.now_ns) + _CLOCKS_NS < starts_ns
     return f"Nobody has been notified {'of this firing ' if has_fired_before else ''}yet: {why}."

@@ -22,11 +22,14 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
         return "it ended while its notification waited in line"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
-    if mutes := list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else ()):
-        return f"it was {listed(mutes[:LISTED_MAX])}"
-    may_have_been_muted = about.is_muted(group) or bool(integration.doubt)
+    mutes = list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else [])
+    may_have_been_muted = bool(mutes or integration.doubt)
     by_routes = _by_recorded_routes if past.routes else _by_present_route
-    return by_routes(about, past, group, may_have_been_muted=may_have_been_muted)
+    # A mute may have been short, so it does not replace a reason that is enough by itself.
+    reasons = [by_routes(about, past, group, may_have_been_muted=may_have_been_muted)]
+    if mutes:
+        reasons.append(f"it was {listed(mutes[:LISTED_MAX])}")
+    return ", and ".join(filter(None, reasons))
 
 
 def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_have_been_muted: bool) -> str:
@@ -53,7 +56,9 @@ def _by_present_route(about: Explanation, past: Past, group: Group, *, may_have_
     if group.muted_then:
         reason = _muted_by(group.muted_then)
     else:
-        reason = _too_short(about, past, route, may_have_been_muted=may_have_been_muted)
+        reason = _too_short(
+            about, past, route, may_have_been_muted=may_have_been_muted or about.is_muted(group)
+        )
     if reason and about.was_reloaded:
         return f"by the present configuration, which was loaded later, {reason}"
     return reason
@@ -70,7 +75,8 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
     starts_ns, ends_ns = about.firing_ns
     length_ns = ends_ns - starts_ns
     short = f"it fired for only {format_duration(length_ns // NS * NS)}"
-    age_ns = length_ns if about.incident_began_ns is None else ends_ns - about.incident_began_ns
+    # The node forgets an incident that is over, but the history shows its earlier firings.
+    age_ns = ends_ns - (about.incident_began_ns or min(past.since_ns or starts_ns, starts_ns))
     if 0 <= age_ns < route.min_age_ns:
         young = f"its incident had lasted only {format_duration(age_ns // NS * NS)}"
         is_one_firing = 0 <= length_ns - age_ns <= ARRIVAL_NS and length_ns < route.min_age_ns

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain_past import CONFIG, PAGE, answer, fire, said
+from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, answer, fire, said
 
 NOT_KNOWN = "It is not known whether anybody was notified that it fired: "
 NOBODY = "Nobody was notified that it fired: "
@@ -308,6 +308,49 @@ def test_a_page_is_not_denied_after_its_entry_of_the_log_has_expired_while_the_r
     assert said(nodes)[0].startswith(
         "pager/webhook[0] was notified at 08:01:00Z; the next notification has not"
     )
+
+
+def test_a_page_is_not_denied_when_the_message_after_a_silence_fails(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    nodes.silence("instance=a", for_s=600)
+    nodes.post(PAGE | {"instance": "b"})
+    nodes.pass_s(600)
+    nodes.receivers["pager"].mode = "fails"
+    nodes.pass_s(400)
+    assert said(nodes, "filter=instance=a")[0].startswith(
+        "pager/webhook[0] was notified at 08:01:00Z; the next"
+    )
+
+
+def test_an_inhibition_rule_that_came_after_the_end_is_no_reason(nodes: Nodes) -> None:
+    nodes.post({"alertname": "Outage"}, PAGE | {"instance": "other"})
+    nodes.pass_s(60)
+    fire(nodes, PAGE, 100)
+    reload_with(nodes, "[alertname=RackDown]", "[alertname=Outage]")
+    nodes.pass_s(600)
+    assert "inhibited" not in of_notifications(nodes, "filter=instance=a")[0]
+
+
+def test_a_silence_that_came_after_the_end_leaves_the_wait_as_the_reason(nodes: Nodes) -> None:
+    nodes.post(PAGE | {"instance": "other"})
+    nodes.pass_s(60)
+    fire(nodes, PAGE, 100)
+    nodes.pass_s(60)
+    nodes.silence("instance=a", for_s=9000)
+    nodes.pass_s(600)
+    assert of_notifications(nodes, "filter=instance=a") == [
+        f"{NOBODY}it fired for only 1m40s, and changes of its group are sent every 5m."
+    ]
+
+
+def test_a_short_silence_does_not_hide_that_an_alert_was_too_young_to_escalate(tmp_path: Path) -> None:
+    config = CONFIG.replace("receiver: lead, mute_time_intervals: [morning]", "receiver: lead")
+    with Nodes(config, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        nodes.silence("team=slow", for_s=60)
+        fire(nodes, SLOW, 600)
+        nodes.pass_s(600)
+        assert "less than the min_age of 15m, and it was silenced by ops" in of_notifications(nodes)[0]
 
 
 def test_a_node_that_was_away_when_an_alert_was_resolved_names_the_time_that_the_others_saw(
