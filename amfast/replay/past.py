@@ -33,3 +33,5 @@ class Past:
     """Why alerts of the time that was asked for may be missing, in sentences; empty if none are."""
     short_gaps: Sequence[str] = ()
     """The same for restarts that are too short to leave a verdict in doubt."""
+    reconfigured_ns: int = 0
+    """When a reload has last changed the configuration; 0 if none is recorded."""

@@ -131,7 +131,9 @@ def _of_entries(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: C
     begin_ns, end_ns = _ns(snapshot["since"]), _ns(snapshot["at"])
     oldest_ns = _ns(entries[-1]["at"]) if entries else end_ns
     begin_ns = min(max(begin_ns, coverage.since_ns) if coverage else begin_ns, oldest_ns)
-    return of_node(entries, snapshot["alerts"], snapshot["silences"], begin_ns, end_ns)
+    past = of_node(entries, snapshot["alerts"], snapshot["silences"], begin_ns, end_ns)
+    reloads_ns = (_ns(entry["at"]) for entry in entries if entry["event"] == "reloaded" and entry["changed"])
+    return replace(past, reconfigured_ns=max(reloads_ns, default=0))
 
 
 def _with_coverage(past: Past, snapshot: Mapping[str, Any], coverage: Coverage | None) -> Past:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from functools import partial
 from pathlib import Path
@@ -123,18 +123,22 @@ def _verdict(options: Options, call: Call) -> Verdict:
 
 def _templates(options: Options, call: Call) -> tuple[list[str], bool]:
     """The flaws of the new templates, and whether their files differ from the present ones. Raises AmfastError."""
-    from amfast.tool.replay_templates import read_templates  # noqa: PLC0415 - slow to load
+    from amfast.tool.replay_templates import compare_templates, read_templates  # noqa: PLC0415 - slow to load
+
+    def ask_node() -> str | None:
+        is_node_meant = not options.present or (not options.events and _has_present_file(options, call))
+        return _digests(call).get("templates") if is_node_meant else None
 
     new = read_templates(options.config_file, options.config_extra, call.words.mode)
-    if new.absent:
-        call.warn(f"Warning: templates are not checked, as this machine has no {', '.join(new.absent)}.\n")
-        return [], False
-    if not options.present:
-        return new.flaws, _digests(call).get("templates", new.digest) != new.digest
-    try:
-        return new.flaws, read_templates(options.present, "", call.words.mode).digest != new.digest
-    except AmfastError:  # The new files mend a template that does not parse.
-        return new.flaws, True
+    flaws, is_changed, warning = compare_templates(new, options.present, call.words.mode, ask_node)
+    if warning:
+        call.warn(f"Warning: {warning}.\n")
+    return flaws, is_changed
+
+
+def _has_present_file(options: Options, call: Call) -> bool:
+    """Whether ``--present`` is the file that the node has read."""
+    return _has_read("alertmanager_config_hash", _load(options.present, "", None, options, call).hash, call)
 
 
 def _new_holes(old: Config, new: Config) -> list[str]:
@@ -232,7 +236,10 @@ def _past(options: Options, call: Call) -> Past:
     except history.NoHistoryError:
         with formats.expected():
             return sources.of_snapshot(history.snapshot(since, call))
+    with formats.optional():  # An early version refuses this kind of entry.
+        entries += history.entries(replace(asked, events=("reloaded",)), call, 1, coverage)
     with formats.expected():
+        entries.sort(key=lambda entry: times.order(entry["at"]), reverse=True)
         return sources.of_history(entries, history.snapshot(since, call), coverage.of_history)
 
 

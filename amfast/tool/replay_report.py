@@ -20,6 +20,9 @@ _WORDS: Final = {
     "later": "would be notified later",
     "earlier": "would be notified earlier",
 }
+_AS_IF: Final = (
+    "The reload may send less than this, if an earlier one has notified these alerts in the same groups."
+)
 _VALUE_CHARS: Final = 80
 _WHOLE: Final = {
     INTEGRATION: ("the integration is removed", "the integration is added"),
@@ -66,6 +69,9 @@ def _report(verdict: Verdict) -> Iterator[str]:
             yield from ("", f"{difference.whom}: {_many(before, 'notification')}, then {after}")
             yield from map(_setting, finding.settings)
             yield from _lines(difference, past.end_ns)
+    changes = [finding.difference for finding in verdict.findings if finding.outcome is Outcome.CHANGES]
+    if past.reconfigured_ns and any(difference.caused for difference in changes):
+        yield from ("", f"The configuration last changed at {_time(past.reconfigured_ns)}. {_AS_IF}")
     if verdict.general:
         yield from ("", "For all receivers:", *map(_setting, verdict.general))
     if same := ", ".join(names[Outcome.UNCHANGED]):

@@ -1,13 +1,19 @@
-"""Reads the template files of a configuration for ``replay``, which renders no messages."""
+"""Compares and checks template files for ``replay``, which renders no messages.
+
+The tool often runs where only the configuration file is, so a file that is not found is no proof of a change.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
+from os.path import realpath
 from typing import NamedTuple
 
 from amfast.config.files import read_bytes
 from amfast.config.load import loads, read_extra_bytes
 from amfast.matching.matcher import MatcherMode
+from amfast.model.errors import AmfastError
 from amfast.receivers.template_warnings import typos
 from amfast.template import globs, gotime
 from amfast.template.loading import load_templates
@@ -17,10 +23,19 @@ class Templates(NamedTuple):
     """What this machine has of the templates of a configuration."""
 
     digest: str
+    files: list[str]
     flaws: list[str]
     """Why texts of the configuration can never be rendered."""
     absent: list[str]
     """The absolute patterns that match no file. They are meant for the node's machine, and this may be another."""
+
+
+class Comparison(NamedTuple):
+    """What a replay has to say of the templates."""
+
+    flaws: list[str]
+    is_changed: bool = False
+    warning: str = ""
 
 
 def read_templates(path: str, extra_path: str, mode: MatcherMode) -> Templates:
@@ -30,5 +45,32 @@ def read_templates(path: str, extra_path: str, mode: MatcherMode) -> Templates:
     read = partial(loads, data, mode=mode, extra=extra, keeps_variables=True)
     config = read(path, extra_name=extra_path)
     templates = load_templates(config.templates, lambda: gotime.Time(0))
+    files = [realpath(file) for glob in config.templates for file in globs.expand(glob)]
     absent = [glob for glob in read("").templates if glob.startswith("/") and not globs.expand(glob)]
-    return Templates(templates.digest, list(typos(config, templates)), absent)
+    return Templates(templates.digest, files, list(typos(config, templates)), absent)
+
+
+def compare_templates(
+    new: Templates, present_path: str, mode: MatcherMode, ask_node: Callable[[], str | None]
+) -> Comparison:
+    """Compare with the files that ``present_path`` names, or else with those of the node, if it gives their digest."""
+    if new.absent and not new.files:
+        return Comparison(
+            [], warning=f"templates are not checked, as this machine has no {', '.join(new.absent)}"
+        )
+    digest = None
+    if present_path:
+        try:
+            present = read_templates(present_path, "", mode)
+        except AmfastError:  # The new files mend a template that does not parse.
+            return Comparison(new.flaws, is_changed=True)
+        if present.files and present.files != new.files:
+            digest = present.digest
+        elif not new.files:
+            return Comparison(new.flaws)
+    if (digest := digest or ask_node()) is None:
+        warning = "the template files are not compared, as those of the present configuration are not known"
+        return Comparison(new.flaws, warning=warning if new.files else "")
+    if digest != new.digest and (new.absent or not new.files):
+        return Comparison([f"no template file is found for {', '.join(new.absent) or 'it'} on this machine"])
+    return Comparison(new.flaws, is_changed=digest != new.digest)

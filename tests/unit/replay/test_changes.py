@@ -135,6 +135,16 @@ def test_other_changes_that_page_at_the_reload_are_named(tool: Replay, old: str,
     assert (status, said in out) == (2, True), out
 
 
+def test_what_a_reload_sends_is_qualified_if_the_configuration_has_changed_in_the_period(
+    tool: Replay,
+) -> None:
+    reloaded = {"at": at(300), "event": "reloaded", "changed": True}
+    new = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Disk]}]")
+    for entries in [], [reloaded]:
+        out = tool(new, change(0, "Disk"), *entries, until(600))[1]
+        assert ("The configuration last changed at 2026-12-18 09:05:00." in out) == bool(entries), out
+
+
 def test_a_notification_that_is_due_anyway_is_no_change_because_it_lists_an_old_resolution_again(
     tool: Replay,
 ) -> None:
@@ -465,6 +475,19 @@ def test_an_edit_of_a_template_file_alone_is_a_change(tool: Replay) -> None:
         Path("a.tmpl").write_text(f'{{{{ define "to" }}}}{address}{{{{ end }}}}')
         status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
         assert (status, "the content of the template files changes" in out) == (expected, bool(expected)), out
+
+
+def test_template_files_that_only_one_side_has_are_not_taken_for_other_ones(tool: Replay) -> None:
+    config = f"{CONFIG}templates: [a.tmpl]\n"
+    Path("before").mkdir()
+    Path("before/am.yml").write_text(config)
+    Path("a.tmpl").write_text('{{ define "to" }}a@x.example{{ end }}')
+    for present in "before/am.yml", "new.yml":
+        status, out = tool(config, *STORY, flags=(f"--present={present}",), old=None)
+        assert (status, "Warning: the template files are not compared" in out) == (0, True), out
+    Path("a.tmpl").rename("before/a.tmpl")
+    status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
+    assert (status, "no template file is found" in out) == (3, True), out
 
 
 def test_a_misspelt_receiver_in_the_second_file_leaves_no_verdict(tool: Replay) -> None:
