@@ -109,7 +109,8 @@ def _which_alert(about: Explanation) -> Iterator[str]:
             yield about.coverage.sentence()
     elif about.state == "absent" and past is not None:
         since = "" if past.starts_at_ns is None else f" from {_time(past.starts_at_ns)}"
-        to = "; the history has no end" if past.ends_at_ns is None else f" to {_time(past.ends_at_ns)}"
+        until = "to" if since else "until"
+        to = "; the history has no end" if past.ends_at_ns is None else f" {until} {_time(past.ends_at_ns)}"
         by = ", when its sender resolved it" if about.ended_by == "sender" else ""
         yield f"This node does not have this alert now. It last fired{since}{to}{by}."
     elif about.state == "firing" and (about.starts_at_ns or 0) > about.now_ns + _CLOCKS_NS:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sqlite3
 from collections.abc import Callable
+from itertools import takewhile
 from typing import Final
 
 from amfast.history.extent_table import forget_before
@@ -12,6 +13,7 @@ from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import changes, lines
 from amfast.history.schema import OVER, STORE_ALERTS, with_checksum
+from amfast.model.entry_kinds import CHANGES
 
 _SHARE: Final = 16
 """When there is no room, a sixteenth is removed at a time."""
@@ -53,7 +55,39 @@ class Pruner:
         """Remove the oldest part to make room. Returns False if there is nothing left."""
         sizes = [sum(size for _, size in self._rows(table)) for table in ("entries", "alerts")]
         is_mostly_alerts = sizes[1] > (_ALERTS_SHARE - 1) * sizes[0]
-        return self._forget_share("alerts" if is_mostly_alerts else "entries")
+        if not is_mostly_alerts:
+            return self._forget_share("entries")
+        return self._forget_ended_alerts() or self._forget_share("alerts")
+
+    def _forget_ended_alerts(self) -> bool:
+        """Remove the oldest labels of alerts that had ended by then. Returns False if those are the minority.
+
+        The others stay, as no query would find the later entries of an alert without its labels.
+        """
+        for sixteenths in (1, 2, 4, 8):
+            last = self._end_of_share("alerts", sixteenths)
+            over, until_ns = self._over_by(last)
+            rows = self._ask(
+                "SELECT hashes FROM alerts WHERE number <= ?1 AND last <= ?1", (last,)
+            ).fetchall()
+            versions = [alert for (hashes,) in rows for alert in numbers(hashes)]
+            if len(set(versions) - over) * 2 < len(versions):
+                forget_before(self._reader, until_ns + 1)
+                self._forget_alerts(last, over, set())
+                self._forget(last)
+                return True
+        return False
+
+    def _over_by(self, last: int) -> tuple[set[int], int]:
+        """Return the alerts that have ended with the entries up to ``last``, and the time of their latest change."""
+        over: set[int] = set()
+        until_ns = 0
+        for row in takewhile(lambda row: row.number <= last, self._reader.entries_rows()):
+            for entry in row.entries():
+                if entry.number <= last and entry.kind in CHANGES:
+                    (over.difference_update if entry.kind == "fired" else over.update)(entry.alerts)
+                    until_ns = max(until_ns, entry.at_ns)
+        return over, until_ns
 
     def forget_alerts(self, most: int) -> int:
         """Remove the oldest entries until at most ``most`` alerts are left, or the oldest alerts if all are firing.
@@ -75,16 +109,22 @@ class Pruner:
 
     def _forget_share(self, table: str) -> bool:
         """Remove the oldest rows of a table, and the entries of that time. Returns False if the table is empty."""
+        if not (last := self._end_of_share(table, 1)):
+            return False
+        if table == "alerts":
+            self._delete_up_to("alerts", last)
+        self._forget(last)
+        return True
+
+    def _end_of_share(self, table: str, sixteenths: int) -> int:
+        """Return the number of the last entry in the oldest part of a table; 0 if it is empty."""
         rows, gone = self._rows(table), 0
         total = sum(size for _, size in rows)
         for last, size in rows:
             gone += size
-            if gone * _SHARE >= total:
-                if table == "alerts":
-                    self._delete_up_to("alerts", last)
-                self._forget(last)
-                return True
-        return False
+            if gone * _SHARE >= total * sixteenths:
+                return last
+        return 0
 
     def _rows(self, table: str) -> list[tuple[int, int]]:
         """Return the number of the last entry and the size of each row."""

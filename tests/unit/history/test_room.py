@@ -118,6 +118,18 @@ def test_one_batch_of_ten_times_the_size_leaves_its_newest_entries(disk: Disk) -
     assert disk.most <= MIB
 
 
+def test_an_alert_that_goes_on_firing_keeps_its_labels_while_others_with_long_texts_come_and_go(
+    disk: Disk,
+) -> None:
+    with opened(disk, 2 * MIB) as store:
+        store.write([fired(1, 1)], 0)
+        for number in range(2, 1500):
+            store.write([fired(number, number, text=long_text(4000, number)), ended(number, number)], 0)
+        store.write([notified(1500, [1])], 0)
+        assert ask(store, "event=fired&filter=instance=2")["entries"] == []
+        assert len(ask(store, "event=notified&filter=instance=1")["entries"]) == 1
+
+
 def test_an_alert_that_alone_would_fill_the_history_is_counted_and_displaces_nothing(disk: Disk) -> None:
     with opened(disk, MIB) as store:
         fill(store, 5)
