@@ -41,7 +41,7 @@ _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 5
+_APPENDED_FIELDS: Final = 6
 """These are the fields from the holes on, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
@@ -134,6 +134,7 @@ class Health:
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),
+            templates=(self._in_force.templates_digest or "none",),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:

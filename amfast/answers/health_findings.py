@@ -55,6 +55,10 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
     said = {problem.text for problem in problems}
     warnings = [
         *_shared("partly", {member: report.flaws for member, report in reports.items()}),
+        *_differing(
+            "template",
+            {member: report.templates[0] for member, report in reports.items() if report.templates},
+        ),
         *_shared("setting", {member: report.warnings for member, report in reports.items()}),
     ]
     return ClusterHealth(

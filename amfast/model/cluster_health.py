@@ -64,6 +64,8 @@ class Report:
     """The firing alerts of these members stay different from the node's, although it gets alerts from them."""
     flaws: tuple[str, ...] = ()
     """A sentence for each integration whose last notification from this node has worked only in part."""
+    templates: tuple[str, ...] = ()
+    """The digest of its template files, as the only item. An older member does not report it."""
 
 
 @dataclass(frozen=True, slots=True)

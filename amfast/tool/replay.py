@@ -158,7 +158,7 @@ def _digests(call: Call) -> dict[str, str]:
     except ApiError:
         return {}
     with formats.expected():
-        return {name: str(answer[name]) for name in _DIGESTS}
+        return {name: str(answer[name]) for name in _DIGESTS if name in answer}
 
 
 def _configurations(options: Options, call: Call) -> tuple[Config, Config]:

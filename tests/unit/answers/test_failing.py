@@ -194,6 +194,18 @@ def test_every_answer_warns_of_a_notification_that_has_worked_only_in_part(tmp_p
         )
 
 
+def test_health_warns_of_members_that_have_loaded_different_templates(tmp_path):
+    file = tmp_path / "a.tmpl"
+    file.write_text('{{ define "to" }}a{{ end }}')
+    with Nodes(f"{CONFIG}templates: ['{file}']", 2) as nodes:
+        assert nodes.get("cluster")["warnings"] == []
+        file.write_text('{{ define "to" }}b{{ end }}')
+        nodes.restart(1)
+        nodes.pass_s(30)
+        (warning,) = nodes.get("cluster")["warnings"]
+        assert warning["text"].startswith("the templates differ: ")
+
+
 def test_health_and_explain_warn_while_the_limit_per_alertname_drops_alerts(tmp_path):
     async def main(node):
         post(node.app.store, *(alert(ends=1000, alertname="Down", instance=name) for name in "ab"))
