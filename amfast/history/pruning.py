@@ -99,7 +99,8 @@ class Pruner:
             before = left
             self._forget_share("entries")
             if (left := self._count()) == before:
-                self._forget_share("alerts")
+                if not self._forget_ended_alerts():
+                    self._forget_share("alerts")
                 left = self._count()
         return left
 

@@ -7,6 +7,7 @@ import os
 import random
 import sqlite3
 from collections.abc import Iterator
+from itertools import pairwise
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -127,6 +128,20 @@ def test_an_alert_that_goes_on_firing_keeps_its_labels_while_others_with_long_te
             store.write([fired(number, number, text=long_text(4000, number)), ended(number, number)], 0)
         store.write([notified(1500, [1])], 0)
         assert ask(store, "event=fired&filter=instance=2")["entries"] == []
+        assert len(ask(store, "event=notified&filter=instance=1")["entries"]) == 1
+
+
+def test_an_alert_that_goes_on_firing_keeps_its_labels_when_more_alerts_have_fired_than_are_kept(
+    disk: Disk, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("amfast.history.database.ALERTS_MAX", 2000)
+    with opened(disk) as store:
+        store.write([fired(1, 1)], 0)
+        storms = [range(first, first + 200) for first in range(2, 8000, 200)]
+        for at_ns, (before, storm) in enumerate(pairwise(storms), 2):
+            store.write([fired(at_ns, *storm), notified(at_ns), ended(at_ns, *before)], 0)
+        store.write([notified(100, [1])], 0)
+        assert ask(store, "event=fired&filter=instance=202")["entries"] == []
         assert len(ask(store, "event=notified&filter=instance=1")["entries"]) == 1
 
 
