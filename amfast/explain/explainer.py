@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from heapq import nsmallest
-from typing import Final, NamedTuple, Protocol, Self
+from typing import NamedTuple, Protocol, Self
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
@@ -28,6 +28,7 @@ from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
 from amfast.explain.past import may_have_fired_ns
+from amfast.explain.wording import UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
@@ -49,8 +50,6 @@ from amfast.notify.receiver_data import WARNING, WAS_CUT, texts_in
 from amfast.notify.writer import Writer
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
-
-_UNANSWERED: Final = "an attempt without an answer may have arrived"
 
 
 class Routing(Protocol):
@@ -230,6 +229,7 @@ class _Explainer:
             past=about.past,
             ended_by=self._ended_by(about, alert),
             coverage=evidence.coverage,
+            doubt=about.doubt,
             no_history=evidence.lack if evidence.has_failed or alert is None else "",
             was_reloaded=about.firing_ns is not None
             and max(about.firing_ns[0], about.since_ns or 0) < self._parts.loaded_ns,
@@ -426,7 +426,7 @@ class _Explainer:
         doubt = ""
         if is_unrecorded and last is not None and last.at_ns is None and name not in past.notified_earlier:
             # The log also owes a resolution after an attempt that may have arrived.
-            doubt = about.doubt or _UNANSWERED
+            doubt = about.doubt or UNANSWERED
         is_unrecorded &= not (last and last.fires)
         if is_unrecorded:
             is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
@@ -435,7 +435,7 @@ class _Explainer:
             if has_resolution or not self._log_is_proof(about, key, route, pipeline, is_followed=is_followed):
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
-                doubt = doubt or _UNANSWERED
+                doubt = doubt or UNANSWERED
         return ex.Integration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,

@@ -312,6 +312,8 @@ class Explanation:
     """Of which times the history has a record; None if it was not read."""
     no_history: str = ""
     """Why the history could not be read, if it was needed."""
+    doubt: str = ""
+    """Why the history may lack a notification of an alert that is over; empty if it cannot."""
     was_reloaded: bool = False
     """Whether the configuration was read after an alert that is over began, so that another may have held then."""
     is_other_time: bool = False

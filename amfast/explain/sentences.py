@@ -24,8 +24,8 @@ from amfast.explain.explanation import (
     Unknown,
 )
 from amfast.explain.twins import with_twins_joined
-from amfast.explain.why_not import why_not
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, listed
+from amfast.explain.why_not import why_not, why_not_then
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.goquote import quote
@@ -190,10 +190,23 @@ def _past(about: Explanation) -> Iterator[str]:
             )
             yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}{but}."
     is_alike = len(unrecorded) == len(integrations) and len(set(unrecorded.values())) == 1
-    if is_alike and not (past.notified_earlier or _may_others_know(about)):
+    former = list(_former_receivers(about, past))
+    yield from former
+    if is_alike and not (former or past.notified_earlier or _may_others_know(about)):
         yield _not_notified(None, unrecorded.popitem()[1])
     else:
         yield from (_not_notified("/".join(name), lack) for name, lack in unrecorded.items())
+
+
+def _former_receivers(about: Explanation, past: Past) -> Iterator[str]:
+    """Why the receivers were not notified that took the alert then, and would not now."""
+    named = {group.receiver for group in about.groups}
+    named.update(receiver for receiver, _ in (*past.notified, *past.notified_earlier))
+    for route in {route.receiver: route for route in past.routes if route.has_integrations}.values():
+        if route.receiver not in named:
+            is_unanswered = any(receiver == route.receiver for receiver, _ in past.unanswered)
+            doubt = about.doubt or (UNANSWERED if is_unanswered else "")
+            yield _not_notified(route.receiver, _Unrecorded(why_not_then(about, past, route), doubt))
 
 
 class _Unrecorded(NamedTuple):
@@ -204,11 +217,16 @@ class _Unrecorded(NamedTuple):
 
 
 def _may_others_know(about: Explanation) -> bool:
-    """Whether a fallback, or a receiver of an earlier configuration, has got the alert."""
+    """Whether a fallback, or a receiver of an earlier configuration, has or may have got the alert."""
     fallbacks = [one for group in about.groups if group.fallback for one in group.fallback.integrations]
     # The log has only the last word, and a resolution may have followed a firing.
     has_fallen_back = any(one.last and (one.last.fires or about.past is None) for one in fallbacks)
-    return has_fallen_back or bool(about.past and about.past.notified)
+    past, routed = about.past or Past(), {group.receiver for group in about.groups}
+    return (
+        has_fallen_back
+        or bool(past.notified)
+        or any(receiver not in routed for receiver, _ in past.unanswered)
+    )
 
 
 def _not_notified(name: str | None, lack: _Unrecorded) -> str:

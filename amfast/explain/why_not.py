@@ -32,6 +32,22 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     return ", and ".join(filter(None, reasons))
 
 
+def why_not_then(about: Explanation, past: Past, route: PastRoute) -> str:
+    """The same for a receiver that took the alert then, and that no route would give it to now."""
+    if errors := [
+        f"{name} failed ({error})"
+        for (receiver, name), error in past.errors.items()
+        if receiver == route.receiver
+    ]:
+        return listed(errors)
+    mutes = list(past.mutes)[:LISTED_MAX]
+    if route.group_id in past.muted_groups:
+        reason = _muted_by(past.muted_groups[route.group_id])
+    else:
+        reason = _too_short(about, past, route, may_have_been_muted=bool(mutes or about.doubt))
+    return ", and ".join(filter(None, (reason, f"it was {listed(mutes)}" if mutes else "")))
+
+
 def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_have_been_muted: bool) -> str:
     routes = [route for route in past.routes if route.receiver == group.receiver]
     if not routes:

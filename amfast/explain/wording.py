@@ -10,6 +10,7 @@ from amfast.model.timestamp import NS
 ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
 LISTED_MAX: Final = 5
+UNANSWERED: Final = "an attempt without an answer may have arrived"
 
 
 def listed(names: Sequence[object]) -> str:

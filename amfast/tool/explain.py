@@ -65,7 +65,10 @@ def run(options: ExplainOptions, call: Call) -> int:
     nodes = [(_without_user(call.common.alertmanager_url), call.api), *_others(options, call)]
     coverage = Coverage(call)
     if len(nodes) == 1:
-        _show(coverage.take(_ask(call.api, query)), call)
+        answer = coverage.take(_ask(call.api, query))
+        _show(answer, call)
+        if coverage.is_complete and not options.at and call.common.output != "json":
+            _mention_ended_alerts(answer, options, call)
         return int(options.all_nodes and coverage.has_lost)
     answers, has_failed = {}, False
     for name, api in nodes:
@@ -138,6 +141,19 @@ def _show(answer: Any, call: Call) -> None:  # noqa: ANN401 - JSON
                 f"{answer['total'] - len(answer['alerts'])} more match; name more labels, or use --limit."
             )
         call.write(in_local_time(formats.lines(lines), answer["time"], layout))
+
+
+def _mention_ended_alerts(answer: Any, options: ExplainOptions, call: Call) -> None:  # noqa: ANN401 - JSON
+    """While the node has an alert that fits, it does not look for others in the history."""
+    with formats.optional():
+        if not 0 < answer["total"] == len(answer["alerts"]):
+            return
+        query = [*call.filters(options.matchers), ("event", "ended"), ("since", "24h")]
+        ended = [alert for entry in call.api.get("/history", query)["entries"] for alert in entry["alerts"]]
+        shown = {alert["fingerprint"] for alert in answer["alerts"]}
+        if others := [alert["labels"] for alert in ended if alert["fingerprint"] not in shown]:
+            said = f"Other alerts that fit have ended in the last day, such as {formats.labels(others[0])}."
+            call.write(formats.lines([f"{said} Name more labels for one of them."]))
 
 
 def _what_was_searched(call: Call) -> str:

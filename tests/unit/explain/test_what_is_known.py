@@ -246,6 +246,17 @@ def test_an_alert_that_went_to_another_receiver_is_not_explained_by_the_mended_r
     assert of_notifications(nodes) == [f"{NOBODY}when it began to fire, it went only to null."]
 
 
+def test_the_error_of_a_receiver_that_the_route_has_left_since_is_still_named(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    fire(nodes, PAGE, 100)
+    nodes.pass_s(4000)
+    reload_with(nodes, "[severity=page], receiver: pager", "[severity=page], receiver: chat")
+    assert of_notifications(nodes) == [
+        "pager was not notified that it fired: webhook[0] failed (unexpected status code 503).",
+        "chat/webhook[0] was not notified that it fired: when it began to fire, it went only to pager.",
+    ]
+
+
 def test_a_receiver_that_had_no_integrations_then_is_the_reason(nodes: Nodes) -> None:
     whole = '{name: pager, webhook_configs: [{url: "http://pager/"}]}'
     reload_with(nodes, whole, "{name: pager}")
@@ -296,6 +307,15 @@ def test_an_attempt_without_an_answer_is_no_proof_that_nobody_was_notified(nodes
     (sentence,) = of_notifications(nodes)
     assert sentence.startswith(f"{NOT_KNOWN}an attempt without an answer may have arrived.")
     assert nodes.get("history?event=failed")["entries"][-1]["mayHaveArrived"]
+
+
+def test_a_fallback_that_has_not_answered_may_have_been_notified(tmp_path: Path) -> None:
+    extra = "receivers: {pager: {fallback: chat, fallback_after: 30s}}"
+    with Nodes(CONFIG, 1, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode, nodes.receivers["chat"].mode = "fails", "hangs"
+        fire(nodes, PAGE, 400)
+        nodes.pass_s(1000)
+        assert of_notifications(nodes)[0].startswith("pager/webhook[0] was not notified that it fired: ")
 
 
 def test_a_page_is_not_denied_after_its_entry_of_the_log_has_expired_while_the_repeats_fail(
