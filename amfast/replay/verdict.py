@@ -64,6 +64,8 @@ class Verdict:
     is_masked: bool = True
     """Whether the present configuration is what a node has printed."""
     is_replayed: bool = True
+    caveat: str = ""
+    """What the verdict leaves out, as this machine cannot compare it. That would hold for every change alike."""
 
     @property
     def outcome(self) -> Outcome:

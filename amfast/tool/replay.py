@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from amfast.config.types import Config
     from amfast.replay.past import Past
     from amfast.replay.verdict import Verdict
+    from amfast.tool.replay_templates import Comparison
 
 _EXIT_STATUS: Final = {"unchanged": 0, "changes": 2, "unknown": 3}
 _BAR: Final = 30
@@ -102,14 +103,14 @@ def _verdict(options: Options, call: Call) -> Verdict:
     except UnreadableError as error:
         _templates(options, call)
         return without_present(_past(options, call), str(error))
-    flaws, are_templates_changed = _templates(options, call)
+    flaws, are_templates_changed, caveat = _templates(options, call)
     names = [receiver.name for config in (old, new) for receiver in config.receivers]
     is_chosen = _chosen(options.receivers, names)
     past = _past(options, call)
     with _progress() as shown:
         differences = compare(old, new, past, shown)
     digests = None if options.present else partial(_digests, call)
-    return judge(
+    verdict = judge(
         old,
         new,
         past,
@@ -119,26 +120,18 @@ def _verdict(options: Options, call: Call) -> Verdict:
         flaws=[*flaws, *_new_holes(old, new)],
         are_templates_changed=are_templates_changed,
     )
+    return replace(verdict, caveat=caveat)
 
 
-def _templates(options: Options, call: Call) -> tuple[list[str], bool]:
-    """The flaws of the new templates, and whether their files differ from the present ones. Raises AmfastError."""
+def _templates(options: Options, call: Call) -> Comparison:
+    """Check the new templates, and compare their files with the present ones. Raises AmfastError."""
     from amfast.tool.replay_templates import compare_templates, read_templates  # noqa: PLC0415 - slow to load
 
     def ask_node() -> str | None:
-        is_node_meant = not options.present or (not options.events and _has_present_file(options, call))
-        return _digests(call).get("templates") if is_node_meant else None
+        return None if options.present and options.events else _digests(call).get("templates")
 
     new = read_templates(options.config_file, options.config_extra, call.words.mode)
-    flaws, is_changed, warning = compare_templates(new, options.present, call.words.mode, ask_node)
-    if warning:
-        call.warn(f"Warning: {warning}.\n")
-    return flaws, is_changed
-
-
-def _has_present_file(options: Options, call: Call) -> bool:
-    """Whether ``--present`` is the file that the node has read."""
-    return _has_read("alertmanager_config_hash", _load(options.present, "", None, options, call).hash, call)
+    return compare_templates(new, options.present, call.words.mode, ask_node)
 
 
 def _new_holes(old: Config, new: Config) -> list[str]:

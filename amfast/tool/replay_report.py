@@ -48,6 +48,7 @@ def as_json(verdict: Verdict) -> object:
         "receivers": [_as_json(finding) for finding in verdict.findings],
         "settings": [setting._asdict() for setting in verdict.general],
         "notCompared": verdict.hidden,
+        "caveat": verdict.caveat or None,
         "changesSecret": verdict.changes_secret,
     }
 
@@ -98,6 +99,8 @@ def _open_questions(verdict: Verdict) -> Iterator[str]:
         yield "The node hides its secrets. --present=FILE compares them one by one."
     elif verdict.hidden:
         yield "The files name other variables. --config.expand-env compares the values of those that are set."
+    if verdict.caveat:
+        yield f"{verdict.caveat}."
 
 
 def _lines(difference: Difference, end_ns: int) -> Iterator[str]:

@@ -35,7 +35,7 @@ class Comparison(NamedTuple):
 
     flaws: list[str]
     is_changed: bool = False
-    warning: str = ""
+    caveat: str = ""
 
 
 def read_templates(path: str, extra_path: str, mode: MatcherMode) -> Templates:
@@ -56,7 +56,7 @@ def compare_templates(
     """Compare with the files that ``present_path`` names, or else with those of the node, if it gives their digest."""
     if new.absent and not new.files:
         return Comparison(
-            [], warning=f"templates are not checked, as this machine has no {', '.join(new.absent)}"
+            [], caveat=f"The templates are not checked, as this machine has no {', '.join(new.absent)}"
         )
     digest = None
     if present_path:
@@ -69,8 +69,8 @@ def compare_templates(
         elif not new.files:
             return Comparison(new.flaws)
     if (digest := digest or ask_node()) is None:
-        warning = "the template files are not compared, as those of the present configuration are not known"
-        return Comparison(new.flaws, warning=warning if new.files else "")
+        caveat = "The template files are not compared, as those of the present configuration are not known"
+        return Comparison(new.flaws, caveat=caveat if new.files else "")
     if digest != new.digest and (new.absent or not new.files):
         return Comparison([f"no template file is found for {', '.join(new.absent) or 'it'} on this machine"])
     return Comparison(new.flaws, is_changed=digest != new.digest)
