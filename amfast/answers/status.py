@@ -81,7 +81,8 @@ class StatusQueries:
         def wall_ns(monotonic_us: int | None) -> int | None:
             return None if monotonic_us is None else since_ns + monotonic_us * 1000
 
-        failure = failing(self._in_force.nflog, name, attempts, self._clock)
+        is_used = self._in_force.is_used(name[0])
+        failure = failing(self._in_force.nflog, name, attempts, self._clock) if is_used else None
         shown = (failure and failure.attempt) or attempts.last or Attempt()
         if failure is not None:
             status = replace(status, is_failing=True, failing_since_ns=failure.since_ns)

@@ -40,6 +40,7 @@ from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
+from amfast.daemon.retest import Retests
 from amfast.daemon.shared_alerts import SharedAlerts
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
@@ -485,6 +486,7 @@ class App:
             decisions=self.on_call,
             history=self._answers.history,
             members=self._answers.for_cluster(self.explain, status, self._explain_thread),
+            retest=Retests(coordinator, self._recording, self._clock, url).retest,
         )
         measured: list[Measured] = [
             self,

@@ -33,7 +33,7 @@ from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
 from amfast.notify.attempts import Known, carried_over
-from amfast.notify.delivery import Target
+from amfast.notify.delivery import Delivery, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failing import Failing, IntegrationName, failing, follow_configuration, named_integrations
 from amfast.notify.failure_log import renew_outage
@@ -169,12 +169,25 @@ class Coordinator:
         """The integrations of a receiver in their order, with the state of sending through them."""
         return () if self._in_force is None else self._in_force.known[receiver]
 
+    def is_used(self, receiver: str) -> bool:
+        """Whether a route leads to a receiver, or it is a fallback."""
+        return self._in_force is not None and receiver in self._in_force.pipelines
+
+    def deliveries(self, receiver: str) -> Sequence[Delivery]:
+        """What notifies each integration of a receiver; nothing if it is not used."""
+        pipeline = None if self._in_force is None else self._in_force.pipelines.get(receiver)
+        return () if pipeline is None else pipeline.deliveries
+
     def failing(self) -> dict[IntegrationName, Failing]:
-        """The integrations that are failing, in the order of the configuration."""
+        """The integrations that are failing, in the order of the configuration.
+
+        A receiver that nothing leads to loses no page. Its failure shows again when a route comes back.
+        """
         known = {} if self._in_force is None else self._in_force.known
         return {
             name: failure
             for receiver, integrations in known.items()
+            if self.is_used(receiver)
             for name, _, attempts in named_integrations(receiver, integrations)
             if (failure := failing(self.nflog, name, attempts, self._parts.clock))
         }
@@ -284,11 +297,6 @@ class Coordinator:
             one.name: carried_over(one.integrations, before.get(one.name, ())) for one in config.receivers
         }
         pipelines, integrations = self._pipelines(config, root, stages, templates, known)
-        known |= {
-            one.name: carried_over(one.integrations, ())
-            for one in config.receivers
-            if one.name not in pipelines
-        }
         return Prepared(config, templates, root, destinations, inhibitor, pipelines, integrations, known)
 
     async def _put_in_force(self, new: Prepared, timers: Mapping[GroupName, int] | None = None) -> None:
@@ -324,9 +332,7 @@ class Coordinator:
         dispatcher.begin()
         before, self._in_force = self._in_force, new
         for receiver_name, integrations in new.known.items():
-            follow_configuration(
-                self.nflog, receiver_name, integrations, is_used=receiver_name in new.pipelines
-            )
+            follow_configuration(self.nflog, receiver_name, integrations)
         parts.context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers

@@ -135,26 +135,17 @@ def named_integrations(
         counts[config.kind] += 1
 
 
-def follow_configuration(
-    nflog: NotificationLog, receiver: str, known: Sequence[Known], *, is_used: bool
-) -> None:
-    """End the outages of the integrations that have changed. One that has only moved takes its outage along.
-
-    Those of a receiver that is not used any more end too, as no delivery ever could end them.
-    """
+def follow_configuration(nflog: NotificationLog, receiver: str, known: Sequence[Known]) -> None:
+    """End the outages of the integrations that have changed. One that has only moved takes its outage along."""
     configs = {(b"", *name): config for name, config, _ in named_integrations(receiver, known)}
     # The last one may have moved up, because one before it was removed.
     keys = configs.keys() | {(*key[:3], key[3] + 1) for key in configs}
     outages = {key: outage for key in sorted(keys) if (outage := logged_outage(nflog, key))}
-    settings = (
-        {key: settings_digest(config) for key, config in configs.items()} if outages and is_used else {}
-    )
-    staying = {
-        key for key, outage in outages.items() if is_used and outage.settings in ("", settings.get(key))
-    }
+    settings = {key: settings_digest(config) for key, config in configs.items()} if outages else {}
+    staying = {key for key, outage in outages.items() if outage.settings in ("", settings.get(key))}
     displaced = {outage.settings: outage for key, outage in outages.items() if key not in staying}
     for key in sorted(keys - staying):
-        if (outage := displaced.pop(settings.get(key, ""), None)) is not None and is_used:
+        if (outage := displaced.pop(settings.get(key, ""), None)) is not None:
             write_outage(nflog, key, outage)
         elif key in outages:
             end_outage(nflog, key)

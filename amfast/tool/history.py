@@ -335,7 +335,7 @@ def _alerts(entry: Mapping[str, Any]) -> str:
     shown: Sequence[Any] = entry.get("alerts", ())
     total = entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0))
     if not shown:
-        return "alerts of which no more is known"
+        return "a made-up alert" if entry.get("reason") == "test" else "alerts of which no more is known"
     if total == 1:
         return _one(shown[0]["labels"])
     names = Counter(alert["labels"].get("alertname", "without a name") for alert in shown)

@@ -7,9 +7,11 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
+from urllib.parse import urlencode
 
 from amfast.cli.declare import flag, words
 from amfast.model.errors import AmfastError
+from amfast.tool import formats
 from amfast.tool.call import Call
 from amfast.tool.commands import EXPAND_ENV, command, group
 
@@ -47,8 +49,9 @@ def test(options: TestOptions, call: Call) -> None:
     import asyncio  # noqa: PLC0415 - slow to load
 
     from amfast import logs  # noqa: PLC0415
+    from amfast.daemon import sample_alerts  # noqa: PLC0415
     from amfast.daemon.external_url import external_url  # noqa: PLC0415
-    from amfast.tool import receivers_test, render, sample_alerts  # noqa: PLC0415
+    from amfast.tool import receivers_test, render  # noqa: PLC0415
 
     logs.setup("warn", "logfmt", sys.stderr)
     if options.alert_file and (options.labels or options.annotations):
@@ -81,8 +84,42 @@ def _pairs(name: str, texts: Sequence[str]) -> dict[str, str]:
     return {text.partition("=")[0]: text.partition("=")[2] for text in texts}
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RetestOptions:
+    """The arguments of ``receivers retest``."""
+
+    names: tuple[str, ...] = words(
+        "receiver", "Receivers to try. People are notified, so there is no default."
+    )
+
+
+def retest(options: RetestOptions, call: Call) -> int:
+    """Have a node try failing integrations; the status is 1 if one still fails. Raises AmfastError."""
+    if not options.names:
+        raise AmfastError("which receiver? amfast-tool cluster names those that are failing")
+    has_failed = False
+    for name in options.names:
+        call.api.restart_timeout()
+        answer = call.api.post(f"/receivers/retest?{urlencode({'receiver': name})}", {})
+        with formats.expected():
+            tried = {
+                f"{name}/{result['name']}[{result['index']}]": result["error"]
+                for result in answer["integrations"]
+            }
+        lines = [f"{whom}: {f'failed: {error}' if error else 'delivered'}" for whom, error in tried.items()]
+        call.write(formats.lines(lines or [f"{name}: no integration is failing, so nothing was sent"]))
+        has_failed |= any(tried.values())
+    return int(has_failed)
+
+
 COMMAND: Final = group(
     "receivers",
     "Work with receivers.",
     command("test", "Send an alert through receivers, and say what came of it.", TestOptions, test),
+    command(
+        "retest",
+        "Have the node send a test alert to the integrations that are failing.",
+        RetestOptions,
+        retest,
+    ),
 )

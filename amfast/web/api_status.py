@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterable, Sequence
+from dataclasses import asdict
 from functools import partial
 
 from amfast.matching.budget import Budget
@@ -19,7 +20,7 @@ from amfast.web.json_out import json_response
 from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Request, Response
 from amfast.web.params import params_of
-from amfast.web.ports import BuildInfo, ClusterReader, IntegrationStatus, RouteStatus, StatusReader
+from amfast.web.ports import BuildInfo, ClusterReader, IntegrationStatus, Retest, RouteStatus, StatusReader
 
 
 class StatusApi:
@@ -109,6 +110,14 @@ class StatusApi:
         return self._large.answer(
             partial(self._status.routes, labels), lambda root: json_response(200, _route(root))
         )
+
+
+async def retest_receiver(status: StatusReader, retest: Retest, request: Request) -> Response:
+    """Send a test alert through the failing integrations of the receiver that the request names."""
+    receiver = params_of(request.target.query).last("receiver")
+    if all(receiver != name for name, _ in status.receivers()):
+        return json_response(404, "no receiver has this name: give one as receiver=NAME")
+    return json_response(200, {"integrations": [asdict(result) for result in await retest(receiver)]})
 
 
 def _route(route: RouteStatus) -> dict[str, object]:

@@ -299,6 +299,33 @@ paths:
       requestBody: *ofSeries
       responses: *windowChanged
 
+  /api/v2/receivers/retest:
+    post:
+      operationId: retestReceiver
+      summary: Send a test alert through the failing integrations of a receiver. One that takes it is failing no more.
+      tags: [amfast]
+      parameters:
+      - {name: receiver, in: query, required: true, description: The name of the receiver., schema: {type: string}}
+      responses:
+        '200':
+          description: The integrations that were tried. The error of one that took the alert is empty.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [integrations]
+                properties:
+                  integrations:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, index, error]
+                      properties: {name: {type: string}, index: {type: integer}, error: {type: string}}
+        '404':
+          description: No receiver has this name.
+          content: {application/json: {schema: {type: string}}}
+        <<: *writing
+
   /api/v2/history:
     get:
       operationId: getHistory

@@ -277,6 +277,19 @@ class IntegrationStatus:
 
 
 @dataclass(frozen=True, slots=True)
+class Retested:
+    """An integration that was sent a test alert. The error is empty if that has arrived."""
+
+    name: str
+    index: int
+    error: str
+
+
+Retest = Callable[[str], Awaitable[list[Retested]]]
+"""Tries the failing integrations of the receiver with a name."""
+
+
+@dataclass(frozen=True, slots=True)
 class RouteStatus:
     """A route, and whether it takes the alert that was asked about."""
 
@@ -378,6 +391,7 @@ class Ports:
     decisions: Decisions | None = None
     members: ClusterReader | None = None
     """This is None if clustering is off."""
+    retest: Retest | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,7 +21,7 @@ from amfast.web.api_history import HistoryApi
 from amfast.web.api_on_call import OnCallApi
 from amfast.web.api_series import SeriesApi
 from amfast.web.api_silences import SilencesApi
-from amfast.web.api_status import StatusApi, version_1_gone
+from amfast.web.api_status import StatusApi, retest_receiver, version_1_gone
 from amfast.web.http_metrics import HttpMetrics
 from amfast.web.large_queries import LargeQueries
 from amfast.web.limits import Limits
@@ -83,6 +83,8 @@ class Site:
         more: dict[str, dict[str, Operation]] = {
             "/api/v2/cluster": {"GET": ClusterApi(ports.health, options.page_title, clock).get}
         }
+        if ports.retest is not None:
+            more["/api/v2/receivers/retest"] = {"POST": partial(retest_receiver, ports.status, ports.retest)}
         if ports.decisions is not None:
             on_call = OnCallApi(
                 ports.decisions, ports.silences, self._alerts.read_filter, self._large_queries

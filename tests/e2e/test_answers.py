@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import bcrypt
@@ -11,10 +12,11 @@ import pytest
 from amfast.tool.__main__ import main
 from tests.support.certificates import Authority, tls_file
 
-from .api import alert, call
+from .api import alert, call, in_seconds
 from .node import Node
 from .polling import eventually
 from .settings import config_text
+from .sink import Answer
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -153,3 +155,43 @@ def test_a_node_that_asks_for_certificates_does_not_answer_its_peers_without_tls
 
     eventually(lambda: sum("--cluster.tls-config" in one for one in reasons()) == 4, "all four are refused")
     assert len(get(asking, "history?event=started")["entries"]) == 1
+
+
+def test_the_tool_has_a_node_try_a_failing_receiver_again(
+    programs: Programs, sink: Sink, capsysbinary
+) -> None:
+    node = Node(programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE])
+    node.start()
+    node.wait_ready(1)
+    (receiver,) = [receiver["name"] for receiver in get(node, "receivers") if receiver["integrations"]]
+    retest = partial(tool, capsysbinary, node.address, "receivers", "retest", receiver)
+    assert retest()[:2] == (0, f"{receiver}: no integration is failing, so nothing was sent\n")
+
+    sink.plan(*[Answer(401)] * 1000)
+    node.api.post_alerts(alert("lost"))
+    eventually(
+        lambda: "receivers retest" in tool(capsysbinary, node.address, "cluster")[1], "the receiver fails"
+    )
+    node.api.post_alerts(alert("lost") | {"endsAt": in_seconds(0)})
+    eventually(lambda: "never arrived" in str(get(node, "history?event=failed")), "the alert is given up")
+    status, said, _ = retest()
+    assert (status, "failed: unexpected status code 401" in said) == (1, True)
+
+    sink.forget_plan()
+    assert retest()[:2] == (0, f"{receiver}/webhook[0]: delivered\n")
+    eventually(lambda: tool(capsysbinary, node.address, "cluster")[0] == 0, "all is well")
+    assert "(test): a made-up alert" in tool(capsysbinary, node.address, "history")[1]
+
+
+def test_explain_mentions_the_alerts_that_are_over_beside_one_that_fires(
+    programs: Programs, sink: Sink, capsysbinary
+) -> None:
+    node = Node(programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE, "--alerts.gc-interval=1s"])
+    node.start()
+    node.wait_ready(1)
+    node.api.post_alerts(alert("hosts", host="a"), alert("hosts", host="b"))
+    eventually(lambda: get(node, "history?event=fired")["entries"], "both are recorded")
+    node.api.post_alerts(alert("hosts", host="b") | {"endsAt": in_seconds(0)})
+    explain = partial(tool, capsysbinary, node.address, "explain", "case=hosts")
+    eventually(lambda: "Other alerts that fit have ended in the last day" in explain()[1], "b is mentioned")
+    assert 'host="b"' in explain()[1].splitlines()[-1]

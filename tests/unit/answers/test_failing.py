@@ -96,7 +96,7 @@ def test_only_a_change_of_its_own_settings_ends_the_failure(before, after, index
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])
-def test_a_receiver_that_loses_its_last_route_is_failing_no_more(is_restarted):
+def test_a_receiver_that_loses_its_last_route_is_failing_again_only_when_it_gets_one_back(is_restarted):
     config = CONFIG.replace("]}]", f"]}}, {{name: other, webhook_configs: [{OTHER}]}}]")
     with Nodes(config, receivers="page other") as nodes:
         lose_a_page(nodes)
@@ -105,6 +105,49 @@ def test_a_receiver_that_loses_its_last_route_is_failing_no_more(is_restarted):
         nodes.restart(0) if is_restarted else nodes.reload()
         nodes.pass_s(30)
         assert failing(nodes) == []
+        nodes.config = config
+        nodes.reload()
+        nodes.pass_s(1)
+        assert failing(nodes) == [0]
+
+
+def retest(nodes, receiver, node=0):
+    return nodes.request("POST", f"/receivers/retest?receiver={receiver}", node=node)
+
+
+def test_a_test_alert_from_a_node_ends_the_failure_in_the_whole_cluster_only_if_it_arrives(tmp_path):
+    with Nodes(CONFIG.replace(PAGE, f"{PAGE}, {OTHER}"), 2, "page other").with_histories(tmp_path) as nodes:
+        lose_a_page(nodes)
+        refused = {"name": "webhook", "index": 0, "error": "unexpected status code 503"}
+        assert retest(nodes, "page") == (200, {"integrations": [refused]})
+        assert failing(nodes, 1) == [0]
+        nodes.receivers["page"].mode = "well"
+        nodes.notified.clear()
+        assert retest(nodes, "page") == (200, {"integrations": [refused | {"error": ""}]})
+        sent = [(message.receiver, len(message.firing), len(message.resolved)) for message in nodes.notified]
+        assert sent == [("page", 1, 0), ("page", 0, 1)]
+        nodes.pass_s(5)
+        assert failing(nodes, 1) == []
+        assert [entry["reason"] for entry in nodes.get("history?event=notified&limit=2")["entries"]] == [
+            "test"
+        ] * 2
+        assert retest(nodes, "page") == (200, {"integrations": []})
+        assert retest(nodes, "pgae")[0] == 404
+
+
+def test_a_fallback_that_no_route_leads_to_can_be_tested_again():
+    config = CONFIG.replace("]}]", f"]}}, {{name: other, webhook_configs: [{OTHER}]}}]")
+    with Nodes(config, 1, "page other", "receivers: {page: {fallback: other, fallback_after: 30s}}") as nodes:
+        nodes.receivers["other"].mode = "fails"
+        nodes.receivers["page"].mode = "fails"
+        nodes.post(ALERT)
+        nodes.pass_s(100)
+        nodes.receivers["page"].mode = "well"
+        nodes.pass_s(900)
+        assert "other/webhook[0]" in str(nodes.get("cluster")["problems"])
+        nodes.receivers["other"].mode = "well"
+        assert retest(nodes, "other")[0] == 200
+        assert nodes.get("cluster")["problems"] == []
 
 
 def test_an_attempt_that_a_stop_cuts_off_after_a_moment_is_no_failure():
