@@ -16,36 +16,35 @@ from amfast.model.timestamp import NS
 
 def why_not(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
     """What is known to have kept a firing from an integration; empty if nothing is."""
+    mutes = list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else [])
     if error := past.errors.get((group.receiver, integration.name)):
-        return f"{integration.name} failed ({error})"
+        return _with_mutes(f"{integration.name} failed ({error})", mutes)
     if integration.has_waited or (group.receiver, integration.name) in past.ended_in_line:
         return "it ended while its notification waited in line"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
-    mutes = list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else [])
-    may_have_been_muted = bool(mutes or integration.doubt)
     by_routes = _by_recorded_routes if past.routes else _by_present_route
-    # A mute may have been short, so it does not replace a reason that is enough by itself.
-    reasons = [by_routes(about, past, group, may_have_been_muted=may_have_been_muted)]
-    if mutes:
-        reasons.append(f"it was {listed(mutes[:LISTED_MAX])}")
-    return ", and ".join(filter(None, reasons))
+    return _with_mutes(
+        by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt)), mutes
+    )
 
 
 def why_not_then(about: Explanation, past: Past, route: PastRoute) -> str:
     """The same for a receiver that took the alert then, and that no route would give it to now."""
-    if errors := [
-        f"{name} failed ({error})"
-        for (receiver, name), error in past.errors.items()
-        if receiver == route.receiver
-    ]:
-        return listed(errors)
-    mutes = list(past.mutes)[:LISTED_MAX]
-    if route.group_id in past.muted_groups:
+    errors = {name: error for (receiver, name), error in past.errors.items() if receiver == route.receiver}
+    if errors:
+        reason = listed([f"{name} failed ({error})" for name, error in errors.items()])
+    elif route.group_id in past.muted_groups:
         reason = _muted_by(past.muted_groups[route.group_id])
     else:
-        reason = _too_short(about, past, route, may_have_been_muted=bool(mutes or about.doubt))
-    return ", and ".join(filter(None, (reason, f"it was {listed(mutes)}" if mutes else "")))
+        reason = _too_short(about, past, route, may_have_been_muted=bool(past.mutes or about.doubt))
+    return _with_mutes(reason, list(past.mutes))
+
+
+def _with_mutes(reason: str, mutes: Sequence[str]) -> str:
+    """A mute may have been short, and so may a failure. So neither replaces another reason."""
+    muted = f"it was {listed(mutes[:LISTED_MAX])}" if mutes else ""
+    return ", and ".join(filter(None, (reason, muted)))
 
 
 def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_have_been_muted: bool) -> str:

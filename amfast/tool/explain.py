@@ -144,16 +144,17 @@ def _show(answer: Any, call: Call) -> None:  # noqa: ANN401 - JSON
 
 
 def _mention_ended_alerts(answer: Any, options: ExplainOptions, call: Call) -> None:  # noqa: ANN401 - JSON
-    """While the node has an alert that fits, it does not look for others in the history."""
+    """While the node has an alert that fits, it looks for no others in the history, and it counts none of those."""
     with formats.optional():
-        if not 0 < answer["total"] == len(answer["alerts"]):
+        if not answer["alerts"] or answer["total"] > len(answer["alerts"]):
             return
         query = [*call.filters(options.matchers), ("event", "ended"), ("since", "24h")]
+        query.append(("alerts", str(options.limit + 1)))
         ended = [alert for entry in call.api.get("/history", query)["entries"] for alert in entry["alerts"]]
         shown = {alert["fingerprint"] for alert in answer["alerts"]}
         if others := [alert["labels"] for alert in ended if alert["fingerprint"] not in shown]:
             said = f"Other alerts that fit have ended in the last day, such as {formats.labels(others[0])}."
-            call.write(formats.lines([f"{said} Name more labels for one of them."]))
+            call.write(formats.lines([f"{said} Name more labels, or see amfast-tool history."]))
 
 
 def _what_was_searched(call: Call) -> str:

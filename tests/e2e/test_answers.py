@@ -195,3 +195,7 @@ def test_explain_mentions_the_alerts_that_are_over_beside_one_that_fires(
     explain = partial(tool, capsysbinary, node.address, "explain", "case=hosts")
     eventually(lambda: "Other alerts that fit have ended in the last day" in explain()[1], "b is mentioned")
     assert 'host="b"' in explain()[1].splitlines()[-1]
+    node.api.post_alerts(alert("hosts", host="a") | {"endsAt": in_seconds(0)})
+    eventually(lambda: get(node, "explain?filter=case=hosts")["total"] == 0, "both are gone")
+    assert "Other alerts that fit" in explain("--limit=1")[1]
+    assert "Other alerts that fit" not in explain()[1]

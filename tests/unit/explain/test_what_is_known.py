@@ -364,6 +364,14 @@ def test_a_silence_that_came_after_the_end_leaves_the_wait_as_the_reason(nodes: 
     ]
 
 
+def test_a_short_failure_does_not_hide_the_silence_that_followed_it(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    nodes.silence("instance=a", from_s=40, for_s=9000)
+    fire(nodes, PAGE, 3000)
+    nodes.pass_s(600)
+    assert "failed (unexpected status code 503), and it was silenced by ops" in of_notifications(nodes)[0]
+
+
 def test_a_short_silence_does_not_hide_that_an_alert_was_too_young_to_escalate(tmp_path: Path) -> None:
     config = CONFIG.replace("receiver: lead, mute_time_intervals: [morning]", "receiver: lead")
     with Nodes(config, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
