@@ -288,8 +288,7 @@ class _Play:
                 text = f"contains cannot be judged, as the messages of {whom} are not known"
                 result.problems.append(Problem(self._test.line, text, at_ns))
             return ""
-        if trouble := notification.trouble or (FAILED in message and "a template has failed"):
-            result.warnings[f"{whom} is notified, but not all of it works: {trouble}"] = None
+        result.warnings |= dict.fromkeys(_flaws(whom, notification, message))
         return message
 
     def sent(self) -> Iterator[Sent]:
@@ -306,3 +305,11 @@ class _Play:
             _, answers = await self.node.app.explain(matchers, 1)
             found += [(one["labels"], one["sentences"]) for one in cast("list[Any]", answers)]
         return found
+
+
+def _flaws(whom: str, notification: Notification, message: str) -> Iterator[str]:
+    """The warnings about a message that goes out."""
+    if trouble := notification.trouble or (FAILED in message and "a template has failed"):
+        yield f"{whom} is notified, but not all of it works: {trouble}"
+    if notification.is_cut:
+        yield f"a message to {whom} is cut, and only counts some of its alerts"

@@ -256,6 +256,15 @@ def test_a_text_that_cannot_be_rendered_is_a_warning(run: Run) -> None:
     assert (status, "Warning: chat/slack[0] is notified, but not all of it works" in out) == (0, True)
 
 
+def test_a_message_that_only_counts_some_alerts_is_a_warning(run: Run) -> None:
+    config = (
+        "route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://a/', max_alerts: 1}]}]"
+    )
+    alerts = "alerts: [{labels: {alertname: A}}, {labels: {alertname: B}}]"
+    status, out = run(alerts, "notified: [{receiver: a}]", config=config)
+    assert (status, "Warning: a message to a/webhook[0] is cut" in out) == (0, True), out
+
+
 def test_endless_notifications_end_the_test(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("amfast.configtest.run.NOTIFICATIONS_MAX", 20)
     config = CONFIG.replace("group_interval: 5m", "group_interval: 1s").replace("4h", "1s")
