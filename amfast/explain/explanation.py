@@ -223,6 +223,8 @@ class Past:
     resolved: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of its resolution after these. The log keeps an alert that later messages leave out."""
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
+    errors_earlier: dict[tuple[str, str], str] = field(default_factory=dict)
+    """The last error of each integration in the earlier firings of the same incident."""
     unanswered: set[tuple[str, str]] = field(default_factory=set)
     """The integrations that an attempt may have reached, although it got no answer."""
     routes: tuple[PastRoute, ...] = ()
@@ -248,6 +250,8 @@ class Past:
         """The past of a further firing of the incident, which was too short for the history."""
         return Past(
             since_ns=self.since_ns,
+            errors_earlier=self.errors_earlier | self.errors,
+            unanswered=self.unanswered,
             notified_earlier=self.notified_earlier | self.notified,
             acknowledged_earlier=self.acknowledged_earlier,
         )

@@ -92,7 +92,7 @@ def _note(past: Past, mention: Mention) -> None:
         elif mention.kind == "notified" and AS_FALLBACK in entry.get("reason", ""):
             past.told_of_end.setdefault(_integration(mention), _notification(mention))
     elif mention.kind == "failed":
-        past.errors.setdefault(_integration(mention), entry["error"].removeprefix(f"{NEVER_ARRIVED}: "))
+        past.errors.setdefault(_integration(mention), _error(mention))
         if entry.get("mayHaveArrived"):
             past.unanswered.add(_integration(mention))
     else:
@@ -102,7 +102,7 @@ def _note(past: Past, mention: Mention) -> None:
 
 def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:
     """Add the firings of the incident before the last one, which come the latest first."""
-    was_told_of_end = set()
+    was_told_of_end, unanswered = set(), set()
     for firing in firings:
         notified: dict[tuple[str, str], LastNotification] = {}
         for mention in firing:
@@ -114,7 +114,12 @@ def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:
                 _note_notified(notified, mention)
                 if _integration(mention) not in was_told_of_end:
                     past.still_open.add(_integration(mention))
+            elif mention.kind == "failed" and mention.alert["state"] == "firing":
+                past.errors_earlier.setdefault(_integration(mention), _error(mention))
+                if mention.entry.get("mayHaveArrived"):
+                    unanswered.add(_integration(mention))
         past.notified_earlier = notified | past.notified_earlier
+    past.unanswered |= unanswered - past.notified_earlier.keys()
 
 
 def _note_start(past: Past, fired: Mention) -> None:
@@ -154,6 +159,10 @@ def _notification(mention: Mention) -> LastNotification:
     is_cut = mention.entry.get("reason", "").endswith(CUT)
     warning = mention.entry.get("warning", "")
     return LastNotification(mention.alert["state"] == "firing", mention.at_ns, is_cut=is_cut, warning=warning)
+
+
+def _error(mention: Mention) -> str:
+    return str(mention.entry["error"]).removeprefix(f"{NEVER_ARRIVED}: ")
 
 
 def _route(route: Any) -> PastRoute:  # noqa: ANN401 - JSON

@@ -172,6 +172,8 @@ def _past(about: Explanation) -> Iterator[str]:
     if about.ended_by == "expiry":
         yield _EXPIRED
     past = about.past or Past()
+    if past.starts_at_ns is not None and past.arrived_ns - past.starts_at_ns >= QUIET_S * NS:
+        yield f"It arrived, or came back, only at {_time(past.arrived_ns)}. The history has whatever happened before."
     for (receiver, name), first in past.notified.items():
         yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}."
     integrations = [(group, one) for group in about.groups for one in group.integrations]

@@ -15,7 +15,15 @@ from amfast.model.timestamp import NS
 
 
 def why_not(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
-    """What is known to have kept a firing from an integration; empty if nothing is."""
+    """What is known to have kept an incident from an integration; empty if nothing is."""
+    name, reason = (group.receiver, integration.name), _of_last_firing(about, past, group, integration)
+    if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
+        earlier = f"{integration.name} failed ({past.errors_earlier[name]}) earlier in its incident"
+        return f"{earlier}, and the last time {reason}" if reason else earlier
+    return reason
+
+
+def _of_last_firing(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
     mutes = list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else [])
     if error := past.errors.get((group.receiver, integration.name)):
         return _with_mutes(f"{integration.name} failed ({error})", mutes)

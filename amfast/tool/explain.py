@@ -148,12 +148,12 @@ def _mention_ended_alerts(answer: Any, options: ExplainOptions, call: Call) -> N
     with formats.optional():
         if not answer["alerts"] or answer["total"] > len(answer["alerts"]):
             return
-        query = [*call.filters(options.matchers), ("event", "ended"), ("since", "24h")]
+        query = [*call.filters(options.matchers), ("event", "ended"), ("limit", "1000")]
         query.append(("alerts", str(options.limit + 1)))
         ended = [alert for entry in call.api.get("/history", query)["entries"] for alert in entry["alerts"]]
         shown = {alert["fingerprint"] for alert in answer["alerts"]}
         if others := [alert["labels"] for alert in ended if alert["fingerprint"] not in shown]:
-            said = f"Other alerts that fit have ended in the last day, such as {formats.labels(others[0])}."
+            said = f"Other alerts that fit have ended, such as {formats.labels(others[0])}."
             call.write(formats.lines([f"{said} Name more labels, or see amfast-tool history."]))
 
 

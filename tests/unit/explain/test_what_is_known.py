@@ -364,6 +364,27 @@ def test_a_silence_that_came_after_the_end_leaves_the_wait_as_the_reason(nodes: 
     ]
 
 
+def test_a_last_blip_does_not_hide_that_the_pager_failed_earlier_in_the_incident(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    fire(nodes, PAGE, 2400)
+    nodes.pass_s(100)
+    fire(nodes, PAGE, 15)
+    nodes.pass_s(9000)
+    assert "failed (unexpected status code 503)" in of_notifications(nodes)[0]
+
+
+def test_an_alert_that_has_come_back_with_its_old_start_does_not_seem_to_be_notified_late(
+    nodes: Nodes,
+) -> None:
+    nodes.post(PAGE, ends_in_s=100)
+    nodes.pass_s(1000)
+    nodes.post(PAGE, began_s=1000, ends_in_s=100)
+    nodes.pass_s(9000)
+    assert "It arrived, or came back, only at 08:17:10Z. The history has whatever happened before." in said(
+        nodes
+    )
+
+
 def test_a_short_failure_does_not_hide_the_silence_that_followed_it(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "fails"
     nodes.silence("instance=a", from_s=40, for_s=9000)
