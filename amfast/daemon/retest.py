@@ -10,14 +10,19 @@ from typing import Final
 
 from amfast.daemon import sample_alerts
 from amfast.daemon.coordinator import Coordinator
-from amfast.events import Delivered, GroupInfo, Recording
-from amfast.model.notification import Integration, Notification, NotifyError
-from amfast.notify.attempts import UNANSWERED_US
+from amfast.events import Delivered, GroupInfo, Recording, warning_details
+from amfast.model.labels import Labels
+from amfast.model.notification import Notification, NotifyError
+from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import FIRST
-from amfast.notify.failure_log import end_outage
+from amfast.notify.delivery import Delivery
+from amfast.notify.failing import IntegrationName
+from amfast.notify.failure_log import end_outage, logged_outage
 from amfast.runtime.clock import Clock
 from amfast.web.ports import Retested
 
+_ANSWER_S: Final = 25
+_OVERDUE: Final = "a notification is still overdue, and it is failing until that has been tried again"
 _LABELS: Final = {"alertname": "TestAlert"}
 _GROUP_KEY: Final = 'test:{alertname="TestAlert"}'
 """No route makes such a key, so the test neither joins nor closes a real incident."""
@@ -36,54 +41,80 @@ class Retests:
         self._turn = asyncio.Lock()
         """Requests go one after the other, so that a second one finds the failure ended and sends nothing."""
 
-    async def retest(self, receiver: str) -> list[Retested]:
-        """Try each failing integration of a receiver once."""
+    async def retest(self, receiver: str, labels: Labels) -> list[Retested]:
+        """Try each failing integration of a receiver once, with further labels. Raises AmfastError for wrong ones."""
+        body = sample_alerts.body_of(labels, {})
+        sample_alerts.alerts_of(body, self._clock.now_ns())
         async with self._turn:
             failing = self._coordinator.failing()
-            integrations = [delivery.integration for delivery in self._coordinator.deliveries(receiver)]
             return await asyncio.gather(
                 *(
-                    self._retest(receiver, integration)
-                    for integration in integrations
-                    if (receiver, integration.kind, integration.index) in failing
+                    self._retest(
+                        (receiver, delivery.integration.kind, delivery.integration.index), delivery, body
+                    )
+                    for delivery in self._coordinator.deliveries(receiver)
+                    if (receiver, delivery.integration.kind, delivery.integration.index) in failing
                 )
             )
 
-    async def _retest(self, receiver: str, integration: Integration) -> Retested:
-        body = sample_alerts.body_of({}, {})
-        error = await self._send(receiver, integration, body)
-        if not error and integration.send_resolved:  # This closes the incident that the test has opened.
-            error = await self._send(
-                receiver, integration, sample_alerts.resolved(body, self._clock.now_ns())
-            )
-        if not error:
-            end_outage(self._coordinator.nflog, (b"", receiver, integration.kind, integration.index))
-        return Retested(integration.kind, integration.index, error)
+    async def _retest(self, name: IntegrationName, delivery: Delivery, body: bytes) -> Retested:
+        nflog, key = self._coordinator.nflog, (b"", *name)
+        if logged_outage(nflog, key) is None:
+            return Retested(*name[1:], f"nothing was sent, as it has taken a message lately, but {_OVERDUE}")
+        error = await self._send(name[0], delivery, body)
+        if (
+            not error and delivery.integration.send_resolved
+        ):  # This closes the incident that the test has opened.
+            error = await self._send(name[0], delivery, sample_alerts.resolved(body, self._clock.now_ns()))
+        if error:
+            return Retested(*name[1:], error)
+        end_outage(nflog, key)
+        warnings = delivery.attempts.flaw, _OVERDUE if name in self._coordinator.failing() else ""
+        return Retested(*name[1:], "", "; ".join(filter(None, warnings)))
 
-    async def _send(self, receiver: str, integration: Integration, body: bytes) -> str:
-        """Make one attempt, and return its error."""
-        now_ns = self._clock.now_ns()
+    async def _send(self, receiver: str, delivery: Delivery, body: bytes) -> str:
+        """Make one attempt, which the API shows as the last, and return its error."""
+        notification, attempt, attempts = self._notification(receiver, body), Attempt(), delivery.attempts
+        integration, began_us = delivery.integration, self._clock.monotonic_us()
+        attempts.begin(_GROUP_KEY, attempt, began_us)
+        try:
+            async with asyncio.timeout(_ANSWER_S):
+                await integration.notify(notification)
+        except NotifyError as error:
+            attempt.error = str(error)
+        except TimeoutError:
+            attempt.error = f"no answer within {_ANSWER_S} s"
+        finally:
+            attempt.took_us = self._clock.monotonic_us() - began_us
+            attempts.settle(_GROUP_KEY)
+        if attempt.error:
+            return attempt.error
+        attempts.flaw = notification.trouble
+        if (keep := self._recording.keep) is not None:
+            group, alerts = (
+                GroupInfo(_GROUP_KEY, _LABELS, receiver, name=(_GROUP_KEY, ())),
+                notification.alerts,
+            )
+            sent = Delivered(
+                group, integration.kind, integration.index, "test", alerts.firing, alerts.resolved
+            )
+            keep(
+                sent._replace(details=warning_details(notification.trouble)) if notification.trouble else sent
+            )
+        return ""
+
+    def _notification(self, receiver: str, body: bytes) -> Notification:
+        """Templates may choose an address by labels, so the group has those of the alert and of the first route."""
+        root, now_ns = self._coordinator.routes, self._clock.now_ns()
+        route = next((route for route in root.walk() if route.options.receiver == receiver), root)
         alerts = sample_alerts.alerts_of(body, now_ns)
-        notification = Notification(
+        return Notification(
             receiver=receiver,
             group_key=_GROUP_KEY,
-            group_labels=_LABELS,
-            route_labels={},
+            group_labels=next(iter(alerts)).labels,
+            route_labels=route.options.labels,
             alerts=alerts,
             reason=FIRST,
             external_url=self._external_url,
             now_ns=now_ns,
         )
-        try:
-            async with asyncio.timeout(UNANSWERED_US / 1e6):
-                await integration.notify(notification)
-        except NotifyError as error:
-            return str(error)
-        except TimeoutError:
-            return "no answer"
-        if (keep := self._recording.keep) is not None:
-            group = GroupInfo(_GROUP_KEY, _LABELS, receiver, name=(_GROUP_KEY, ()))
-            keep(
-                Delivered(group, integration.kind, integration.index, "test", alerts.firing, alerts.resolved)
-            )
-        return ""

@@ -116,13 +116,16 @@ def note_abandoned(
     attempt: Attempt,
     clock: Clock,
 ) -> None:
-    """Note that a notification was overdue until its alerts ended or were muted, whatever arrived for other groups."""
+    """Note that a notification was overdue until its alerts ended or were muted, unless another has arrived since."""
     now_ns = clock.now_ns()
     zero_ns = now_ns - clock.monotonic_us() * 1000
     if attempt.error and not (
         attempt.is_outdated or _is_made_good(nflog, key[1:], attempts, zero_ns, key[0].decode(), attempt)
     ):
-        note_overdue(nflog, name, attempts, outage_of(attempts, attempt.error, now_ns, is_down=False), now_ns)
+        began_ns = zero_ns + (attempt.began_us or 0) * 1000
+        note_overdue(
+            nflog, name, attempts, outage_of(attempts, attempt.error, began_ns, is_down=False), now_ns
+        )
 
 
 def named_integrations(

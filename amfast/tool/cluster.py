@@ -18,7 +18,7 @@ _VERDICTS: Final = {"ok": "all is well", "failing": "failing", "unknown": "not k
 
 _HOW_A_FAILURE_ENDS: Final = """
 An integration is failing until a node delivers to it, or its configuration changes. If you have mended it in another
-way, `amfast-tool receivers retest NAME` has the node send it a test alert.
+way, `amfast-tool receivers retest NAME` has the node send it a test alert, and --all does that for each.
 """
 
 

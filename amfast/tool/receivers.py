@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Any, Final
 from urllib.parse import urlencode
 
 from amfast.cli.declare import flag, words
@@ -91,25 +91,55 @@ class RetestOptions:
     names: tuple[str, ...] = words(
         "receiver", "Receivers to try. People are notified, so there is no default."
     )
+    is_for_all: bool = flag("all", "switch", None, "Try every receiver that is failing.")
+    labels: tuple[str, ...] = flag(
+        "label", "strings", None, "Label of the made-up alert, as name=value. May be given several times."
+    )
 
 
 def retest(options: RetestOptions, call: Call) -> int:
     """Have a node try failing integrations; the status is 1 if one still fails. Raises AmfastError."""
-    if not options.names:
-        raise AmfastError("which receiver? amfast-tool cluster names those that are failing")
-    has_failed = False
-    for name in options.names:
+    if bool(options.names) == options.is_for_all:
+        raise AmfastError(
+            "name the receivers, or give --all. amfast-tool cluster shows those that are failing"
+        )
+    labels = [("label", f"{name}={value}") for name, value in _pairs("label", options.labels).items()]
+    results: dict[str, Any] = {}
+    for name in _to_retest(options, call):
         call.api.restart_timeout()
-        answer = call.api.post(f"/receivers/retest?{urlencode({'receiver': name})}", {})
+        answer = call.api.post(f"/receivers/retest?{urlencode([('receiver', name), *labels])}", {})
         with formats.expected():
-            tried = {
-                f"{name}/{result['name']}[{result['index']}]": result["error"]
-                for result in answer["integrations"]
-            }
-        lines = [f"{whom}: {f'failed: {error}' if error else 'delivered'}" for whom, error in tried.items()]
-        call.write(formats.lines(lines or [f"{name}: no integration is failing, so nothing was sent"]))
-        has_failed |= any(tried.values())
-    return int(has_failed)
+            results[name] = answer["integrations"]
+            lines = [
+                f"{name}/{tried['name']}[{tried['index']}]: {_outcome(tried)}" for tried in results[name]
+            ]
+        if call.common.output != "json":
+            call.write(formats.lines(lines or [f"{name}: no integration is failing, so nothing was sent"]))
+    if call.common.output == "json":
+        call.write(formats.json_line(results))
+    elif not results:
+        call.write("No integration is failing, so nothing was sent.\n")
+    return int(any(tried["error"] for integrations in results.values() for tried in integrations))
+
+
+def _to_retest(options: RetestOptions, call: Call) -> list[str]:
+    """The names of the receivers. All are checked before anybody is paged. Raises AmfastError."""
+    with formats.expected():
+        is_failing = {
+            receiver["name"]: any("failingSince" in status for status in receiver.get("integrations", ()))
+            for receiver in call.api.get("/receivers")
+        }
+    # The health names an integration, as in pager/webhook[0].
+    names = [name if name in is_failing else name.rpartition("/")[0] or name for name in options.names]
+    if unknown := [name for name in names if name not in is_failing]:
+        raise AmfastError(f"there is no receiver {', '.join(map(repr, unknown))}")
+    return list(dict.fromkeys(names)) or [name for name, fails in is_failing.items() if fails]
+
+
+def _outcome(tried: Mapping[str, str]) -> str:
+    if tried["error"]:
+        return f"failed: {tried['error']}"
+    return f"delivered, but {tried['warning']}" if tried["warning"] else "delivered"
 
 
 COMMAND: Final = group(

@@ -9,10 +9,12 @@ import logging
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
 from functools import partial
+from typing import Final
 
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatcherMode, MatchType
 from amfast.model.duration import format_go_duration
+from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels, make_labels
 from amfast.model.timestamp import Time, format_ms
 from amfast.web.filters import OF_FILTER, BadParameter, parse_filter
@@ -21,6 +23,8 @@ from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Request, Response
 from amfast.web.params import params_of
 from amfast.web.ports import BuildInfo, ClusterReader, IntegrationStatus, Retest, RouteStatus, StatusReader
+
+_NAME_CHARS_MAX: Final = 200
 
 
 class StatusApi:
@@ -114,10 +118,15 @@ class StatusApi:
 
 async def retest_receiver(status: StatusReader, retest: Retest, request: Request) -> Response:
     """Send a test alert through the failing integrations of the receiver that the request names."""
-    receiver = params_of(request.target.query).last("receiver")
+    params = params_of(request.target.query)
+    receiver, pairs = params.last("receiver"), [text.partition("=") for text in params.many("label")]
     if all(receiver != name for name, _ in status.receivers()):
-        return json_response(404, "no receiver has this name: give one as receiver=NAME")
-    return json_response(200, {"integrations": [asdict(result) for result in await retest(receiver)]})
+        return json_response(404, f"no receiver is named {receiver[:_NAME_CHARS_MAX]!r}")
+    try:
+        results = await retest(receiver, make_labels({name: value for name, _, value in pairs}))
+    except AmfastError as error:
+        return json_response(400, str(error))
+    return json_response(200, {"integrations": [asdict(result) for result in results]})
 
 
 def _route(route: RouteStatus) -> dict[str, object]:

@@ -306,6 +306,7 @@ paths:
       tags: [amfast]
       parameters:
       - {name: receiver, in: query, required: true, description: The name of the receiver., schema: {type: string}}
+      - {name: label, in: query, description: 'Labels of the alert, as name=value.', schema: {type: array, items: {type: string}}}
       responses:
         '200':
           description: The integrations that were tried. The error of one that took the alert is empty.
@@ -319,8 +320,9 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [name, index, error]
-                      properties: {name: {type: string}, index: {type: integer}, error: {type: string}}
+                      required: [name, index, error, warning]
+                      properties:
+                        {name: {type: string}, index: {type: integer}, error: {type: string}, warning: {type: string}}
         '404':
           description: No receiver has this name.
           content: {application/json: {schema: {type: string}}}

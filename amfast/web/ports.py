@@ -283,10 +283,11 @@ class Retested:
     name: str
     index: int
     error: str
+    warning: str = ""
 
 
-Retest = Callable[[str], Awaitable[list[Retested]]]
-"""Tries the failing integrations of the receiver with a name."""
+Retest = Callable[[str, Labels], Awaitable[list[Retested]]]
+"""Tries the failing integrations of the receiver with a name, given further labels. Raises AmfastError."""
 
 
 @dataclass(frozen=True, slots=True)

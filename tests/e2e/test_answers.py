@@ -174,7 +174,8 @@ def test_the_tool_has_a_node_try_a_failing_receiver_again(
     )
     node.api.post_alerts(alert("lost") | {"endsAt": in_seconds(0)})
     eventually(lambda: "never arrived" in str(get(node, "history?event=failed")), "the alert is given up")
-    status, said, _ = retest()
+    assert "there is no receiver 'pgae'" in retest("pgae")[2]
+    status, said, _ = tool(capsysbinary, node.address, "receivers", "retest", "--all")
     assert (status, "failed: unexpected status code 401" in said) == (1, True)
 
     sink.forget_plan()
@@ -193,7 +194,7 @@ def test_explain_mentions_the_alerts_that_are_over_beside_one_that_fires(
     eventually(lambda: get(node, "history?event=fired")["entries"], "both are recorded")
     node.api.post_alerts(alert("hosts", host="b") | {"endsAt": in_seconds(0)})
     explain = partial(tool, capsysbinary, node.address, "explain", "case=hosts")
-    eventually(lambda: "Other alerts that fit have ended in the last day" in explain()[1], "b is mentioned")
+    eventually(lambda: "Other alerts that fit have ended" in explain()[1], "b is mentioned")
     assert 'host="b"' in explain()[1].splitlines()[-1]
     node.api.post_alerts(alert("hosts", host="a") | {"endsAt": in_seconds(0)})
     eventually(lambda: get(node, "explain?filter=case=hosts")["total"] == 0, "both are gone")

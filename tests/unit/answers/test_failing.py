@@ -118,7 +118,7 @@ def retest(nodes, receiver, node=0):
 def test_a_test_alert_from_a_node_ends_the_failure_in_the_whole_cluster_only_if_it_arrives(tmp_path):
     with Nodes(CONFIG.replace(PAGE, f"{PAGE}, {OTHER}"), 2, "page other").with_histories(tmp_path) as nodes:
         lose_a_page(nodes)
-        refused = {"name": "webhook", "index": 0, "error": "unexpected status code 503"}
+        refused = {"name": "webhook", "index": 0, "error": "unexpected status code 503", "warning": ""}
         assert retest(nodes, "page") == (200, {"integrations": [refused]})
         assert failing(nodes, 1) == [0]
         nodes.receivers["page"].mode = "well"
@@ -128,11 +128,42 @@ def test_a_test_alert_from_a_node_ends_the_failure_in_the_whole_cluster_only_if_
         assert sent == [("page", 1, 0), ("page", 0, 1)]
         nodes.pass_s(5)
         assert failing(nodes, 1) == []
+        assert nodes.get("receivers", 1)[0]["integrations"][0]["lastNotifyAttemptError"] == ""
         assert [entry["reason"] for entry in nodes.get("history?event=notified&limit=2")["entries"]] == [
             "test"
         ] * 2
         assert retest(nodes, "page") == (200, {"integrations": []})
         assert retest(nodes, "pgae")[0] == 404
+
+
+@pytest.mark.parametrize("is_retested", [False, True])
+def test_a_refusal_from_before_a_delivery_begins_no_new_failure_when_its_alert_ends(is_retested, monkeypatch):
+    async def refuse(*_):
+        return 401
+
+    with Nodes(CONFIG.replace("30s", "5m")) as nodes:
+        with monkeypatch.context() as patch:
+            patch.setattr(nodes.receivers["page"], "take", refuse)
+            nodes.post(ALERT, ends_in_s=100)
+            nodes.pass_s(150)
+        if is_retested:
+            assert "still overdue" in retest(nodes, "page")[1]["integrations"][0]["warning"]
+            assert retest(nodes, "page")[1]["integrations"][0]["error"].startswith("nothing was sent")
+        else:
+            nodes.post({"i": "b"})
+        nodes.pass_s(900)
+        assert failing(nodes) == []
+
+
+def test_a_test_alert_takes_the_labels_by_which_a_template_chooses_the_address():
+    with Nodes(CONFIG.replace("http://page/", "http://{{ .GroupLabels.i }}/")) as nodes:
+        nodes.receivers["page"].mode = "fails"
+        nodes.post({"i": "page"}, ends_in_s=100)
+        nodes.pass_s(900)
+        nodes.receivers["page"].mode = "well"
+        assert retest(nodes, "page")[1]["integrations"][0]["error"]
+        assert retest(nodes, "page&label==x")[0] == 400
+        assert retest(nodes, "page&label=i=page")[1]["integrations"][0]["error"] == ""
 
 
 def test_a_fallback_that_no_route_leads_to_can_be_tested_again():
