@@ -78,8 +78,8 @@ mails fail. Before an Alertmanager reads the file, also as one member of a clust
 - The value is masked like every secret. As with all secret URLs, errors and metrics may name the host.
 - The hashes of the configuration are those of the files as written, so they do not show that two nodes have different
   values. A process keeps its environment, so a new value needs a restart, not a reload.
-- `check-config`, `config routes`, `receivers test` and `replay` of `amfast-tool` take the flag too, and use their own
-  environment. [`test`](testing.md) needs neither the flag nor the variables.
+- `check-config`, `config routes` and `receivers test` of `amfast-tool` take the flag too, and use their own
+  environment. [`test`](testing.md) and [`replay`](replay.md#secrets) need neither the flag nor the variables.
 """
 
 
