@@ -314,7 +314,9 @@ def test_an_edit_of_a_colleague_s_series_takes_neither_her_name_nor_the_running_
     node: Node, page: Page
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(2):%Y-%m-%d}"}
-    first = node.api.add_silence(silence(matcher("job", "hers")) | {"annotations": notes, "createdBy": "ada"})
+    # A running window that went on past midnight would be listed with the coming ones.
+    hers = {"annotations": notes, "createdBy": "ada", "endsAt": day(1).isoformat()}
+    first = node.api.add_silence(silence(matcher("job", "hers")) | hers)
     eventually(lambda: len(coming(node)) == 2, "the next window is made")
     page.goto(f"{node.api.base_url}/#/silences/{first}")
     page.get_by_role("link", name="Edit series").click()
