@@ -22,7 +22,7 @@ from amfast.runtime.clock import Clock
 from amfast.web.ports import Retested
 
 _ANSWER_S: Final = 25
-_OVERDUE: Final = "a notification is still overdue, and it is failing until that has been tried again"
+_OVERDUE: Final = "a real notification is still overdue, which the node goes on trying"
 _LABELS: Final = {"alertname": "TestAlert"}
 _GROUP_KEY: Final = 'test:{alertname="TestAlert"}'
 """No route makes such a key, so the test neither joins nor closes a real incident."""
@@ -60,7 +60,7 @@ class Retests:
     async def _retest(self, name: IntegrationName, delivery: Delivery, body: bytes) -> Retested:
         nflog, key = self._coordinator.nflog, (b"", *name)
         if logged_outage(nflog, key) is None:
-            return Retested(*name[1:], f"nothing was sent, as it has taken a message lately, but {_OVERDUE}")
+            return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
         error = await self._send(name[0], delivery, body)
         if (
             not error and delivery.integration.send_resolved
@@ -69,8 +69,8 @@ class Retests:
         if error:
             return Retested(*name[1:], error)
         end_outage(nflog, key)
-        warnings = delivery.attempts.flaw, _OVERDUE if name in self._coordinator.failing() else ""
-        return Retested(*name[1:], "", "; ".join(filter(None, warnings)))
+        error = f"the test alert has arrived, but {_OVERDUE}" if name in self._coordinator.failing() else ""
+        return Retested(*name[1:], error, delivery.attempts.flaw)
 
     async def _send(self, receiver: str, delivery: Delivery, body: bytes) -> str:
         """Make one attempt, which the API shows as the last, and return its error."""

@@ -59,6 +59,9 @@ def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
     began_ns: int | None = None
     """This is set from a firing's start until the firing before it is reached."""
     for mention in mentions:
+        if began_ns is not None and firings[-1] and _is_inherited(mention, firings[-1][-1]):
+            firings[-1].insert(-1, mention)
+            continue
         # Several nodes, or several lives of one, may each have recorded the start of one firing.
         if began_ns is not None and (mention.kind == "ended" or mention.at_ns < began_ns):
             fired_until_ns = _ns(mention.alert["endsAt"]) if mention.kind == "ended" else mention.at_ns
@@ -72,6 +75,12 @@ def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
         if mention.kind == "fired":
             began_ns = may_have_fired_ns(_ns(mention.alert["startsAt"]), mention.at_ns)
     return firings
+
+
+def _is_inherited(mention: Mention, later: Mention) -> bool:
+    """Whether this is a notification of the very firing whose start a node has recorded later, as a new node does."""
+    is_page = mention.kind == "notified" and mention.alert["state"] == "firing"
+    return is_page and later.kind == "fired" and _ns(later.alert["startsAt"]) <= mention.at_ns
 
 
 def _note(past: Past, mention: Mention) -> None:

@@ -173,9 +173,11 @@ def _past(about: Explanation) -> Iterator[str]:
         yield _EXPIRED
     past = about.past or Past()
     if past.starts_at_ns is not None and past.arrived_ns - past.starts_at_ns >= QUIET_S * NS:
-        yield f"It arrived, or came back, only at {_time(past.arrived_ns)}. The history has whatever happened before."
+        yield f"It arrived, or came back, only at {_time(past.arrived_ns)}."
     for (receiver, name), first in past.notified.items():
         yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}."
+        if error := past.errors_earlier.get((receiver, name)):
+            yield f"{receiver}/{name} had failed earlier in its incident ({error})."
     integrations = [(group, one) for group in about.groups for one in group.integrations]
     unrecorded = {
         (group.receiver, one.name): _Unrecorded(why_not(about, past, group, one), one.doubt)

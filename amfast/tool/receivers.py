@@ -138,7 +138,7 @@ def _to_retest(options: RetestOptions, call: Call) -> list[str]:
 
 def _outcome(tried: Mapping[str, str]) -> str:
     if tried["error"]:
-        return f"failed: {tried['error']}"
+        return f"still failing: {tried['error']}"
     return f"delivered, but {tried['warning']}" if tried["warning"] else "delivered"
 
 

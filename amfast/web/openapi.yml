@@ -309,7 +309,7 @@ paths:
       - {name: label, in: query, description: 'Labels of the alert, as name=value.', schema: {type: array, items: {type: string}}}
       responses:
         '200':
-          description: The integrations that were tried. The error of one that took the alert is empty.
+          description: The integrations that were tried. The error of one that is failing no more is empty.
           content:
             application/json:
               schema:

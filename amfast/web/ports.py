@@ -278,7 +278,7 @@ class IntegrationStatus:
 
 @dataclass(frozen=True, slots=True)
 class Retested:
-    """An integration that was sent a test alert. The error is empty if that has arrived."""
+    """An integration that was sent a test alert. The error is empty if it is failing no more."""
 
     name: str
     index: int

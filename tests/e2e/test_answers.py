@@ -176,7 +176,7 @@ def test_the_tool_has_a_node_try_a_failing_receiver_again(
     eventually(lambda: "never arrived" in str(get(node, "history?event=failed")), "the alert is given up")
     assert "there is no receiver 'pgae'" in retest("pgae")[2]
     status, said, _ = tool(capsysbinary, node.address, "receivers", "retest", "--all")
-    assert (status, "failed: unexpected status code 401" in said) == (1, True)
+    assert (status, "still failing: unexpected status code 401" in said) == (1, True)
 
     sink.forget_plan()
     assert retest()[:2] == (0, f"{receiver}/webhook[0]: delivered\n")

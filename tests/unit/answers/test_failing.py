@@ -147,7 +147,7 @@ def test_a_refusal_from_before_a_delivery_begins_no_new_failure_when_its_alert_e
             nodes.post(ALERT, ends_in_s=100)
             nodes.pass_s(150)
         if is_retested:
-            assert "still overdue" in retest(nodes, "page")[1]["integrations"][0]["warning"]
+            assert "has arrived, but a real" in retest(nodes, "page")[1]["integrations"][0]["error"]
             assert retest(nodes, "page")[1]["integrations"][0]["error"].startswith("nothing was sent")
         else:
             nodes.post({"i": "b"})

@@ -380,9 +380,33 @@ def test_an_alert_that_has_come_back_with_its_old_start_does_not_seem_to_be_noti
     nodes.pass_s(1000)
     nodes.post(PAGE, began_s=1000, ends_in_s=100)
     nodes.pass_s(9000)
-    assert "It arrived, or came back, only at 08:17:10Z. The history has whatever happened before." in said(
-        nodes
-    )
+    assert "It arrived, or came back, only at 08:17:10Z." in said(nodes)
+
+
+def test_a_page_does_not_hide_that_the_pager_failed_earlier_in_the_incident(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    fire(nodes, PAGE, 2400)
+    nodes.pass_s(100)
+    nodes.post(PAGE, ends_in_s=1000)
+    nodes.receivers["pager"].mode = "well"
+    nodes.pass_s(9000)
+    assert "pager/webhook[0] had failed earlier in its incident (unexpected status code 503)." in said(nodes)
+
+
+def test_a_page_from_before_both_nodes_were_replaced_is_still_named_when_the_alert_is_over(
+    tmp_path: Path,
+) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE)
+        for index in range(2):
+            nodes.pass_s(1200)
+            nodes.nodes[index].history_folder = tmp_path / f"new-{index}"
+            nodes.nodes[index].history_folder.mkdir()
+            nodes.replace(index)
+        nodes.pass_s(600)
+        nodes.post(PAGE, ends_in_s=0, began_s=nodes.now_s - 30)
+        nodes.pass_s(9000)
+        assert of_notifications(nodes) == [f"{PAGED}."]
 
 
 def test_a_short_failure_does_not_hide_the_silence_that_followed_it(nodes: Nodes) -> None:
