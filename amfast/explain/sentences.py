@@ -178,6 +178,8 @@ def _past(about: Explanation) -> Iterator[str]:
         yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}."
         if error := past.errors_earlier.get((receiver, name)):
             yield f"{receiver}/{name} had failed earlier in its incident ({error})."
+        elif error := past.errors.get((receiver, name)):
+            yield f"{receiver}/{name} also failed while it fired ({error})."
     integrations = [(group, one) for group in about.groups for one in group.integrations]
     unrecorded = {
         (group.receiver, one.name): _Unrecorded(why_not(about, past, group, one), one.doubt)

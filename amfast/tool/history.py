@@ -90,13 +90,21 @@ def run(options: Options, call: Call) -> None:
     is_cut = 0 < count == options.limit
     if not count and coverage.is_complete:
         who = "the cluster" if coverage.has_others else "this node"
-        call.write(f"Nothing of that kind has happened, as far as {who} remembers.\n")
+        when = "in that time" if options.since != _DAY or options.until else "in the last day"
+        call.write(f"Nothing of that kind has happened {when}, as far as {who} remembers.\n")
     elif not count:
         call.write("The nodes that could be asked remember nothing of that kind.\n")
     elif is_cut:
         call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
     if (stated := coverage.of_history) and not stated.is_complete and (stated.gaps or not is_cut):
         call.write(f"{formats.printable(stated.sentence())}\n")
+    if (
+        not count
+        and stated
+        and options.since
+        and stated.since_ns < times.given(_since(options), Side.SINCE).ns
+    ):
+        call.write("The history goes further back: --since=30d asks for more.\n")
     if not count:
         _warn_of_typing_errors(options, call)
 

@@ -393,6 +393,15 @@ def test_a_page_does_not_hide_that_the_pager_failed_earlier_in_the_incident(node
     assert "pager/webhook[0] had failed earlier in its incident (unexpected status code 503)." in said(nodes)
 
 
+def test_a_late_page_names_the_failure_that_held_it_up(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE, ends_in_s=3000)
+    nodes.pass_s(2400)
+    nodes.receivers["pager"].mode = "well"
+    nodes.pass_s(9000)
+    assert "pager/webhook[0] also failed while it fired (unexpected status code 503)." in said(nodes)
+
+
 def test_a_page_from_before_both_nodes_were_replaced_is_still_named_when_the_alert_is_over(
     tmp_path: Path,
 ) -> None:

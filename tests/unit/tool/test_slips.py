@@ -158,6 +158,17 @@ def test_history_asks_for_the_times_that_were_meant(run: Run, node: Node) -> Non
     assert "lies before --since" in run("history", "--since=1h", "--until=2h")[2]
 
 
+def test_a_history_without_entries_names_the_day_that_it_was_asked_for(
+    run: Run, says: dict[str, Any]
+) -> None:
+    coverage = {"since": "2026-03-01T00:00:00Z", "gaps": [], "unasked": [], "complete": True}
+    says["history"] = {"entries": [], "next": None, "coverage": coverage}
+    assert run("history")[1] == (
+        "Nothing of that kind has happened in the last day, as far as this node remembers.\n"
+        "The history goes further back: --since=30d asks for more.\n"
+    )
+
+
 def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, node: Node) -> None:
     run("history", "--until=2026-03-01T12:00:00Z")
     asked = dict(node.asked[0][2])
