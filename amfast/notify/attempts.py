@@ -42,6 +42,8 @@ class Attempt:
     """When the next attempt is due, if that is known; None while one is under way."""
     outage: Outage | None = None
     """The outage that the error may be due to; None if it is the notification's own."""
+    is_unauthorized: bool = False
+    """Whether the credentials were refused, which says nothing against the message."""
 
     @property
     def is_outdated(self) -> bool:
