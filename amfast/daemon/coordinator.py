@@ -149,6 +149,11 @@ class Coordinator:
         return self.dispatcher.root
 
     @property
+    def templates(self) -> Renderer | None:
+        """The templates in force; None before there is a configuration."""
+        return None if self._in_force is None else self._in_force.templates
+
+    @property
     def dispatcher(self) -> Dispatcher:
         """The dispatcher of the configuration in force. Raises AmfastError before there is one."""
         if self._parts.queries.dispatcher is None:

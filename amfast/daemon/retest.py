@@ -19,6 +19,8 @@ from amfast.notify.delivery import Delivery
 from amfast.notify.failing import IntegrationName
 from amfast.notify.failure_log import end_outage, logged_outage
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import in_steps
+from amfast.template.data import data_in_steps
 from amfast.web.ports import Retested
 
 _ANSWER_S: Final = 25
@@ -74,7 +76,11 @@ class Retests:
 
     async def _send(self, receiver: str, delivery: Delivery, body: bytes) -> str:
         """Make one attempt, which the API shows as the last, and return its error."""
-        notification, attempt, attempts = self._notification(receiver, body), Attempt(), delivery.attempts
+        notification, attempt, attempts = (
+            await self._notification(receiver, body),
+            Attempt(),
+            delivery.attempts,
+        )
         integration, began_us = delivery.integration, self._clock.monotonic_us()
         attempts.begin(_GROUP_KEY, attempt, began_us)
         try:
@@ -103,12 +109,12 @@ class Retests:
             )
         return ""
 
-    def _notification(self, receiver: str, body: bytes) -> Notification:
+    async def _notification(self, receiver: str, body: bytes) -> Notification:
         """Templates may choose an address by labels, so the group has those of the alert and of the first route."""
         root, now_ns = self._coordinator.routes, self._clock.now_ns()
         route = next((route for route in root.walk() if route.options.receiver == receiver), root)
         alerts = sample_alerts.alerts_of(body, now_ns)
-        return Notification(
+        notification = Notification(
             receiver=receiver,
             group_key=_GROUP_KEY,
             group_labels=next(iter(alerts)).labels,
@@ -118,3 +124,7 @@ class Retests:
             external_url=self._external_url,
             now_ns=now_ns,
         )
+        if route.options.labels_are_templates and (templates := self._coordinator.templates) is not None:
+            data = await in_steps(data_in_steps(notification, route_labels_rendered=False), self._clock.pause)
+            notification.route_labels, _ = templates.route_labels(data)
+        return notification

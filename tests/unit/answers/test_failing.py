@@ -155,8 +155,10 @@ def test_a_refusal_from_before_a_delivery_begins_no_new_failure_when_its_alert_e
         assert failing(nodes) == []
 
 
-def test_a_test_alert_takes_the_labels_by_which_a_template_chooses_the_address():
-    with Nodes(CONFIG.replace("http://page/", "http://{{ .GroupLabels.i }}/")) as nodes:
+@pytest.mark.parametrize("host", [".GroupLabels.i", ".RouteLabels.host"])
+def test_a_test_alert_takes_the_labels_by_which_a_template_chooses_the_address(host):
+    config = CONFIG.replace("30s}", "30s, labels: {host: '{{ .GroupLabels.i }}'}}")
+    with Nodes(config.replace("http://page/", f"http://{{{{ {host} }}}}/")) as nodes:
         nodes.receivers["page"].mode = "fails"
         nodes.post({"i": "page"}, ends_in_s=100)
         nodes.pass_s(900)
