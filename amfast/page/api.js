@@ -60,6 +60,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  */
 /** @typedef {{ node: string, reason: string, retired?: boolean }} Unasked */
 /** @typedef {{ node: string, asked: string[], unasked: Unasked[] }} Coverage */
+/** @typedef {{ from: string, to: string, reason: string }} Gap a time of which no node has a record */
 /**
  * @typedef {object} Explained
  * @property {string[]} sentences
@@ -509,7 +510,7 @@ export async function explain(labels) {
  *
  * @param {{ group?: string, event?: string | string[], since?: string, limit: number, alerts: number }} more
  * @param {Wanted} [wanted]
- * @returns {Promise<{ entries: Entry[], next: string | null, cluster?: Coverage }>}
+ * @returns {Promise<{ entries: Entry[], next: string | null, cluster?: Coverage, coverage?: { gaps: Gap[] } }>}
  */
 export function history(more, wanted = {}) {
   return ask(`history?${query(wanted, more)}`);

@@ -105,6 +105,7 @@ export async function open(place, address) {
     partly.textContent = [
       counts.knownSince > counts.since &&
         `The shaded time before ${formatTime(new Date(counts.knownSince))} is not counted.`,
+      gapsInWords(found.coverage?.gaps ?? []),
       ofNodes.next && `Only the latest ${marks.length} events of nodes are marked.`,
     ]
       .filter(Boolean)
@@ -264,4 +265,13 @@ function line({ last: entry, attempts }, namesNodes) {
         : labelList(common),
     ),
   );
+}
+
+/** @param {import("../api.js").Gap[]} gaps */
+function gapsInWords(gaps) {
+  const last = gaps.at(-1);
+  if (!last) return "";
+  const when = `from ${formatTime(new Date(last.from))} to ${formatTime(new Date(last.to))}`;
+  const others = gaps.length > 1 ? ` That is the last of ${gaps.length} gaps.` : "";
+  return `Nothing is recorded ${when}: ${last.reason}.${others}`;
 }

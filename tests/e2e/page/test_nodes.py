@@ -294,3 +294,16 @@ def test_an_alert_that_expires_does_not_read_as_a_recovery(
     eventually(lambda: "expiry" in call("GET", ends)[1], "the alert has expired")
     page = visitor.open(f"{node.api.base_url}/#/history")
     expect(page.locator(".entries")).to_contain_text("1 alert expired, without a resolution from the sender")
+
+
+def test_the_history_names_the_time_in_which_the_node_was_down(programs: Programs, page: Page) -> None:
+    node = start(programs)
+    eventually(node.api.is_ready, "the node is ready")
+    call("GET", f"{node.api.base_url}/api/v2/history")  # A query has the node write what it has.
+    node.kill()
+    node.start()
+    eventually(node.api.is_ready, "the node is back")
+    page.goto(f"{node.api.base_url}/#/history")
+    expect(page.locator("#view")).to_contain_text(
+        re.compile("Nothing is recorded from .*: the node was killed")
+    )
