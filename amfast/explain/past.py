@@ -58,6 +58,7 @@ def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
     firings: list[list[Mention]] = [[]]
     began_ns: int | None = None
     """This is set from a firing's start until the firing before it is reached."""
+    starts_ns = 0
     for mention in mentions:
         if began_ns is not None and firings[-1] and _is_inherited(mention, firings[-1][-1]):
             firings[-1].insert(-1, mention)
@@ -65,7 +66,8 @@ def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
         # Several nodes, or several lives of one, may each have recorded the start of one firing.
         if began_ns is not None and (mention.kind == "ended" or mention.at_ns < began_ns):
             fired_until_ns = _ns(mention.alert["endsAt"]) if mention.kind == "ended" else mention.at_ns
-            if began_ns - fired_until_ns >= _QUIET_NS:
+            # After a long gap it is still the same alert to its sender, if that names a start from before the gap.
+            if began_ns - fired_until_ns >= _QUIET_NS and fired_until_ns <= starts_ns:
                 break
             if mention.kind in ("ended", "fired"):
                 began_ns = None
@@ -73,7 +75,8 @@ def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
                 firings.append([])
         firings[-1].append(mention)
         if mention.kind == "fired":
-            began_ns = may_have_fired_ns(_ns(mention.alert["startsAt"]), mention.at_ns)
+            starts_ns = _ns(mention.alert["startsAt"])
+            began_ns = may_have_fired_ns(starts_ns, mention.at_ns)
     return firings
 
 

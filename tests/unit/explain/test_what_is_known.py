@@ -402,6 +402,17 @@ def test_a_late_page_names_the_failure_that_held_it_up(nodes: Nodes) -> None:
     assert "pager/webhook[0] also failed while it fired (unexpected status code 503)." in said(nodes)
 
 
+def test_a_page_is_not_denied_when_a_muted_alert_comes_back_with_the_same_start(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=200)
+    nodes.pass_s(100)
+    nodes.silence("instance=a", for_s=9000)
+    nodes.pass_s(1100)
+    nodes.post(PAGE, began_s=1200, ends_in_s=600)
+    nodes.pass_s(9000)
+    (sentence,) = of_notifications(nodes)
+    assert sentence.startswith(PAGED)
+
+
 def test_a_page_from_before_both_nodes_were_replaced_is_still_named_when_the_alert_is_over(
     tmp_path: Path,
 ) -> None:
