@@ -46,27 +46,23 @@ class Retests:
     async def retest(self, receiver: str, labels: Labels) -> list[Retested]:
         """Try each failing integration of a receiver once, with further labels. Raises AmfastError for wrong ones."""
         body = sample_alerts.body_of(labels, {})
+        # Wrong labels are refused before anything is sent.
         sample_alerts.alerts_of(body, self._clock.now_ns())
         async with self._turn:
-            failing = self._coordinator.failing()
-            return await asyncio.gather(
-                *(
-                    self._retest(
-                        (receiver, delivery.integration.kind, delivery.integration.index), delivery, body
-                    )
-                    for delivery in self._coordinator.deliveries(receiver)
-                    if (receiver, delivery.integration.kind, delivery.integration.index) in failing
-                )
-            )
+            failing, retests = self._coordinator.failing(), []
+            for delivery in self._coordinator.deliveries(receiver):
+                name = receiver, delivery.integration.kind, delivery.integration.index
+                if name in failing:
+                    retests.append(self._retest(name, delivery, body))
+            return await asyncio.gather(*retests)
 
     async def _retest(self, name: IntegrationName, delivery: Delivery, body: bytes) -> Retested:
         nflog, key = self._coordinator.nflog, (b"", *name)
         if logged_outage(nflog, key) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
         error = await self._send(name[0], delivery, body)
-        if (
-            not error and delivery.integration.send_resolved
-        ):  # This closes the incident that the test has opened.
+        if not error and delivery.integration.send_resolved:
+            # This closes the incident that the test has opened.
             error = await self._send(name[0], delivery, sample_alerts.resolved(body, self._clock.now_ns()))
         if error:
             return Retested(*name[1:], error)
@@ -76,12 +72,9 @@ class Retests:
 
     async def _send(self, receiver: str, delivery: Delivery, body: bytes) -> str:
         """Make one attempt, which the API shows as the last, and return its error."""
-        notification, attempt, attempts = (
-            await self._notification(receiver, body),
-            Attempt(),
-            delivery.attempts,
-        )
-        integration, began_us = delivery.integration, self._clock.monotonic_us()
+        notification = await self._notification(receiver, body)
+        integration, attempts = delivery.integration, delivery.attempts
+        attempt, began_us = Attempt(), self._clock.monotonic_us()
         attempts.begin(_GROUP_KEY, attempt, began_us)
         try:
             async with asyncio.timeout(_ANSWER_S):
@@ -97,16 +90,10 @@ class Retests:
             return attempt.error
         attempts.flaw = notification.trouble
         if (keep := self._recording.keep) is not None:
-            group, alerts = (
-                GroupInfo(_GROUP_KEY, _LABELS, receiver, name=(_GROUP_KEY, ())),
-                notification.alerts,
-            )
-            sent = Delivered(
-                group, integration.kind, integration.index, "test", alerts.firing, alerts.resolved
-            )
-            keep(
-                sent._replace(details=warning_details(notification.trouble)) if notification.trouble else sent
-            )
+            group = GroupInfo(_GROUP_KEY, _LABELS, receiver, name=(_GROUP_KEY, ()))
+            whom, alerts = (integration.kind, integration.index), notification.alerts
+            details = warning_details(notification.trouble) if notification.trouble else b""
+            keep(Delivered(group, *whom, "test", alerts.firing, alerts.resolved, details=details))
         return ""
 
     async def _notification(self, receiver: str, body: bytes) -> Notification:

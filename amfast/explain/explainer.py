@@ -461,9 +461,8 @@ class _Explainer:
         if last and last.at_ns and not last.fires and about.firing_ns and last.at_ns < about.firing_ns[0]:
             return None  # That was the resolution of an earlier firing.
         if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
-            last = (
-                None  # A resolution may be owed only because an attempt without an answer may have arrived.
-            )
+            # A resolution may be owed only because an attempt without an answer may have arrived.
+            last = None
         if about.past is None:
             return last
         if (last is None or last.at_ns is None) and not about.is_over:
@@ -502,9 +501,8 @@ class _Explainer:
         if since_ns < self._parts.loaded_ns:
             return False  # The group may have had another key.
         if not logged_ns:
-            return (
-                about.now_ns - since_ns < route.options.repeat_interval_ns
-            )  # An entry would not have expired yet.
+            # Within this time, the entry of a notification would not have expired yet.
+            return about.now_ns - since_ns < route.options.repeat_interval_ns
         return is_followed and (about.firing_ns is None or about.firing_ns[0] <= since_ns)
 
     def _attempt(self, attempt: Attempt | None, notified_ns: int = 0) -> ex.Attempt | None:

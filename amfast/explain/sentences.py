@@ -24,7 +24,7 @@ from amfast.explain.explanation import (
     Unknown,
 )
 from amfast.explain.twins import with_twins_joined
-from amfast.explain.why_not import why_not, why_not_then
+from amfast.explain.why_not import why_not, why_not_former_receiver
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
@@ -212,7 +212,9 @@ def _former_receivers(about: Explanation, past: Past) -> Iterator[str]:
         if route.receiver not in named:
             is_unanswered = any(receiver == route.receiver for receiver, _ in past.unanswered)
             doubt = about.doubt or (UNANSWERED if is_unanswered else "")
-            yield _not_notified(route.receiver, _Unrecorded(why_not_then(about, past, route), doubt))
+            yield _not_notified(
+                route.receiver, _Unrecorded(why_not_former_receiver(about, past, route), doubt)
+            )
 
 
 class _Unrecorded(NamedTuple):

@@ -37,8 +37,8 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
     )
 
 
-def why_not_then(about: Explanation, past: Past, route: PastRoute) -> str:
-    """The same for a receiver that took the alert then, and that no route would give it to now."""
+def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) -> str:
+    """What has kept an alert from a receiver that a route gave it to then, and none would now."""
     errors = {name: error for (receiver, name), error in past.errors.items() if receiver == route.receiver}
     if errors:
         reason = listed([f"{name} failed ({error})" for name, error in errors.items()])

@@ -157,8 +157,11 @@ class History:
         elif isinstance(event, SilenceChanged):
             if not self._is_copy_of_window(event):
                 self._waiting.append((self._time_of(event.automatic_ns or event.silence.edited_at_ns), event))
-        elif news := self._muted.news(event, self._now_ns()) if isinstance(event, GroupMuted) else event:
-            self._waiting.append((self._now_ns(), news))
+        elif isinstance(event, GroupMuted):
+            if (news := self._muted.news(event, self._now_ns())) is not None:
+                self._waiting.append((self._now_ns(), news))
+        else:
+            self._waiting.append((self._now_ns(), event))
 
     def _annotations_sent(self, alerts: Alerts) -> bytes:
         if self._finder is None:
