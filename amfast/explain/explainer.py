@@ -28,7 +28,7 @@ from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
 from amfast.explain.past import may_have_fired_ns
-from amfast.explain.wording import UNANSWERED
+from amfast.explain.wording import ARRIVAL_NS, UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
@@ -218,8 +218,7 @@ class _Explainer:
             about = await self._with_past(about, fingerprint, alert)
             ends_at_ns = ends_at_ns and _end_ns(alert, about.past)
         groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
-        if about.evidence is None and any(one.doubt for group in groups for one in group.integrations):
-            # The notification log mostly suffices for an alert that fires, which spares the history a search.
+        if about.evidence is None and self._needs_history(about, alert, groups):
             about = await self._with_past(about, fingerprint, alert)
             groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
         evidence = about.evidence or (await self._inquiry.of_all() if alert is None else Evidence())
@@ -244,6 +243,18 @@ class _Explainer:
             groups=tuple(groups),
             turn=self._turn(),
         )
+
+    def _needs_history(self, about: _About, alert: StoredAlert | None, groups: Sequence[ex.Group]) -> bool:
+        """The notification log mostly suffices for an alert that fires, which spares the history a search.
+
+        But the log forgets an alert that expires. If its sender was only cut off, it comes back with its old start.
+        """
+        integrations = [integration for group in groups for integration in group.integrations]
+        if any(integration.doubt for integration in integrations):
+            return True
+        if alert is None or self._at_ns or about.silences or alert.starts_at_ns > about.now_ns - ARRIVAL_NS:
+            return False
+        return any(integration.last is None or not integration.last.fires for integration in integrations)
 
     def _since_ns(self, labels: Labels, alert: StoredAlert | None) -> int | None:
         """From when a stored alert may have been notified: in this firing, or in its last incident if it is over."""
@@ -511,7 +522,10 @@ class _Explainer:
         if began_ns < notified_ns <= self._now_ns + COLLISION_NS:
             return None  # Another node has delivered what fails or hangs here.
         is_under_way = attempt.next_us is None and attempt.took_us is None
-        return ex.Attempt(began_ns, is_under_way, attempt.error, self._wall_ns(attempt.next_us))
+        may_have_arrived = is_under_way or attempt.may_have_arrived
+        return ex.Attempt(
+            began_ns, is_under_way, attempt.error, self._wall_ns(attempt.next_us), may_have_arrived
+        )
 
 
 class _Logged(NamedTuple):

@@ -108,6 +108,8 @@ class Attempt:
     error: str
     """The error of the last attempt that has ended; empty if there was none."""
     next_at_ns: int | None
+    may_have_arrived: bool = False
+    """Whether this attempt or one before it has no answer, so that the service may have the message."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -237,8 +239,10 @@ class Past:
     """The last notification of its resolution that each integration has got as a fallback."""
     mutes: dict[str, None] = field(default_factory=dict)
     """What a flush has found to mute it while it fired, in order and in words such as ``silenced by ada``."""
+    mutes_earlier: dict[str, None] = field(default_factory=dict)
+    """The same for the earlier firings of its incident."""
     was_muted_otherwise: bool = False
-    """Whether a mute was recorded earlier in its incident, and may have had a part."""
+    """Whether one of those may have lasted into this firing."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """As ``notified``, for the latest earlier firing of the same incident that each has got."""
     still_open: set[tuple[str, str]] = field(default_factory=set)
@@ -253,6 +257,7 @@ class Past:
             errors_earlier=self.errors_earlier | self.errors,
             unanswered=self.unanswered,
             notified_earlier=self.notified_earlier | self.notified,
+            mutes_earlier=self.mutes_earlier | self.mutes,
             acknowledged_earlier=self.acknowledged_earlier,
         )
 

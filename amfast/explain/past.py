@@ -157,14 +157,18 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
         was_over = "endsAt" in by and _ns(by["endsAt"]) <= past.arrived_ns
-        if mention.at_ns < past.since_ns - _BATCH_NS or was_over or is_too_late:
+        if mention.at_ns < past.since_ns - _BATCH_NS or is_too_late:
             continue
+        mute = _mute(mention.kind, by)
         if mention.at_ns >= past.arrived_ns - _BATCH_NS:
-            past.mutes[_mute(mention.kind, by)] = None
+            if not was_over:
+                past.mutes[mute] = None
             continue
-        past.was_muted_otherwise = True
-        if "acknowledgedAt" in by:
-            past.acknowledged_earlier = [_mute(mention.kind, by)]
+        past.mutes_earlier[mute] = None
+        if not was_over:
+            past.was_muted_otherwise = True
+            if "acknowledgedAt" in by:
+                past.acknowledged_earlier = [mute]
 
 
 def _notification(mention: Mention) -> LastNotification:

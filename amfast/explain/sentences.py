@@ -196,12 +196,26 @@ def _past(about: Explanation) -> Iterator[str]:
             )
             yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}{but}."
     is_alike = len(unrecorded) == len(integrations) and len(set(unrecorded.values())) == 1
+    reasons = [lack.reason for lack in unrecorded.values()]
+    unnamed_mutes = [mute for mute in past.mutes_earlier if any(mute not in reason for reason in reasons)]
     former = list(_former_receivers(about, past))
     yield from former
     if is_alike and not (former or past.notified_earlier or _may_others_know(about)):
         yield _not_notified(None, unrecorded.popitem()[1])
     else:
         yield from (_not_notified("/".join(name), lack) for name, lack in unrecorded.items())
+    yield from _failed_fallbacks(about, past)
+    if unnamed_mutes and past.since_ns is not None:
+        mutes = listed(unnamed_mutes[:LISTED_MAX])
+        yield f"It had fired before, from {_time(past.since_ns)} on, and was {mutes} then."
+
+
+def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:
+    fallbacks = {group.fallback.receiver for group in about.groups if group.fallback}
+    fallbacks -= {group.receiver for group in about.groups}
+    for (receiver, name), error in (past.errors_earlier | past.errors).items():
+        if receiver in fallbacks and (receiver, name) not in (*past.notified, *past.notified_earlier):
+            yield f"The fallback {receiver}/{name} failed as well ({error})."
 
 
 def _former_receivers(about: Explanation, past: Past) -> Iterator[str]:
@@ -328,8 +342,8 @@ def _not_yet(
         return f"{group.receiver} is notified at {_when(coming)} unless somebody acknowledges."
     fails = "" if one.attempt is None else f"; at present {name} {_attempt(one.attempt)}"
     why = trouble or _waits(about, group, coming) + fails
-    if one.doubt:
-        return f"It is not known whether {name} has been notified: {one.doubt}. No notification is recorded: {why}."
+    if sentence := _not_to_be_denied(about, group, one, why):
+        return sentence
     is_alone = len(about.groups) == len(about.groups[0].integrations) == 1
     if trouble or not is_alone or _may_others_know(about):
         twice = sum(other.receiver == group.receiver for other in about.groups) > 1
@@ -338,6 +352,20 @@ def _not_yet(
     starts_ns = min(about.starts_at_ns or 0, about.now_ns)
     has_fired_before = (about.incident_began_ns or about.now_ns) + _CLOCKS_NS < starts_ns
     return f"Nobody has been notified {'of this firing ' if has_fired_before else ''}yet: {why}."
+
+
+def _not_to_be_denied(about: Explanation, group: Group, one: Integration, why: str) -> str:
+    """What to say if the integration was or may have been notified all the same; empty if it was not."""
+    name = f"{group.receiver}/{one.name}"
+    earlier = (about.past or Past()).notified_earlier.get((group.receiver, one.name))
+    if earlier is not None and (earlier.at_ns or 0) >= (about.starts_at_ns or 0):
+        return f"{name} was notified{_at(earlier)}, before the alert ended and came back; now {why}."
+    if _trouble(about, group, one) and one.attempt is not None and one.attempt.may_have_arrived:
+        but = "" if one.attempt.is_under_way else f", but {UNANSWERED}"
+        return f"It is not known whether {name} has been notified: {why}{but}."
+    if one.doubt:
+        return f"It is not known whether {name} has been notified: {one.doubt}. No notification is recorded: {why}."
+    return ""
 
 
 def _again(coming: NextNotification) -> str:
@@ -386,8 +414,8 @@ def _resolution(one: Integration, name: str) -> str:
 
 def _coming_resolution(one: Integration, coming: NextNotification, name: str) -> str:
     if one.attempt is not None:
-        what = "it does not know yet that the alert fired" if coming.fires else "it does not know yet"
-        return f"{name} {_attempt(one.attempt)}, so {what}"
+        knows = "may not know" if one.attempt.may_have_arrived else "does not know"
+        return f"{name} {_attempt(one.attempt)}, so it {knows} yet{' that the alert fired' if coming.fires else ''}"
     if line := _line(one):
         return f"{name} is notified of that when its turn comes: {line}"
     return f"{name} is notified at {_when(coming)}"

@@ -107,6 +107,9 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
     if length_ns < route.group_wait_ns and not route.min_age_ns:
         return f"{short}, less than the group_wait of {format_duration(route.group_wait_ns)}"
     was_unmuted = past.starts_at_ns is not None and not (past.was_muted_otherwise or may_have_been_muted)
+    interval = f"changes of its group are sent every {format_duration(route.group_interval_ns)}"
     if length_ns < route.group_interval_ns and was_unmuted:
-        return f"{short}, and changes of its group are sent every {format_duration(route.group_interval_ns)}"
+        return f"{short}, and {interval}"
+    if 0 < (had_ns := ends_ns - past.arrived_ns) < route.group_interval_ns and was_unmuted:
+        return f"it ended {format_duration(had_ns // NS * NS)} after it had arrived, and {interval}"
     return ""

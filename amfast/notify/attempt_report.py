@@ -62,6 +62,7 @@ class AttemptReport:
         self._counts.latency.observe(attempt.took_us / 1e6)
         self._counts.failed_requests += not is_delivered
         self.is_unanswered = error is None and not is_delivered
+        attempt.may_have_arrived |= self.is_unanswered or (error is not None and error.may_have_arrived)
 
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""

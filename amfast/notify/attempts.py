@@ -44,6 +44,8 @@ class Attempt:
     """The outage that the error may be due to; None if it is the notification's own."""
     is_unauthorized: bool = False
     """Whether the credentials were refused, which says nothing against the message."""
+    may_have_arrived: bool = False
+    """Whether one of the attempts that have failed in a row has left the node and got no answer."""
 
     @property
     def is_outdated(self) -> bool:
@@ -85,6 +87,7 @@ class Attempts:
                 failed.outage,
                 failed.first_began_us,
             )
+            attempt.may_have_arrived = failed.may_have_arrived
             self._failing[group_key] = attempt
 
     def fail(

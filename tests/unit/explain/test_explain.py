@@ -297,7 +297,7 @@ def test_a_receiver_that_does_not_answer_is_named():
         nodes.post(HOST_A)
         nodes.pass_s(35)
         assert explained(nodes) == [
-            "page/webhook[0] has not been notified yet: it has not answered since 08:01:00Z."
+            "It is not known whether page/webhook[0] has been notified: it has not answered since 08:01:00Z."
         ]
 
 
@@ -430,7 +430,7 @@ def test_a_node_in_its_peer_wait_says_when_that_ends():
         nodes.post(HOST_A)
         nodes.pass_s(35)
         assert explained(nodes, node=0) == [
-            "page/webhook[0] has not been notified yet: it has not answered since 08:01:00Z."
+            "It is not known whether page/webhook[0] has been notified: it has not answered since 08:01:00Z."
         ]
         assert explained(nodes, node=1) == [
             "page/webhook[0] has not been notified yet: node0 may notify first, until 08:01:16Z."

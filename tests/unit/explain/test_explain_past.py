@@ -278,7 +278,7 @@ def test_a_pager_that_has_never_answered_was_not_notified_of_an_earlier_firing(n
     nodes.pass_s(300)
     nodes.post(PAGE)
     nodes.pass_s(400)
-    assert said(nodes)[0].startswith("pager/webhook[0] has not been notified yet")
+    assert said(nodes)[0].startswith("It is not known whether pager/webhook[0] has been notified")
 
 
 def test_one_would_be_sent_in_spite_of_its_acknowledgement_after_a_resolution(nodes: Nodes) -> None:

@@ -461,3 +461,63 @@ def test_a_node_that_was_away_when_an_alert_was_resolved_names_the_time_that_the
         nodes.until(2000)
         (alert,) = nodes.get("explain?filter=alertname=HostDown", 1)["alerts"]
         assert "08:07:00" in alert["sentences"][0]
+
+
+# A sender that was cut off, and attempts without an answer
+
+
+def come_back_with_the_old_start(nodes: Nodes) -> None:
+    """The alert is notified, expires, and returns just after a flush of its group."""
+    nodes.post(PAGE | {"instance": "other"})
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.until(1570)
+    nodes.post(PAGE, began_s=1540)
+
+
+def test_an_alert_that_expired_and_came_back_is_not_said_to_be_unnotified(nodes: Nodes) -> None:
+    come_back_with_the_old_start(nodes)
+    assert said(nodes, "filter=instance=a")[0].startswith(
+        "pager/webhook[0] was notified at 08:01:00Z, before the alert ended and came back; now changes of the group"
+    )
+
+
+def test_an_alert_that_came_back_for_a_moment_has_the_interval_as_its_reason(nodes: Nodes) -> None:
+    come_back_with_the_old_start(nodes)
+    nodes.pass_s(60)
+    nodes.post(PAGE, ends_in_s=0, began_s=1600)
+    nodes.pass_s(600)
+    assert of_notifications(nodes, "filter=instance=a") == [
+        f"{PAGED}, but not of its last firing: it ended 59s after it had arrived, "
+        "and changes of its group are sent every 5m."
+    ]
+
+
+def test_a_firing_alert_is_not_denied_after_an_attempt_that_got_no_answer(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "hangs"
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    assert said(nodes)[0].startswith("It is not known whether pager/webhook[0] has been notified: it has not")
+    nodes.receivers["pager"].mode = "fails"
+    nodes.pass_s(400)
+    assert said(nodes)[0].endswith(", but an attempt without an answer may have arrived.")
+
+
+def test_a_last_blip_does_not_hide_the_silence_that_held_for_hours_before_it(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=8500)
+    fire(nodes, PAGE, 8400)
+    nodes.pass_s(200)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(9000)
+    assert (
+        "It had fired before, from 08:00:30Z on, and was silenced by ops@example.org (node drain) then."
+        in said(nodes)
+    )
+
+
+def test_a_fallback_that_has_failed_too_is_named_the_next_morning(tmp_path: Path) -> None:
+    extra = "receivers: {pager: {fallback: chat, fallback_after: 1m}}"
+    with Nodes(CONFIG, 1, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = nodes.receivers["chat"].mode = "fails"
+        fire(nodes, PAGE, 900)
+        nodes.pass_s(9000)
+        assert "The fallback chat/webhook[0] failed as well (unexpected status code 503)." in said(nodes)
