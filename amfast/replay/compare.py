@@ -78,7 +78,7 @@ def compare(
     The past is replayed three times: with each configuration, and with a reload at its end. Alerts that fire then
     are taken to go on firing. ``on_progress`` is called now and then with the part that is done.
     """
-    near_ns = past.end_ns + max(longest_wait_ns(old), longest_wait_ns(new)) + TOLERANCE_NS
+    near_ns = past.end_ns + min(max(longest_wait_ns(old), longest_wait_ns(new)), AHEAD_NS) + TOLERANCE_NS
     runs = []
     for number, (config, reloaded) in enumerate(((old, None), (new, None), (old, new))):
 

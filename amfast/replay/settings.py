@@ -119,7 +119,9 @@ def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> Settings:
         if looks_same and (is_masked or _depends_on_variables(old.secrets, new.secrets)):
             settings.hidden.append(key)
         else:
-            settings.changed.append(Setting(key, old.text, new.text))
+            # A key that is false is left out, like one that is not set.
+            unset = "false" if old.shown is True or new.shown is True else ""
+            settings.changed.append(Setting(key, old.text or unset, new.text or unset))
     return settings
 
 

@@ -7,7 +7,7 @@ other alert can be found that would fare otherwise. And no secret may be left un
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -66,6 +66,8 @@ class Verdict:
     is_replayed: bool = True
     caveat: str = ""
     """What the verdict leaves out, as this machine cannot compare it. That would hold for every change alike."""
+    failing: Collection[str] = ()
+    """The integrations that are failing at the node, if it was asked."""
 
     @property
     def outcome(self) -> Outcome:

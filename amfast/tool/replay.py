@@ -120,7 +120,23 @@ def _verdict(options: Options, call: Call) -> Verdict:
         flaws=[*flaws, *_new_holes(old, new)],
         are_templates_changed=are_templates_changed,
     )
-    return replace(verdict, caveat=caveat)
+    has_changes = verdict.changes_secret or any(finding.settings for finding in verdict.findings)
+    return replace(
+        verdict, caveat=caveat, failing=_failing(call) if has_changes and not options.events else ()
+    )
+
+
+def _failing(call: Call) -> list[str]:
+    """The integrations that fail at the node. Alertmanager names none, and a proxy may refuse the request."""
+    call.api.restart_timeout()
+    with suppress(AmfastError), formats.expected():
+        return [
+            f"{receiver['name']}/{status['name']}[{status['index']}]"
+            for receiver in call.api.get("/receivers")
+            for status in receiver.get("integrations", ())
+            if "failingSince" in status
+        ]
+    return []
 
 
 def _templates(options: Options, call: Call) -> Comparison:

@@ -23,6 +23,12 @@ _WORDS: Final = {
 _AS_IF: Final = (
     "The reload may send less than this, if an earlier one has notified these alerts in the same groups."
 )
+_OLDER: Final = (
+    "When these repeat, and whether the reload sends them, is only estimated; a longer --since would tell."
+)
+_OVERDUE: Final = (
+    "The replay takes everything as delivered, so a reload that mends this also sends what is overdue."
+)
 _VALUE_CHARS: Final = 80
 _WHOLE: Final = {
     INTEGRATION: ("the integration is removed", "the integration is added"),
@@ -71,8 +77,8 @@ def _report(verdict: Verdict) -> Iterator[str]:
             yield from map(_setting, finding.settings)
             yield from _lines(difference, past.end_ns)
     changes = [finding.difference for finding in verdict.findings if finding.outcome is Outcome.CHANGES]
-    if past.reconfigured_ns and any(difference.caused for difference in changes):
-        yield from ("", f"The configuration last changed at {_time(past.reconfigured_ns)}. {_AS_IF}")
+    if verdict.outcome is Outcome.CHANGES and (estimates := list(_estimates(verdict, changes))):
+        yield from ("", *estimates)
     if verdict.general:
         yield from ("", "For all receivers:", *map(_setting, verdict.general))
     if same := ", ".join(names[Outcome.UNCHANGED]):
@@ -87,6 +93,18 @@ def _report(verdict: Verdict) -> Iterator[str]:
     if not verdict.findings and verdict.outcome is Outcome.UNCHANGED:
         yield from ("", "Nothing changes.")
     yield from _open_questions(verdict)
+
+
+def _estimates(verdict: Verdict, changes: Sequence[Difference]) -> Iterator[str]:
+    """Why the real reload may send something else than that of the replay."""
+    past = verdict.past
+    if past.reconfigured_ns and any(difference.caused for difference in changes):
+        yield f"The configuration last changed at {_time(past.reconfigured_ns)}. {_AS_IF}"
+    if (older := past.count_firing_throughout()) and not verdict.routes_alike:
+        yield f"{_many(older, 'alert')} fired all this time and before. {_OLDER}"
+    touched = {*(difference.whom for difference in changes), *verdict.hidden}
+    if failing := [whom for whom in verdict.failing if whom in touched]:
+        yield f"Failing now: {', '.join(failing)}. {_OVERDUE}"
 
 
 def _open_questions(verdict: Verdict) -> Iterator[str]:

@@ -653,3 +653,19 @@ def test_a_new_min_age_makes_long_alerts_later_and_leaves_short_ones_out() -> No
         kind: (one.labels["alertname"], one.after_ns) for kind, (one,) in (difference.cases or {}).items()
     }
     assert found == {"less": ("Short", None), "later": ("Long", pytest.approx(BEGIN_NS + 420 * NS, abs=NS))}
+
+
+def test_the_repeats_of_alerts_that_are_older_than_the_replay_are_called_an_estimate(tool: Replay) -> None:
+    old = {"labels": {"alertname": "Old"}, "startsAt": at(-9000)}
+    snapshot = {"since": at(0), "at": at(600), "alerts": [old], "silences": []}
+    new = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Old]}]")
+    assert "1 alert fired all this time and before." in tool(new, until(0), until(600), snapshot=snapshot)[1]
+    assert "all this time" not in tool(new, change(0, "Old"), until(600))[1]
+
+
+def test_a_flag_that_is_switched_off_changes_to_false() -> None:
+    text = "route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://a/', send_resolved: %s}]}]"
+    old, new = (loads(text % value, "") for value in ("true", "false"))
+    assert compare_settings(old, new, is_masked=False)["a/webhook[0]"].changed == [
+        ("send_resolved", "true", "false")
+    ]

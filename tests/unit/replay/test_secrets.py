@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from dataclasses import replace
 from functools import cache
 
 import pytest
@@ -215,3 +216,10 @@ def test_a_configuration_that_cannot_be_read_leaves_the_outcome_open(printed: st
 @pytest.mark.parametrize("text", ["=", "<<", "1:30", "2020-01-01", "0o7", "1_0", "y", "1e3", "null", "a\\nb"])
 def test_a_text_that_looks_like_another_type_is_read_again(text: str) -> None:
     assert_is_read_again(FIRST.replace("to: b@x.example", f'to: b@x.example, headers: {{A: "{text}"}}'))
+
+
+def test_a_failing_integration_whose_url_may_change_is_named() -> None:
+    verdict = replace(
+        judged(FIRST.replace("hunter2", "mended")), failing=["team/webhook[0]", "other/slack[0]"]
+    )
+    assert "Failing now: team/webhook[0]. The replay takes everything as delivered" in in_words(verdict)
