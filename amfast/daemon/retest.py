@@ -11,6 +11,7 @@ from typing import Final
 from amfast.daemon import sample_alerts
 from amfast.daemon.coordinator import Coordinator
 from amfast.events import Delivered, GroupInfo, Recording, warning_details
+from amfast.model.entry_kinds import TEST_REASON
 from amfast.model.labels import Labels
 from amfast.model.notification import Notification, NotifyError
 from amfast.notify.attempts import Attempt
@@ -25,7 +26,6 @@ from amfast.web.ports import Retested
 
 _ANSWER_S: Final = 25
 _OVERDUE: Final = "a real notification is still overdue, which the node goes on trying"
-_LABELS: Final = {"alertname": "TestAlert"}
 _GROUP_KEY: Final = 'test:{alertname="TestAlert"}'
 """No route makes such a key, so the test neither joins nor closes a real incident."""
 
@@ -90,10 +90,10 @@ class Retests:
             return attempt.error
         attempts.flaw = notification.trouble
         if (keep := self._recording.keep) is not None:
-            group = GroupInfo(_GROUP_KEY, _LABELS, receiver, name=(_GROUP_KEY, ()))
+            group = GroupInfo(_GROUP_KEY, notification.group_labels, receiver, name=(_GROUP_KEY, ()))
             whom, alerts = (integration.kind, integration.index), notification.alerts
             details = warning_details(notification.trouble) if notification.trouble else b""
-            keep(Delivered(group, *whom, "test", alerts.firing, alerts.resolved, details=details))
+            keep(Delivered(group, *whom, TEST_REASON, alerts.firing, alerts.resolved, details=details))
         return ""
 
     async def _notification(self, receiver: str, body: bytes) -> Notification:

@@ -15,14 +15,24 @@ from amfast.history.query import LAST_NS, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.rows import Entry, members_of
 from amfast.history.sent_annotations import SENT, only_of
-from amfast.model.entry_kinds import AROUND_ALERTS, BY_ALERT, CHANGES, MUTED_GROUPS, NOTIFICATIONS
+from amfast.model.entry_kinds import (
+    AROUND_ALERTS,
+    BY_ALERT,
+    CHANGES,
+    MUTED_GROUPS,
+    NOTIFICATIONS,
+    TEST_REASON,
+)
+from amfast.model.labels import make_labels
 
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""
 _BYTES_A_WEIGHT: Final = 128
 _SHARED_TIES: Final = 1 << 100
 """Ties from this number on stand for an event, and lower ones for an entry of one node."""
-_AROUND: Final = tuple(f"\t{kind}\t".encode() for kind in AROUND_ALERTS)
+_TEST: Final = f'"reason":"{TEST_REASON}"'
+_AROUND: Final = (*(f"\t{kind}\t".encode() for kind in AROUND_ALERTS), _TEST.encode())
+"""A row with one of these may have an entry for a filter although it has none of the chosen alerts."""
 
 
 class Selected(NamedTuple):
@@ -113,6 +123,9 @@ class Selection:
             return chosen.were_current(entry.at_ns)
         if entry.group and chosen.is_of_groups and not self._is_of_group(entry.group):
             return False
+        if _is_test(entry):
+            labels = make_labels(json.loads(entry.group)["labels"])
+            return all(matcher.matches_filter(labels) for matcher in question.matchers)
         return self._has_chosen_alert(entry)
 
     def _has_chosen_alert(self, entry: Entry) -> bool:
@@ -125,6 +138,8 @@ class Selection:
 
     def _wanted(self, entry: Entry) -> set[int] | None:
         """Return the alerts that count in an entry. One of a group has only alerts that were in that group."""
+        if _is_test(entry):
+            return None
         return self._chosen.matching if entry.group else self._chosen.all
 
     def _is_of_group(self, group: str) -> bool:
@@ -159,6 +174,10 @@ class Selection:
         return Selected(
             position, entry.number, entry.kind, members, shown, [states[it] for it in shown], weight
         )
+
+
+def _is_test(entry: Entry) -> bool:
+    return entry.kind == "notified" and _TEST in entry.details
 
 
 def position_of(entry: Entry, members: Mapping[str, Any], node: str) -> Position:

@@ -76,3 +76,6 @@ OF_FLUSHES: Final = _kinds_of(Subject.MUTED_ALERTS, Subject.MUTED_GROUP)
 """Every node finds these at its own flushes."""
 AROUND_ALERTS: Final = _kinds_of(Subject.SILENCE, Subject.NODE)
 """Entries of these kinds list no alerts. A query for some alerts has those of their time."""
+
+TEST_REASON: Final = "test"
+"""The reason of a notification of a made-up alert, which has never fired. Its labels are those of the entry's group."""

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
-from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS
+from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS, TEST_REASON
 from amfast.model.errors import AmfastError
 from amfast.model.json_text import encode_for_html
 from amfast.model.timestamp import NS, ZERO, Time, format_nano
@@ -342,8 +342,10 @@ def _alerts(entry: Mapping[str, Any]) -> str:
     """One alert with its labels, or the number of alerts and their names."""
     shown: Sequence[Any] = entry.get("alerts", ())
     total = entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0))
+    if entry.get("reason") == TEST_REASON:
+        return "a made-up alert"
     if not shown:
-        return "a made-up alert" if entry.get("reason") == "test" else "alerts of which no more is known"
+        return "alerts of which no more is known"
     if total == 1:
         return _one(shown[0]["labels"])
     names = Counter(alert["labels"].get("alertname", "without a name") for alert in shown)

@@ -132,6 +132,9 @@ def test_a_test_alert_from_a_node_ends_the_failure_in_the_whole_cluster_only_if_
         assert [entry["reason"] for entry in nodes.get("history?event=notified&limit=2")["entries"]] == [
             "test"
         ] * 2
+        assert len(nodes.get("history?event=notified&filter=alertname=TestAlert")["entries"]) == 2
+        assert nodes.get("history?event=notified&filter=alertname=Other")["entries"] == []
+        assert nodes.get("explain?filter=alertname=TestAlert")["alerts"][0]["state"] == "absent"
         assert retest(nodes, "page") == (200, {"integrations": []})
         assert retest(nodes, "pgae")[0] == 404
 
