@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import Alert
@@ -239,3 +239,7 @@ class Recording:
 def warning_details(warning: str) -> bytes:
     """The details of a notification that has worked only in part."""
     return f',"warning":{encode(warning)}'.encode("utf-8", "replace")
+
+
+ONLY_CHANGES_DETAILS: Final = b',"onlyChanges":true'
+"""The details of a notification that has only counted the alerts which the receiver knew already."""

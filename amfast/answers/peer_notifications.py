@@ -11,12 +11,12 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.answers.in_force import InForce
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
-from amfast.events import Delivered, GroupInfo, Recording, warning_details
+from amfast.events import ONLY_CHANGES_DETAILS, Delivered, GroupInfo, Recording, warning_details
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
 from amfast.notify.failing import IntegrationName
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import WARNING, WARNING_CHARS_MAX, texts_in
+from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WARNING_CHARS_MAX, texts_in
 from amfast.notify.writer import Writer, writer_of
 from amfast.runtime.slices import portions
 
@@ -76,8 +76,10 @@ class PeerNotifications:
             resolved = entry.resolved if self._sends_resolved[_integration(entry)] else ()
             alerts = entry.firing, resolved
             group = self._group(entry.group_key, entry.receiver)
-            warning = texts_in(entry.receiver_data).get(WARNING) if entry.receiver_data else None
-            details = warning_details(warning[:WARNING_CHARS_MAX]) if warning else b""
+            texts = texts_in(entry.receiver_data) if entry.receiver_data else {}
+            details = warning_details(texts[WARNING][:WARNING_CHARS_MAX]) if texts.get(WARNING) else b""
+            if ALL_LISTED_AT in texts:
+                details += ONLY_CHANGES_DETAILS
             keep(
                 Delivered(group, entry.integration, entry.idx, _UNKNOWN_REASON, *alerts, 1, *writer, details)
             )

@@ -46,7 +46,7 @@ from amfast.notify.delivery import Delivery
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.receiver_data import WARNING, WAS_CUT, texts_in
+from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WAS_CUT, texts_in
 from amfast.notify.writer import Writer
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
@@ -251,6 +251,8 @@ class _Explainer:
         """
         integrations = [integration for group in groups for integration in group.integrations]
         if any(integration.doubt for integration in integrations):
+            return True
+        if any(integration.last and integration.last.has_only_changes for integration in integrations):
             return True
         if alert is None or self._at_ns or about.silences or alert.starts_at_ns > about.now_ns - ARRIVAL_NS:
             return False
@@ -476,7 +478,7 @@ class _Explainer:
             last = None
         if about.past is None:
             return last
-        if (last is None or last.at_ns is None) and not about.is_over:
+        if (last and last.has_only_changes) or ((last is None or last.at_ns is None) and not about.is_over):
             return about.past.notified_last.get(_name_of(key), last)
         resolution = about.past.resolved.get(_name_of(key))
         if last and not last.fires and resolution and (resolution.at_ns or 0) + NS < (last.at_ns or 0):
@@ -537,6 +539,7 @@ class _Logged(NamedTuple):
     omitted: frozenset[int]
     is_cut: bool = False
     warning: str = ""
+    has_only_changes: bool = False
 
     @classmethod
     def of(cls, parts: Parts, key: LogKey) -> Self:
@@ -544,15 +547,23 @@ class _Logged(NamedTuple):
         entry, omitted = parts.nflog.peek(key), parts.nflog.omitted(key)
         if entry is None:
             return cls(Writer("", 0), frozenset(), frozenset(), omitted)
-        texts, alerts = texts_in(entry.receiver_data), (frozenset(entry.firing), frozenset(entry.resolved))
-        return cls(parts.writer(entry), *alerts, omitted, WAS_CUT in texts, texts.get(WARNING, ""))
+        texts = texts_in(entry.receiver_data)
+        return cls(
+            parts.writer(entry),
+            frozenset(entry.firing),
+            frozenset(entry.resolved),
+            omitted,
+            is_cut=WAS_CUT in texts,
+            warning=texts.get(WARNING, ""),
+            has_only_changes=ALL_LISTED_AT in texts,
+        )
 
     def last(self, alert: int, *, send_resolved: bool) -> ex.LastNotification | None:
         """The last notification of the alert with this hash."""
         if alert in self.firing or (alert in self.resolved and send_resolved):
-            return ex.LastNotification(
-                alert in self.firing, self.writer.at_ns, self.writer.name, self.is_cut, self.warning
-            )
+            fires = alert in self.firing
+            notes = self.is_cut, self.warning, fires and self.has_only_changes
+            return ex.LastNotification(fires, self.writer.at_ns, self.writer.name, *notes)
         return ex.LastNotification(fires=True, at_ns=None) if alert in self.omitted else None
 
 

@@ -83,6 +83,8 @@ class LastNotification:
     """Whether the message has only counted some of its alerts. Which ones is not recorded."""
     warning: str = ""
     """What did not work of it, such as a recipient who was refused."""
+    has_only_changes: bool = False
+    """Whether the message has listed only what had changed, and it is not known whether this alert had."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -219,14 +221,19 @@ class Past:
     """When the start was recorded."""
     since_ns: int | None = None
     """From when its incident may have been notified."""
+    incident_began_ns: int | None = None
+    """When it was first recorded as firing after its last long gap."""
     notified: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of each integration that had the alert as firing."""
     notified_last: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
+    """The last one that has listed it. A message of changes lists it only if it is the first."""
     resolved: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of its resolution after these. The log keeps an alert that later messages leave out."""
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
     errors_earlier: dict[tuple[str, str], str] = field(default_factory=dict)
     """The last error of each integration in the earlier firings of the same incident."""
+    resolution_errors: dict[tuple[str, str], str] = field(default_factory=dict)
+    """The last error of each integration in notifying its resolution."""
     unanswered: set[tuple[str, str]] = field(default_factory=set)
     """The integrations that an attempt may have reached, although it got no answer."""
     routes: tuple[PastRoute, ...] = ()
@@ -249,11 +256,15 @@ class Past:
     """Those of these integrations that got no resolution before the last firing began."""
     acknowledged_earlier: list[str] = field(default_factory=list)
     """As ``mutes``, for the acknowledgements during those."""
+    notified_before: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
+    """The first notification of each integration in the latest earlier incident of which anybody was notified."""
 
     def before_blip(self) -> Past:
         """The past of a further firing of the incident, which was too short for the history."""
         return Past(
             since_ns=self.since_ns,
+            incident_began_ns=self.incident_began_ns,
+            notified_before=self.notified_before,
             errors_earlier=self.errors_earlier | self.errors,
             unanswered=self.unanswered,
             notified_earlier=self.notified_earlier | self.notified,

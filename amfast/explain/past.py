@@ -42,10 +42,14 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 def past_of(mentions: Sequence[Mention]) -> Past:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
     past = Past()
-    last, *earlier = _firings([mention for mention in mentions if mention.kind not in OF_FLUSHES])
+    events = [mention for mention in mentions if mention.kind not in OF_FLUSHES]
+    last, *earlier = firings = _firings(events)
     for mention in last:
         _note(past, mention)
+    _note_listed(past, last)
     _note_earlier(past, earlier)
+    past.incident_began_ns = _incident_began_ns(events)
+    past.notified_before = _notified_in_latest(events[sum(map(len, firings)) :])
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
     for mention in mentions:
         if mention.kind in MUTED_GROUPS and past.arrived_ns <= mention.at_ns < (past.ends_at_ns or NEVER_NS):
@@ -80,10 +84,35 @@ def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
     return firings
 
 
+def _incident_began_ns(mentions: Sequence[Mention]) -> int | None:
+    """For escalations, a long gap begins a new incident whatever start the sender names."""
+    began_ns = None
+    for mention in mentions:
+        if mention.kind == "fired":
+            began_ns = mention.at_ns
+        elif mention.kind == "ended" and began_ns and began_ns - _ns(mention.alert["endsAt"]) >= _QUIET_NS:
+            break
+    return began_ns
+
+
+def _notified_in_latest(mentions: Sequence[Mention]) -> dict[tuple[str, str], LastNotification]:
+    """The first notification of each integration in the latest firing of which anybody was notified."""
+    notified: dict[tuple[str, str], LastNotification] = {}
+    for mention in mentions:
+        if _is_page(mention):
+            _note_notified(notified, mention)
+        elif mention.kind == "fired" and notified:
+            break
+    return notified
+
+
+def _is_page(mention: Mention) -> bool:
+    return mention.kind == "notified" and bool(mention.alert["state"] == "firing")
+
+
 def _is_inherited(mention: Mention, later: Mention) -> bool:
     """Whether this is a notification of the very firing whose start a node has recorded later, as a new node does."""
-    is_page = mention.kind == "notified" and mention.alert["state"] == "firing"
-    return is_page and later.kind == "fired" and _ns(later.alert["startsAt"]) <= mention.at_ns
+    return _is_page(mention) and later.kind == "fired" and _ns(later.alert["startsAt"]) <= mention.at_ns
 
 
 def _note(past: Past, mention: Mention) -> None:
@@ -97,19 +126,30 @@ def _note(past: Past, mention: Mention) -> None:
         if past.ends_at_ns is None:
             past.ends_at_ns, past.ended_by = _ns(alert["endsAt"]), alert.get("endedBy")
     elif alert["state"] != "firing":
-        if mention.kind == "notified" and _integration(mention) not in past.notified:
-            past.resolved[_integration(mention)] = _notification(mention)
-        if ENDED_IN_LINE in entry.get("reason", ""):
-            past.ended_in_line.add(_integration(mention))
-        elif mention.kind == "notified" and AS_FALLBACK in entry.get("reason", ""):
-            past.told_of_end.setdefault(_integration(mention), _notification(mention))
+        _note_resolution(past, mention)
     elif mention.kind == "failed":
         past.errors.setdefault(_integration(mention), _error(mention))
         if entry.get("mayHaveArrived"):
             past.unanswered.add(_integration(mention))
     else:
         _note_notified(past.notified, mention)
-        past.notified_last.setdefault(_integration(mention), _notification(mention))
+
+
+def _note_resolution(past: Past, mention: Mention) -> None:
+    if mention.kind == "notified" and _integration(mention) not in past.notified:
+        past.resolved[_integration(mention)] = _notification(mention)
+    elif mention.kind == "failed":
+        past.resolution_errors.setdefault(_integration(mention), _error(mention))
+    if ENDED_IN_LINE in mention.entry.get("reason", ""):
+        past.ended_in_line.add(_integration(mention))
+    elif mention.kind == "notified" and AS_FALLBACK in mention.entry.get("reason", ""):
+        past.told_of_end.setdefault(_integration(mention), _notification(mention))
+
+
+def _note_listed(past: Past, firing: Sequence[Mention]) -> None:
+    for mention in filter(_is_page, reversed(firing)):
+        if _integration(mention) not in past.notified_last or not mention.entry.get("onlyChanges"):
+            past.notified_last[_integration(mention)] = _notification(mention)
 
 
 def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:

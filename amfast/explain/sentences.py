@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.explain.explanation import (
     Attempt,
@@ -17,31 +17,25 @@ from amfast.explain.explanation import (
     Inhibited,
     Integration,
     Interval,
-    LastNotification,
     NextNotification,
     Past,
     Turn,
     Unknown,
 )
+from amfast.explain.past_sentences import may_others_know, past_sentences
 from amfast.explain.twins import with_twins_joined
-from amfast.explain.why_not import why_not, why_not_former_receiver
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed, moment, notified_at
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.goquote import quote
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
-from amfast.model.timestamp import NS, Time, format_nano
+from amfast.model.timestamp import NS
 from amfast.notify.dedup import MORE_FIRING, REPEAT, SOME_RESOLVED
 
 _CLOCKS_NS: Final = 5 * NS
 """A start that lies this little ahead comes from the sender's clock, and needs no explanation."""
 _ENDED: Final = {"sender": "Resolved by its sender", "expiry": "Expired", None: "Ended"}
-_EXPIRED: Final = (
-    "It expired because nobody repeated it. No resolution had arrived, so the problem may go on."
-)
-_NO_REASON: Final = "the reason is not recorded"
-_CUT: Final = " in a cut message, which may only have counted this alert"
 
 
 def sentences(about: Explanation) -> list[str]:
@@ -55,11 +49,11 @@ def _all(about: Explanation) -> Iterator[str]:
         yield from _other_time(about)
         return
     if about.state == "absent":
-        yield from _past(about)
+        yield from past_sentences(about)
     yield from _mutes(about)
     yield from _groups(about)
     if about.state == "resolved":
-        yield from _past(about)
+        yield from past_sentences(about)
     yield from _incident(about)
     is_due = any(one.next for group in about.groups for one in group.integrations)
     if about.turn is not None and is_due:
@@ -90,11 +84,11 @@ def sentence(about: Explanation, group: Group, one: Integration) -> str:
         return _firing(about, group, one, name)
     if about.state == "resolved":
         then = "" if one.has_missed and not (one.next or one.last) else f"; {_resolution(one, name)}"
-        return f"{_ENDED[about.ended_by]} at {_time(about.ends_at_ns or about.now_ns)}{then}."
+        return f"{_ENDED[about.ended_by]} at {moment(about.ends_at_ns or about.now_ns)}{then}."
     if one.last is None:
         return ""
     what = "fires" if one.last.fires else "has ended"
-    return f"{name} was notified{_at(one.last, f' that such an alert {what}')}."
+    return f"{name} was notified{notified_at(one.last, f' that such an alert {what}')}."
 
 
 # Which alert this is
@@ -108,13 +102,13 @@ def _which_alert(about: Explanation) -> Iterator[str]:
         if about.coverage is not None:
             yield about.coverage.sentence()
     elif about.state == "absent" and past is not None:
-        since = "" if past.starts_at_ns is None else f" from {_time(past.starts_at_ns)}"
+        since = "" if past.starts_at_ns is None else f" from {moment(past.starts_at_ns)}"
         until = "to" if since else "until"
-        to = "; the history has no end" if past.ends_at_ns is None else f" {until} {_time(past.ends_at_ns)}"
+        to = "; the history has no end" if past.ends_at_ns is None else f" {until} {moment(past.ends_at_ns)}"
         by = ", when its sender resolved it" if about.ended_by == "sender" else ""
         yield f"This node does not have this alert now. It last fired{since}{to}{by}."
     elif about.state == "firing" and (about.starts_at_ns or 0) > about.now_ns + _CLOCKS_NS:
-        yield f"It fires already, although its sender has put its start at {_time(about.starts_at_ns or 0)}."
+        yield f"It fires already, although its sender has put its start at {moment(about.starts_at_ns or 0)}."
     if about.no_history and unknown is not None:
         yield f"It is not known whether one has fired before: {about.no_history}."
     elif about.no_history:
@@ -125,7 +119,8 @@ def _which_alert(about: Explanation) -> Iterator[str]:
 
 def _unknown(about: Explanation, unknown: Unknown) -> Iterator[str]:
     if unknown.limited_ns:
-        yield f"It may have been dropped: --alerts.per-alertname-limit last dropped one at {_time(unknown.limited_ns)}."
+        dropped_at = moment(unknown.limited_ns)
+        yield f"It may have been dropped: --alerts.per-alertname-limit last dropped one at {dropped_at}."
     if unknown.near:
         yield f"Did you mean {' or '.join(f'{name}={quote(value)}' for name, value in unknown.near)}?"
     asked = [one.mismatch.name for group in about.groups for one in group.refusals]
@@ -142,13 +137,13 @@ def _incident(about: Explanation) -> Iterator[str]:
         return
     over_ns = 0 if about.firing_ns is None else about.firing_ns[1] + QUIET_S * NS
     if about.now_ns < over_ns and any(group.min_age_ns for group in about.groups):
-        yield f"Its incident began at {_time(began_ns)}, and goes on if it fires again before {_time(over_ns)}."
+        yield f"Its incident began at {moment(began_ns)}, and goes on if it fires again before {moment(over_ns)}."
     elif about.starts_at_ns is not None and abs(began_ns - about.starts_at_ns) > ARRIVAL_NS:
-        yield f"Its incident began at {_time(began_ns)}, when the cluster first had it as firing."
+        yield f"Its incident began at {moment(began_ns)}, when the cluster first had it as firing."
 
 
 def _other_time(about: Explanation) -> Iterator[str]:
-    yield f"Suppose that it begins to fire at {_time(about.now_ns)}, as the first alert of its group."
+    yield f"Suppose that it begins to fire at {moment(about.now_ns)}, as the first alert of its group."
     last_ns = max([about.now_ns, *(group.would_notify_ns or about.now_ns for group in about.groups)])
     yield from _mutes(
         replace(about, silences=tuple(one for one in about.silences if one.starts_at_ns <= last_ns))
@@ -161,114 +156,7 @@ def _other_time(about: Explanation) -> Iterator[str]:
             yield f"{group.receiver} would not be notified, as far ahead as this node has looked."
         else:
             until = ", unless somebody acknowledges" if group.min_age_ns else ""
-            yield f"{group.receiver} would be notified at {_time(group.would_notify_ns)}{unless}{until}."
-
-
-# An alert that is over
-
-
-def _past(about: Explanation) -> Iterator[str]:
-    """Who was notified while the alert fired, why the others were not, and of whom that is not known."""
-    if about.ended_by == "expiry":
-        yield _EXPIRED
-    past = about.past or Past()
-    if past.starts_at_ns is not None and past.arrived_ns - past.starts_at_ns >= QUIET_S * NS:
-        yield f"It arrived, or came back, only at {_time(past.arrived_ns)}."
-    for (receiver, name), first in past.notified.items():
-        yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}."
-        if error := past.errors_earlier.get((receiver, name)):
-            yield f"{receiver}/{name} had failed earlier in its incident ({error})."
-        elif error := past.errors.get((receiver, name)):
-            yield f"{receiver}/{name} also failed while it fired ({error})."
-    integrations = [(group, one) for group in about.groups for one in group.integrations]
-    unrecorded = {
-        (group.receiver, one.name): _Unrecorded(why_not(about, past, group, one), one.doubt)
-        for group, one in integrations
-        if (one.has_missed or one.doubt) and not (one.next and one.next.fires)
-    }
-    still_open = past.still_open & {
-        (group.receiver, one.name) for group, one in integrations if one.send_resolved
-    }
-    for (receiver, name), first in past.notified_earlier.items():
-        if (receiver, name) not in past.notified:
-            but = _of_last_firing(
-                unrecorded.pop((receiver, name), None), is_open=(receiver, name) in still_open
-            )
-            yield f"{receiver}/{name} was notified{_at(first, ' that it fired')}{but}."
-    is_alike = len(unrecorded) == len(integrations) and len(set(unrecorded.values())) == 1
-    reasons = [lack.reason for lack in unrecorded.values()]
-    unnamed_mutes = [mute for mute in past.mutes_earlier if any(mute not in reason for reason in reasons)]
-    former = list(_former_receivers(about, past))
-    yield from former
-    if is_alike and not (former or past.notified_earlier or _may_others_know(about)):
-        yield _not_notified(None, unrecorded.popitem()[1])
-    else:
-        yield from (_not_notified("/".join(name), lack) for name, lack in unrecorded.items())
-    yield from _failed_fallbacks(about, past)
-    if unnamed_mutes and past.since_ns is not None:
-        mutes = listed(unnamed_mutes[:LISTED_MAX])
-        yield f"It had fired before, from {_time(past.since_ns)} on, and was {mutes} then."
-
-
-def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:
-    fallbacks = {group.fallback.receiver for group in about.groups if group.fallback}
-    fallbacks -= {group.receiver for group in about.groups}
-    for (receiver, name), error in (past.errors_earlier | past.errors).items():
-        if receiver in fallbacks and (receiver, name) not in (*past.notified, *past.notified_earlier):
-            yield f"The fallback {receiver}/{name} failed as well ({error})."
-
-
-def _former_receivers(about: Explanation, past: Past) -> Iterator[str]:
-    """Why the receivers were not notified that took the alert then, and would not now."""
-    named = {group.receiver for group in about.groups}
-    named.update(receiver for receiver, _ in (*past.notified, *past.notified_earlier))
-    for route in {route.receiver: route for route in past.routes if route.has_integrations}.values():
-        if route.receiver not in named:
-            is_unanswered = any(receiver == route.receiver for receiver, _ in past.unanswered)
-            doubt = about.doubt or (UNANSWERED if is_unanswered else "")
-            yield _not_notified(
-                route.receiver, _Unrecorded(why_not_former_receiver(about, past, route), doubt)
-            )
-
-
-class _Unrecorded(NamedTuple):
-    """No notification of a firing is recorded. Either text is empty if there is none."""
-
-    reason: str
-    doubt: str
-
-
-def _may_others_know(about: Explanation) -> bool:
-    """Whether a fallback, or a receiver of an earlier configuration, has or may have got the alert."""
-    fallbacks = [one for group in about.groups if group.fallback for one in group.fallback.integrations]
-    # The log has only the last word, and a resolution may have followed a firing.
-    has_fallen_back = any(one.last and (one.last.fires or about.past is None) for one in fallbacks)
-    past, routed = about.past or Past(), {group.receiver for group in about.groups}
-    return (
-        has_fallen_back
-        or bool(past.notified)
-        or any(receiver not in routed for receiver, _ in past.unanswered)
-    )
-
-
-def _not_notified(name: str | None, lack: _Unrecorded) -> str:
-    """Without a name, this is said of everybody."""
-    if lack.doubt:
-        known = f" No notification is recorded: {lack.reason}." if lack.reason else ""
-        return f"It is not known whether {name or 'anybody'} was notified that it fired: {lack.doubt}.{known}"
-    who = "Nobody was" if name is None else f"{name} was not"
-    return f"{who} notified that it fired: {lack.reason or _NO_REASON}."
-
-
-def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
-    """What follows the notification of an earlier firing of the incident."""
-    if lack is None:
-        return ""
-    if lack.doubt:
-        return f"; whether also of its last firing is not known: {lack.doubt}"
-    if is_open:
-        return ", and got no resolution before it fired again"
-    return f", but not of its last firing: {lack.reason or _NO_REASON}"
+            yield f"{group.receiver} would be notified at {moment(group.would_notify_ns)}{unless}{until}."
 
 
 # What mutes the alert
@@ -276,14 +164,14 @@ def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
 
 def _mutes(about: Explanation) -> Iterator[str]:
     for silence in about.silences:
-        begins = f"from {_time(silence.starts_at_ns)} " if silence.starts_at_ns > about.now_ns else ""
+        begins = f"from {moment(silence.starts_at_ns)} " if silence.starts_at_ns > about.now_ns else ""
         by = f" by {silence.created_by}" if silence.created_by else ""
         why = f" ({silence.comment})" if silence.comment else ""
         if silence.acknowledged_at_ns is None or begins:
-            yield f"Silenced {begins}until {_time(silence.ends_at_ns)}{by}{why}."
+            yield f"Silenced {begins}until {moment(silence.ends_at_ns)}{by}{why}."
         else:
-            since = _time(silence.acknowledged_at_ns)
-            yield f"Acknowledged{by} since {since}{why}, until {_time(silence.ends_at_ns)} at most."
+            since = moment(silence.acknowledged_at_ns)
+            yield f"Acknowledged{by} since {since}{why}, until {moment(silence.ends_at_ns)} at most."
     if about.inhibited is not None:
         yield f"Inhibited as long as {_alert(about.inhibited.labels)} fires, {_rule(about.inhibited)}."
     is_heard = any(group.integrations and not group.intervals for group in about.groups)
@@ -309,7 +197,7 @@ def _intervals(intervals: Sequence[Interval], muted: str) -> Iterator[str]:
 
 
 def _until(interval: Interval) -> str:
-    return "" if interval.until_ns is None else f" until {_time(interval.until_ns)}"
+    return "" if interval.until_ns is None else f" until {moment(interval.until_ns)}"
 
 
 # What the receivers know
@@ -322,13 +210,15 @@ def _firing(about: Explanation, group: Group, one: Integration, name: str) -> st
         then = "" if coming is None else f" Its next notification is at {_when(coming)}."
         return f"It is not known whether {name} has been notified: {one.doubt}.{then}"
     if coming is None:
-        return "" if last is None else f"{name} was notified{_at(last)}."
+        return "" if last is None else f"{name} was notified{notified_at(last)}."
     trouble = _trouble(about, group, one)
     if last is None:
         return _not_yet(about, group, one, coming, trouble)
     if trouble:
-        return f"{name} was notified{_at(last)}; the next notification has not arrived yet: {trouble}."
-    return f"{name} was notified{_at(last)}{_again(coming)}."
+        return (
+            f"{name} was notified{notified_at(last)}; the next notification has not arrived yet: {trouble}."
+        )
+    return f"{name} was notified{notified_at(last)}{_again(coming)}."
 
 
 def _not_yet(
@@ -345,7 +235,7 @@ def _not_yet(
     if sentence := _not_to_be_denied(about, group, one, why):
         return sentence
     is_alone = len(about.groups) == len(about.groups[0].integrations) == 1
-    if trouble or not is_alone or _may_others_know(about):
+    if trouble or not is_alone or may_others_know(about):
         twice = sum(other.receiver == group.receiver for other in about.groups) > 1
         route = f" by the route {format_matchers(group.matchers)}" if twice else ""
         return f"{name} has not been notified yet{route}: {why}."
@@ -359,7 +249,7 @@ def _not_to_be_denied(about: Explanation, group: Group, one: Integration, why: s
     name = f"{group.receiver}/{one.name}"
     earlier = (about.past or Past()).notified_earlier.get((group.receiver, one.name))
     if earlier is not None and (earlier.at_ns or 0) >= (about.starts_at_ns or 0):
-        return f"{name} was notified{_at(earlier)}, before the alert ended and came back; now {why}."
+        return f"{name} was notified{notified_at(earlier)}, before the alert ended and came back; now {why}."
     if _trouble(about, group, one) and one.attempt is not None and one.attempt.may_have_arrived:
         but = "" if one.attempt.is_under_way else f", but {UNANSWERED}"
         return f"It is not known whether {name} has been notified: {why}{but}."
@@ -402,7 +292,7 @@ def _resolution(one: Integration, name: str) -> str:
     """When an integration is notified of an alert's resolution."""
     coming, last = one.next, one.last
     if last is not None and not last.fires:
-        return f"{name} was notified{_at(last)}"
+        return f"{name} was notified{notified_at(last)}"
     if coming is not None:
         return _coming_resolution(one, coming, name)
     if not one.send_resolved:
@@ -433,14 +323,14 @@ def _trouble(about: Explanation, group: Group, one: Integration) -> str:
         return line
     turn, began_ns = about.turn, group.flushed_at_ns
     if turn is not None and turn.before and began_ns is not None and about.now_ns < began_ns + turn.wait_ns:
-        return f"{listed(turn.before)} may notify first, until {_time(began_ns + turn.wait_ns)}"
+        return f"{listed(turn.before)} may notify first, until {moment(began_ns + turn.wait_ns)}"
     return ""
 
 
 def _line(one: Integration) -> str:
     """Why a notification waits without an attempt; empty if it does not."""
     if one.paused_until_ns is not None:
-        return f"its destination has asked for a pause until {_time(one.paused_until_ns)}"
+        return f"its destination has asked for a pause until {moment(one.paused_until_ns)}"
     if one.is_waiting:
         return "it waits in line, as its destination takes only so many notifications at a time"
     return "its latest attempts have all failed, so this one waits in line" if one.is_refusing else ""
@@ -452,10 +342,14 @@ def _fallback(about: Explanation, group: Group, fallback: Fallback, one: Integra
     if one.attempt is not None:
         return f"The {name} {_attempt(one.attempt)}."
     if one.last is not None and (one.last.fires or about.state != "firing"):
-        return f"The {name} was notified{_at(one.last, '' if one.last.fires else ' of the resolution')}."
+        return (
+            f"The {name} was notified{notified_at(one.last, '' if one.last.fires else ' of the resolution')}."
+        )
     if fallback.due_at_ns is None or about.state != "firing" or about.is_muted(group):
         return ""
-    when = f"by {_time(fallback.due_at_ns)}" if fallback.due_at_ns > about.now_ns else "with the next attempt"
+    when = (
+        f"by {moment(fallback.due_at_ns)}" if fallback.due_at_ns > about.now_ns else "with the next attempt"
+    )
     return f"If {group.receiver} keeps failing, the {name} is notified {when}."
 
 
@@ -467,8 +361,8 @@ def _is_for_others(about: Explanation, group: Group, one: Integration) -> bool:
 def _attempt(attempt: Attempt) -> str:
     if attempt.is_under_way:
         before = f" and failed before ({attempt.error})" if attempt.error else ""
-        return f"has not answered since {_time(attempt.began_at_ns)}{before}"
-    then = "" if attempt.next_at_ns is None else f", the next attempt is at {_time(attempt.next_at_ns)}"
+        return f"has not answered since {moment(attempt.began_at_ns)}{before}"
+    then = "" if attempt.next_at_ns is None else f", the next attempt is at {moment(attempt.next_at_ns)}"
     return f"fails ({attempt.error}){then}"
 
 
@@ -491,7 +385,9 @@ def _where_to(about: Explanation, group: Group) -> str:
         when = f"once its incident has lasted {age}"
         return f"One would be sent to {group.receiver} {when}, unless somebody acknowledges."
     if group.is_there and group.due_at_ns is not None:
-        return f"One would be sent to {group.receiver} at {_time(group.due_at_ns)}, with others of its group."
+        return (
+            f"One would be sent to {group.receiver} at {moment(group.due_at_ns)}, with others of its group."
+        )
     return f"One would be sent to {group.receiver} {format_duration(group.group_wait_ns)} after it arrives."
 
 
@@ -517,14 +413,6 @@ def _turn(about: Explanation, turn: Turn) -> Iterator[str]:
 # Wording
 
 
-def _at(last: LastNotification, what: str = "") -> str:
-    """The words after "was notified"."""
-    by = f" by {last.node}" if last.node else ""
-    when = " before" if last.at_ns is None else f" at {_time(last.at_ns)}{by}"
-    but = f" (not all of it worked: {last.warning})" if last.warning else ""
-    return f" of its group{when}{_CUT}{but}" if last.is_cut else f"{when}{what}{but}"
-
-
 def _alert(labels: Labels) -> str:
     """An alert with its name and, in braces, its other labels."""
     others = ", ".join(f'{name}="{value}"' for name, value in labels.items() if name != "alertname")
@@ -532,9 +420,5 @@ def _alert(labels: Labels) -> str:
 
 
 def _when(coming: NextNotification) -> str:
-    early = "" if coming.earliest_ns is None else f"{_time(coming.earliest_ns)} or "
-    return early + _time(coming.at_ns)
-
-
-def _time(time_ns: int) -> str:
-    return format_nano(Time(time_ns // NS * NS))
+    early = "" if coming.earliest_ns is None else f"{moment(coming.earliest_ns)} or "
+    return early + moment(coming.at_ns)

@@ -31,6 +31,8 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
         return "it ended while its notification waited in line"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
+    if about.past is None and about.coverage and not about.doubt and _length_ns(about) > ARRIVAL_NS:
+        return "it was over already whenever it arrived, which may be due to the clock of its sender"
     by_routes = _by_recorded_routes if past.routes else _by_present_route
     return _with_mutes(
         by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt)), mutes
@@ -87,6 +89,10 @@ def _by_present_route(about: Explanation, past: Past, group: Group, *, may_have_
     return reason
 
 
+def _length_ns(about: Explanation) -> int:
+    return 0 if about.firing_ns is None else about.firing_ns[1] - about.firing_ns[0]
+
+
 def _muted_by(intervals: Sequence[str]) -> str:
     return f"the time interval {', '.join(intervals)} muted its route"
 
@@ -99,7 +105,10 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
     length_ns = ends_ns - starts_ns
     short = f"it fired for only {format_duration(length_ns // NS * NS)}"
     # The node forgets an incident that is over, but the history shows its earlier firings.
-    age_ns = ends_ns - (about.incident_began_ns or min(past.since_ns or starts_ns, starts_ns))
+    began_ns = min(past.since_ns or starts_ns, starts_ns)
+    if (past.incident_began_ns or 0) > began_ns + ARRIVAL_NS:
+        began_ns = past.incident_began_ns or began_ns
+    age_ns = ends_ns - (about.incident_began_ns or began_ns)
     if 0 <= age_ns < route.min_age_ns:
         young = f"its incident had lasted only {format_duration(age_ns // NS * NS)}"
         is_one_firing = 0 <= length_ns - age_ns <= ARRIVAL_NS and length_ns < route.min_age_ns

@@ -5,15 +5,33 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from amfast.model.timestamp import NS
+from amfast.explain.explanation import LastNotification
+from amfast.model.timestamp import NS, Time, format_nano
 
 ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
 LISTED_MAX: Final = 5
 UNANSWERED: Final = "an attempt without an answer may have arrived"
+_CUT: Final = " in a cut message, which may only have counted this alert"
+_ONLY_CHANGES: Final = " in a message that listed only what had changed"
 
 
 def listed(names: Sequence[object]) -> str:
     """Join names as in "a, b and c"."""
     *others, last = map(str, names)
     return f"{', '.join(others)} and {last}" if others else last
+
+
+def notified_at(last: LastNotification, what: str = "") -> str:
+    """The words after "was notified"."""
+    by = f" by {last.node}" if last.node else ""
+    when = " before" if last.at_ns is None else f" at {moment(last.at_ns)}{by}"
+    but = f" (not all of it worked: {last.warning})" if last.warning else ""
+    if last.is_cut or last.has_only_changes:
+        return f" of its group{when}{_CUT if last.is_cut else _ONLY_CHANGES}{but}"
+    return f"{when}{what}{but}"
+
+
+def moment(time_ns: int) -> str:
+    """A time to the second, in the form of the API."""
+    return format_nano(Time(time_ns // NS * NS))

@@ -8,7 +8,7 @@ from typing import Final, Literal, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Acknowledged, Flush
-from amfast.events import Delivered, Notified, warning_details
+from amfast.events import ONLY_CHANGES_DETAILS, Delivered, Notified, warning_details
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
@@ -738,6 +738,8 @@ class Delivery:
             details = recording.annotations_sent(notification.alerts)
             if notification.trouble:
                 details += warning_details(notification.trouble[:WARNING_CHARS_MAX])
+            if notification.has_left_out:
+                details += ONLY_CHANGES_DETAILS
             recording.keep(
                 Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns, details)
             )

@@ -82,6 +82,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string} [warning] what did not work of a notification that was delivered
  * @property {boolean} [triesAgain]
  * @property {boolean} [mayHaveArrived]
+ * @property {boolean} [onlyChanges]
  * @property {"sender" | "expiry"} [endedBy]
  * @property {number} [attempts]
  * @property {string | null} [node] that acted

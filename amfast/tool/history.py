@@ -230,6 +230,7 @@ def _notified(entry: Mapping[str, Any]) -> str:
     counts = ", ".join(f"{entry[state]} {state}" for state in ("firing", "resolved") if entry[state])
     notes = [] if entry.get("fromLog") else [entry["reason"]]
     notes += [f"at attempt {entry['attempts']}"] if "attempts" in entry else []
+    notes += ["it listed only those that had changed"] if entry.get("onlyChanges") else []
     notes += [f"not all of it worked: {entry['warning']}"] if "warning" in entry else []
     why = f" ({', '.join(notes)})" if notes else ""
     return f"notified   {_whom(entry)}: {counts}{why}: {_alerts(entry)}"

@@ -521,3 +521,65 @@ def test_a_fallback_that_has_failed_too_is_named_the_next_morning(tmp_path: Path
         fire(nodes, PAGE, 900)
         nodes.pass_s(9000)
         assert "The fallback chat/webhook[0] failed as well (unexpected status code 503)." in said(nodes)
+
+
+def test_a_blip_long_after_a_page_does_not_hide_that_page(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 2400)
+    nodes.pass_s(1500)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(9000)
+    assert "In an earlier incident it was notified, to pager/webhook[0] at 08:01:00Z." in said(nodes)
+
+
+def test_a_resolution_that_was_given_up_is_named(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(200)
+    nodes.receivers["pager"].mode = "refuses"
+    nodes.post(PAGE, ends_in_s=0, began_s=200)
+    nodes.pass_s(100_000)
+    assert any(
+        sentence.startswith("No resolution to pager/webhook[0] is recorded") for sentence in said(nodes)
+    )
+
+
+def test_an_alert_that_comes_back_after_a_long_gap_is_young_again(tmp_path: Path) -> None:
+    config = CONFIG.replace("receiver: lead, mute_time_intervals: [morning]", "receiver: lead")
+    with Nodes(config, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        nodes.post(SLOW, ends_in_s=240)
+        nodes.until(3030)
+        nodes.post(SLOW, began_s=3000)
+        nodes.pass_s(480)
+        nodes.post(SLOW, ends_in_s=0, began_s=3480)
+        nodes.pass_s(9000)
+        assert of_notifications(nodes)[0].endswith("less than the min_age of 15m.")
+
+
+@pytest.mark.parametrize("has_history", [True, False])
+def test_a_message_of_changes_is_no_notification_of_the_other_alerts(
+    tmp_path: Path, has_history: bool
+) -> None:
+    nodes = Nodes(CONFIG, 2, "chat pager lead", "receivers: {pager: {only_changes: true}}")
+    with nodes.with_histories(tmp_path) if has_history else nodes:
+        nodes.post(PAGE)
+        nodes.pass_s(100)
+        nodes.post(PAGE | {"instance": "b"})
+        nodes.pass_s(300)
+        of_a, of_b = (said(nodes, f"filter=instance={name}")[0] for name in "ab")
+        if not has_history:
+            assert "in a message that listed only what had changed" in of_a
+            return
+        assert of_a.startswith("pager/webhook[0] was notified at 08:01:00Z")
+        assert of_b.startswith("pager/webhook[0] was notified at 08:06:00Z")
+        nodes.crash(0)
+        nodes.pass_s(100)
+        entries = nodes.get("history?event=notified", 1)["entries"]
+        assert [entry.get("onlyChanges") for entry in entries] == [True, None]
+
+
+def test_an_alert_from_a_sender_whose_clock_is_behind_has_never_fired_here(nodes: Nodes) -> None:
+    nodes.until(3000)
+    nodes.post(PAGE, ends_in_s=-120, began_s=500)
+    nodes.pass_s(5)
+    assert of_notifications(nodes) == [
+        f"{NOBODY}it was over already whenever it arrived, which may be due to the clock of its sender."
+    ]
