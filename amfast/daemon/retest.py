@@ -25,7 +25,9 @@ from amfast.template.data import data_in_steps
 from amfast.web.ports import Retested
 
 _ANSWER_S: Final = 25
-_OVERDUE: Final = "a real notification is still overdue, which the node goes on trying"
+_PAUSE_S: Final = 1.5
+"""The resolution waits this long, as many services take one message a second."""
+_OVERDUE: Final = "a real notification is still overdue until the next flush of its group"
 _GROUP_KEY: Final = 'test:{alertname="TestAlert"}'
 """No route makes such a key, so the test neither joins nor closes a real incident."""
 
@@ -60,15 +62,17 @@ class Retests:
         nflog, key = self._coordinator.nflog, (b"", *name)
         if logged_outage(nflog, key) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
-        error = await self._send(name[0], delivery, body)
-        if not error and delivery.integration.send_resolved:
-            # This closes the incident that the test has opened.
-            error = await self._send(name[0], delivery, sample_alerts.resolved(body, self._clock.now_ns()))
-        if error:
+        if error := await self._send(name[0], delivery, body):
             return Retested(*name[1:], error)
         end_outage(nflog, key)
+        warning = delivery.attempts.flaw
+        if delivery.integration.send_resolved:
+            await self._clock.sleep(_PAUSE_S)
+            resolved = sample_alerts.resolved(body, self._clock.now_ns())
+            if error := await self._send(name[0], delivery, resolved):
+                warning = f"its resolution has failed, so close its incident by hand: {error}"
         error = f"the test alert has arrived, but {_OVERDUE}" if name in self._coordinator.failing() else ""
-        return Retested(*name[1:], error, delivery.attempts.flaw)
+        return Retested(*name[1:], error, warning)
 
     async def _send(self, receiver: str, delivery: Delivery, body: bytes) -> str:
         """Make one attempt, which the API shows as the last, and return its error."""
@@ -97,14 +101,15 @@ class Retests:
         return ""
 
     async def _notification(self, receiver: str, body: bytes) -> Notification:
-        """Templates may choose an address by labels, so the group has those of the alert and of the first route."""
-        root, now_ns = self._coordinator.routes, self._clock.now_ns()
-        route = next((route for route in root.walk() if route.options.receiver == receiver), root)
+        """Templates may choose an address by labels, so the group has those of the alert and of its route."""
+        now_ns = self._clock.now_ns()
         alerts = sample_alerts.alerts_of(body, now_ns)
+        labels = next(iter(alerts)).labels
+        route = sample_alerts.route_to(receiver, self._coordinator.routes, labels)
         notification = Notification(
             receiver=receiver,
             group_key=_GROUP_KEY,
-            group_labels=next(iter(alerts)).labels,
+            group_labels=labels,
             route_labels=route.options.labels,
             alerts=alerts,
             reason=FIRST,

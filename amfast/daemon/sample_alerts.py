@@ -11,10 +11,12 @@ from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, B
 from amfast._ext.alerts.grouping import Members, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import Table
+from amfast.dispatch.route import Route
 from amfast.model.alert import make_alert
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
 from amfast.model.goquote import quote
+from amfast.model.labels import Labels
 from amfast.model.timestamp import Time, format_nano
 from amfast.web.uri import is_request_uri
 
@@ -88,3 +90,19 @@ def alerts_of(body: bytes, now_ns: int) -> Alerts:
     if not alerts:
         raise AmfastError("there is no alert")
     return alerts
+
+
+def route_to(receiver: str, root: Route, labels: Labels) -> Route:
+    """The route that a test notification takes, as the labels of routes may choose an address.
+
+    That is one which would take such an alert, or else the one with the most matchers that the labels fulfil.
+    """
+
+    def count_fulfilled(route: Route) -> int:
+        return sum(matcher.matches_labels(labels, None) for matcher in route.matchers)
+
+    for route in root.match(labels):
+        if route.options.receiver == receiver:
+            return route
+    routes = [route for route in root.walk() if route.options.receiver == receiver]
+    return max(routes, key=count_fulfilled, default=root)

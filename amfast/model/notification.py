@@ -143,6 +143,8 @@ class NotifyError(Exception):
         self.is_ambiguous = reason == "serverError"
         """Whether a server has failed, as with 500 or 502, without saying that it has done nothing with the message."""
         self.is_too_large = False
+        self.is_misdirected = reason == "authError"
+        """Whether the credentials or the address were refused, which says nothing against the message."""
         self.is_partial = False
         """Whether other recipients have the message, so that the service works."""
 

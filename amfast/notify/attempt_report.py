@@ -57,7 +57,7 @@ class AttemptReport:
         attempt = self.attempt
         is_own_error = attempt.error and (attempt.outage is None or attempt.is_outdated)
         attempt.outage = None if is_own_error else outage
-        attempt.is_unauthorized = error is not None and error.reason == "authError"
+        attempt.is_misdirected = error is not None and error.is_misdirected
         attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(attempt.took_us / 1e6)
         self._counts.failed_requests += not is_delivered

@@ -42,8 +42,8 @@ class Attempt:
     """When the next attempt is due, if that is known; None while one is under way."""
     outage: Outage | None = None
     """The outage that the error may be due to; None if it is the notification's own."""
-    is_unauthorized: bool = False
-    """Whether the credentials were refused, which says nothing against the message."""
+    is_misdirected: bool = False
+    """See :attr:`amfast.model.notification.NotifyError.is_misdirected`."""
     may_have_arrived: bool = False
     """Whether one of the attempts that have failed in a row has left the node and got no answer."""
 

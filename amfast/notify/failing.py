@@ -118,15 +118,15 @@ def note_abandoned(
 ) -> None:
     """Note that a notification was overdue until its alerts ended or were muted.
 
-    If its message was refused, that is a lost page whatever has arrived for other groups. If the service or the
-    credentials were at fault, a delivery since shows that they are mended.
+    If its message was refused, that is a lost page whatever has arrived for other groups. If the service, its address
+    or the credentials were at fault, a delivery since shows that they are mended.
     """
     now_ns = clock.now_ns()
     zero_ns = now_ns - clock.monotonic_us() * 1000
     if attempt.error and not (
         attempt.is_outdated or _is_made_good(nflog, key[1:], attempts, zero_ns, key[0].decode(), attempt)
     ):
-        is_own_fault = attempt.outage is None and not attempt.is_unauthorized
+        is_own_fault = attempt.outage is None and not attempt.is_misdirected
         began_ns = now_ns if is_own_fault else zero_ns + (attempt.began_us or 0) * 1000
         note_overdue(
             nflog, name, attempts, outage_of(attempts, attempt.error, began_ns, is_down=False), now_ns

@@ -36,6 +36,7 @@ _REASONS: Final[dict[int, FailureReason]] = {
     429: "rateLimited",
 }
 _BY_CLASS: Final[dict[int, FailureReason]] = {4: "clientError", 5: "serverError"}
+_OF_THE_ADDRESS: Final = HTTPStatus.NOT_FOUND, HTTPStatus.METHOD_NOT_ALLOWED, HTTPStatus.GONE
 
 
 def check_status(
@@ -59,6 +60,7 @@ def check_status(
     error.may_have_arrived = status == HTTPStatus.GATEWAY_TIMEOUT
     error.is_ambiguous &= status != HTTPStatus.SERVICE_UNAVAILABLE
     error.is_too_large = status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
+    error.is_misdirected |= status in _OF_THE_ADDRESS
     raise error
 
 

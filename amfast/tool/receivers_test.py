@@ -22,6 +22,7 @@ from amfast.config.receivers.email import EmailConfig
 from amfast.config.types import Config, Receiver
 from amfast.configtest.messages import ACCEPTED
 from amfast.daemon.loop_clock import LoopClock
+from amfast.daemon.sample_alerts import route_to
 from amfast.dispatch.route import build_routes
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.model.flush_alerts import Alerts
@@ -179,10 +180,10 @@ async def _no_pause() -> None:
 
 
 def _notification(config: Config, receiver: Receiver, trial: Trial) -> Notification:
-    """The notification that the first route to the receiver makes of the alerts."""
-    root = build_routes(config.route)
-    route = next((one for one in root.walk() if one.options.receiver == receiver.name), root)
-    group_labels = route.group_labels(route.group_values(next(iter(trial.alerts)).labels))
+    """The notification that a route to the receiver makes of the alerts."""
+    labels = next(iter(trial.alerts)).labels
+    route = route_to(receiver.name, build_routes(config.route), labels)
+    group_labels = route.group_labels(route.group_values(labels))
     return Notification(
         receiver=receiver.name,
         group_key=f"test:{format_labels(group_labels)}",

@@ -140,9 +140,12 @@ def test_a_test_alert_from_a_node_ends_the_failure_in_the_whole_cluster_only_if_
 
 
 @pytest.mark.parametrize("is_retested", [False, True])
-def test_a_refusal_from_before_a_delivery_begins_no_new_failure_when_its_alert_ends(is_retested, monkeypatch):
+@pytest.mark.parametrize("status", [401, 404])
+def test_a_refusal_from_before_a_delivery_begins_no_new_failure_when_its_alert_ends(
+    status, is_retested, monkeypatch
+):
     async def refuse(*_):
-        return 401
+        return status
 
     with Nodes(CONFIG.replace("30s", "5m")) as nodes:
         with monkeypatch.context() as patch:
@@ -169,6 +172,36 @@ def test_a_test_alert_takes_the_labels_by_which_a_template_chooses_the_address(h
         assert retest(nodes, "page")[1]["integrations"][0]["error"]
         assert retest(nodes, "page&label==x")[0] == 400
         assert retest(nodes, "page&label=i=page")[1]["integrations"][0]["error"] == ""
+
+
+def test_a_test_alert_that_arrives_ends_the_failure_although_its_resolution_is_refused(monkeypatch):
+    statuses = [429, 200]
+
+    async def answer(*_):
+        return statuses.pop()
+
+    with Nodes(CONFIG) as nodes:
+        lose_a_page(nodes)
+        monkeypatch.setattr(nodes.receivers["page"], "take", answer)
+        (tried,) = retest(nodes, "page")[1]["integrations"]
+        assert (tried["error"], "close its incident by hand" in tried["warning"]) == ("", True)
+        assert failing(nodes) == []
+
+
+def test_a_test_alert_takes_the_route_that_its_labels_choose():
+    routes = "[{matchers: [team=db], labels: {host: other}}, {matchers: [team=web, env=prod], labels: {host: page}}]"
+    config = CONFIG.replace("30s}", f"30s, routes: {routes}}}").replace(
+        "//page/", "//{{ .RouteLabels.host }}/"
+    )
+    config = config.replace("route: {receiver: page", "route: {receiver: nobody").replace(
+        "labels: {host", "receiver: page, labels: {host"
+    )
+    with Nodes(config.replace("receivers: [", "receivers: [{name: nobody}, "), 1, "page other") as nodes:
+        nodes.receivers["page"].mode = "fails"
+        nodes.post({"team": "web", "env": "prod"}, ends_in_s=100)
+        nodes.pass_s(900)
+        assert "503" in retest(nodes, "page&label=team=web")[1]["integrations"][0]["error"]
+        assert not nodes.notified
 
 
 def test_a_fallback_that_no_route_leads_to_can_be_tested_again():
