@@ -175,14 +175,21 @@ class Delivery:
         context = self._context
         if key in context.outbox.sending:
             return
-        if (failed := self.attempts.settle(flush.group_key)) is not None:
-            name = flush.receiver, self.integration.kind, self.integration.index
-            note_abandoned(context.nflog, name, self.attempts, key, failed, context.clock)
+        self._settle_attempt(flush, key)
         if context.outbox.waiting:
             context.outbox.waiting.pop(key, None)
         if key in (unannounced := context.nflog.unannounced):
             owed = still_owed(context.nflog, key, flush, has_fallback=self._has_fallback)
             unannounced.keep(key, owed, flush.next_us)
+
+    def _settle_attempt(self, flush: Flush, key: Key) -> None:
+        context = self._context
+        if (
+            key not in context.outbox.sending
+            and (failed := self.attempts.settle(flush.group_key)) is not None
+        ):
+            name = flush.receiver, self.integration.kind, self.integration.index
+            note_abandoned(context.nflog, name, self.attempts, key, failed, context.clock)
 
     def _pending(self, key: Key) -> frozenset[int]:
         """The alerts that the group has to keep when they are resolved, as the integration has yet to hear of that."""
@@ -582,6 +589,9 @@ class Delivery:
                 return None
             flush, due, notification = outgoing.flush, outgoing.due, outgoing.notification
             sent_us = outgoing.attempt_began_us or context.clock.monotonic_us()
+        else:
+            # The entry that is about to be replaced shows whether a peer has delivered what failed here.
+            self._settle_attempt(flush, due.key)
         data, kept = _receiver_data(due), notification.kept
         if notification.has_left_out and due.entry is not None:
             kept = {**kept, ALL_LISTED_AT: str(all_listed_ns(due.entry))}

@@ -126,8 +126,12 @@ def note_abandoned(
     if attempt.error and not (
         attempt.is_outdated or _is_made_good(nflog, key[1:], attempts, zero_ns, key[0].decode(), attempt)
     ):
-        is_own_fault = attempt.outage is None and not attempt.is_misdirected
-        began_ns = now_ns if is_own_fault else zero_ns + (attempt.began_us or 0) * 1000
+        began_ns = zero_ns + (attempt.began_us or 0) * 1000
+        # A peer may have delivered the message, and then have logged the end of its group over that entry.
+        entry = nflog.peek(key)
+        is_left_to_peer = entry is not None and entry.timestamp_ns > began_ns and nflog.is_of_peer(entry)
+        if attempt.outage is None and not (attempt.is_misdirected or is_left_to_peer):
+            began_ns = now_ns
         note_overdue(
             nflog, name, attempts, outage_of(attempts, attempt.error, began_ns, is_down=False), now_ns
         )

@@ -85,6 +85,10 @@ class NotificationLog:
         """Whether an entry lacks the name of its writer, which amfast adds in a cluster and Alertmanager does not."""
         return bool(self._writer) and not writer_of(entry).name
 
+    def is_of_peer(self, entry: EntryFields) -> bool:
+        """Whether another member has written an entry."""
+        return writer_of(entry).name != self._writer
+
     def entries(self) -> Iterator[EntryFields]:
         """Yield all entries. The log may change meanwhile."""
         return (logged.entry for logged in map(self._logged.get, self._logged) if logged is not None)

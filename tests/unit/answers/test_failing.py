@@ -188,6 +188,21 @@ def test_a_test_alert_that_arrives_ends_the_failure_although_its_resolution_is_r
         assert failing(nodes) == []
 
 
+@pytest.mark.parametrize("status", [400, 404])
+def test_a_refusal_that_a_peer_has_made_good_is_no_failure_when_its_alert_ends_unsent(status, monkeypatch):
+    async def refuse(*_):
+        return status
+
+    with Nodes(CONFIG.replace("30s", "5m").replace("/'}", "/', send_resolved: false}"), 2) as nodes:
+        with monkeypatch.context() as patch:
+            patch.setattr(nodes.receivers["page"], "take", refuse)
+            nodes.post(ALERT, ends_in_s=100)
+            nodes.pass_s(15)
+        nodes.pass_s(900)
+        assert [len(message.firing) for message in nodes.notified] == [1]
+        assert failing(nodes) == []
+
+
 def test_a_test_alert_takes_the_route_that_its_labels_choose():
     routes = "[{matchers: [team=db], labels: {host: other}}, {matchers: [team=web, env=prod], labels: {host: page}}]"
     config = CONFIG.replace("30s}", f"30s, routes: {routes}}}").replace(
