@@ -20,7 +20,7 @@ _NO_REASON: Final = "the reason is not recorded"
 def past_sentences(about: Explanation) -> Iterator[str]:
     """Who was notified while the alert fired, why the others were not, and of whom that is not known."""
     if about.ended_by == "expiry":
-        yield _EXPIRED
+        yield _expired(about)
     past = about.past or Past()
     if past.starts_at_ns is not None and past.arrived_ns - past.starts_at_ns >= QUIET_S * NS:
         yield f"It arrived, or came back, only at {moment(past.arrived_ns)}."
@@ -57,6 +57,15 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     if past.notified_before and not (past.notified or past.notified_earlier):
         pages = [f"{'/'.join(name)}{notified_at(first)}" for name, first in past.notified_before.items()]
         yield f"In an earlier incident it was notified, to {listed(pages[:LISTED_MAX])}."
+
+
+def _expired(about: Explanation) -> str:
+    ends_ns = about.ends_at_ns or (about.past or Past()).ends_at_ns or 0
+    gaps = about.coverage.gaps_within(ends_ns - QUIET_S * NS, ends_ns) if about.coverage else ()
+    for gap in gaps:
+        period = f"from {moment(gap.since_ns)} to {moment(gap.until_ns)} ({gap.reason})"
+        return f"It expired, but its sender may have resolved it unheard: the history has no record {period}."
+    return _EXPIRED
 
 
 def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str]:

@@ -134,11 +134,7 @@ class AttemptReport:
         now_us = self._context.clock.monotonic_us()
         is_late = now_us + TIMER_RESOLUTION_US >= self._flush.deadline_us
         reason: FailureReason = "contextDeadlineExceeded" if is_late else "contextCanceled"
-        # An attempt that a stop cuts off after a moment says nothing of the service.
-        has_hung = (
-            self.is_unanswered
-            and now_us + TIMER_RESOLUTION_US - (self.attempt.began_us or 0) >= UNANSWERED_US
-        )
+        has_hung = self._has_hung()
         if error is None or not self.is_failing:
             error = NotifyError("no answer", retry=True, reason=reason)
         if has_hung or is_dead:
@@ -148,6 +144,18 @@ class AttemptReport:
         self._log(
             logging.WARNING if self.attempt.number else logging.DEBUG, "Sending was cut off", err=str(error)
         )
+
+    def overtaken(self, due: Due) -> None:
+        """Report that a peer has delivered meanwhile. An attempt that hangs here may have arrived too."""
+        if self._has_hung():
+            self._record(
+                due, NotifyError("no answer, and a peer has notified", retry=False), is_retried=False
+            )
+
+    def _has_hung(self) -> bool:
+        """An attempt that a stop cuts off after a moment says nothing of the service."""
+        waited_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US - (self.attempt.began_us or 0)
+        return self.is_unanswered and waited_us >= UNANSWERED_US
 
     def given_up(self, due: Due, error: NotifyError) -> None:
         """Report that a notification has failed for a reason of its own."""

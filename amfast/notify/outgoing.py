@@ -481,6 +481,7 @@ class Outgoing:
         context, report = self._context, self._report
         if context.nflog.peek(self.due.key) is not self.due.entry:
             self.note_if_hanging()
+            report.overtaken(self.due)
             return
         waiting = context.outbox.note(self.flush, self.due)
         self._keep_partial()

@@ -583,3 +583,26 @@ def test_an_alert_from_a_sender_whose_clock_is_behind_has_never_fired_here(nodes
     assert of_notifications(nodes) == [
         f"{NOBODY}it was over already whenever it arrived, which may be due to the clock of its sender."
     ]
+
+
+def test_an_alert_that_expired_while_the_node_was_down_may_have_been_resolved(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=600)
+    nodes.pass_s(400)
+    nodes.crash(0)
+    nodes.pass_s(1200)
+    nodes.start(0)
+    nodes.pass_s(600)
+    assert any(
+        sentence.startswith("It expired, but its sender may have resolved it") for sentence in said(nodes)
+    )
+
+
+def test_an_attempt_that_hangs_is_recorded_although_a_peer_delivers(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "hangs"
+        nodes.post(PAGE)
+        nodes.pass_s(35)
+        nodes.receivers["pager"].mode = "well"
+        nodes.pass_s(900)
+        (failed,) = nodes.get("history?event=failed")["entries"]
+        assert (failed["node"], failed["mayHaveArrived"]) == ("node0", True)
