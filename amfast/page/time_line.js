@@ -22,10 +22,11 @@ const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
  *
  * @param {import("./api.js").HistoryCounts} counts
  * @param {Mark[]} marks
+ * @param {import("./api.js").Gap[]} gaps
  * @param {number} chosen the start of the step that is highlighted
  * @param {(ms: number) => void} choose called with the start of a step that was clicked
  */
-export function timeLine(counts, marks, chosen, choose) {
+export function timeLine(counts, marks, gaps, chosen, choose) {
   const [since, until, known] = [counts.since, counts.until, counts.knownSince].map(Date.parse);
   const steps = counts.fired.length;
   const stepMs = (until - since) / steps;
@@ -68,6 +69,10 @@ export function timeLine(counts, marks, chosen, choose) {
     "svg",
     { class: "time-line", height: bottom + AXIS, role: "img", "aria-label": summaryOf(counts) },
     known > since && draw("rect", { class: "unrecorded", width: at(known), height: bottom }),
+    gaps.map((gap) => {
+      const [from, to] = [Math.max(Date.parse(gap.from), since), Math.min(Date.parse(gap.to), until)];
+      return draw("rect", { class: "unrecorded gap", x: at(from), width: at(since + to - from), height: bottom });
+    }),
     ticks(since, until).flatMap(({ ms, text }) => [
       draw("line", { class: "tick", x1: at(ms), x2: at(ms), y2: bottom + 4 }),
       draw("text", { class: "axis", x: at(ms), y: bottom + 16 }, text),

@@ -93,19 +93,20 @@ export async function open(place, address) {
     });
     const unasked = [counts, found].flatMap(({ cluster }) => cluster?.unasked ?? []);
     showUnasked(gaps, [...new Map(unasked.map((one) => [one.node, one])).values()]);
+    const unrecorded = ofNodes.coverage?.gaps ?? [];
     const marks = ofNodes.entries.map(markOf);
     const choose = (/** @type {number} */ step) =>
       location.assign(addressOf({ ...asked, step: step === asked.step ? 0 : step }));
     show(
       chart,
-      [[counts, marks]],
+      [[counts, marks, unrecorded]],
       () => "chart",
-      () => timeLine(counts, marks, asked.step, choose),
+      () => timeLine(counts, marks, unrecorded, asked.step, choose),
     );
     partly.textContent = [
       counts.knownSince > counts.since &&
         `The shaded time before ${formatTime(new Date(counts.knownSince))} is not counted.`,
-      gapsInWords(found.coverage?.gaps ?? []),
+      gapsInWords(unrecorded),
       ofNodes.next && `Only the latest ${marks.length} events of nodes are marked.`,
     ]
       .filter(Boolean)
@@ -269,9 +270,10 @@ function line({ last: entry, attempts }, namesNodes) {
 
 /** @param {import("../api.js").Gap[]} gaps */
 function gapsInWords(gaps) {
-  const last = gaps.at(-1);
-  if (!last) return "";
-  const when = `from ${formatTime(new Date(last.from))} to ${formatTime(new Date(last.to))}`;
-  const others = gaps.length > 1 ? ` That is the last of ${gaps.length} gaps.` : "";
-  return `Nothing is recorded ${when}: ${last.reason}.${others}`;
+  const lengthMs = (/** @type {import("../api.js").Gap} */ gap) => Date.parse(gap.to) - Date.parse(gap.from);
+  const [longest] = [...gaps].sort((first, second) => lengthMs(second) - lengthMs(first));
+  if (!longest) return "";
+  const when = `from ${formatTime(new Date(longest.from))} to ${formatTime(new Date(longest.to))}`;
+  const others = gaps.length > 1 ? ` That is the longest of ${gaps.length} gaps, which are shaded.` : "";
+  return `Nothing is recorded ${when}: ${longest.reason}.${others}`;
 }

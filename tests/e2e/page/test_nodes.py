@@ -307,3 +307,4 @@ def test_the_history_names_the_time_in_which_the_node_was_down(programs: Program
     expect(page.locator("#view")).to_contain_text(
         re.compile("Nothing is recorded from .*: the node was killed")
     )
+    expect(page.locator(".time-line .unrecorded.gap")).to_have_count(1)
