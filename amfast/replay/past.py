@@ -4,8 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import Final
 
 from amfast.model.silence import Silence
+from amfast.model.timestamp import NS
+
+_ARRIVAL_NS: Final = 60 * NS
+"""A new alert may take this long to arrive."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +47,6 @@ class Past:
         for change in self.changes:
             if change.ends_ns is not None:
                 older.discard(tuple(change.labels.items()))
-            elif change.starts_ns < change.at_ns <= self.begin_ns:
+            elif change.starts_ns + _ARRIVAL_NS < change.at_ns <= self.begin_ns:
                 older.add(tuple(change.labels.items()))
         return len(older)
