@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import islice
 from operator import attrgetter, itemgetter
-from typing import Any, Final, cast
+from typing import Any, Final, NamedTuple
 
 from amfast.config.types import Config, IntegrationConfig, Route
 from amfast.configtest import file, pace
@@ -21,6 +21,7 @@ from amfast.model.labels import Labels, make_labels
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRefused
+from amfast.model.timestamp import NS
 from amfast.receivers.fallback_texts import FAILED
 from amfast.replay.node import Node, longest_wait_ns
 from amfast.replay.past import Change, Past
@@ -30,6 +31,16 @@ EXPLAINED_MAX: Final = 10
 """A failure explains at most this many alerts."""
 NOTIFICATIONS_MAX: Final = 10_000
 FLAPS_MAX: Final = 10_000
+_Step = tuple[int, Callable[[], None]]
+
+
+class Explained(NamedTuple):
+    """What explain says of an alert at a time of the test."""
+
+    at_ns: int
+    labels: Labels
+    sentences: Sequence[str]
+    is_before_end: bool = False
 
 
 @dataclass(slots=True)
@@ -40,8 +51,8 @@ class Result:
     problems: list[Problem] = field(default_factory=list)
     sent: list[Sent] = field(default_factory=list)
     warnings: dict[str, None] = field(default_factory=dict)
-    explained: list[tuple[Labels, Sequence[str]]] = field(default_factory=list)
-    """What explain says of each alert at the time of the first problem."""
+    explained: list[Explained] = field(default_factory=list)
+    """What explain says of each alert up to the time of the first problem, in order."""
 
 
 def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
@@ -60,8 +71,7 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
     if result.problems:
         again = _Play(test, config, messages, end_ns, skips=False)
         with again.node:
-            again.until(result.problems[0].at_ns + SLACK_NS)
-            result.explained = again.node.call(again.explained())
+            result.explained = again.explain_until(result.problems[0].at_ns)
     elif exceeded := play.paces.exceeded(result.sent):
         refused = played(end_ns, pace.after_a_refusal).result.sent
         for whom, rate in exceeded.items():
@@ -163,19 +173,19 @@ class _Play:
             has_disk=bool(test.restarts_ns),
         )
 
-    def until(self, end_ns: int) -> None:
+    def until(self, end_ns: int, more_steps: Sequence[_Step] = ()) -> None:
         """Play the test up to a time."""
         test, node, begin_ns = self._test, self.node, self._begin_ns
         for silence in test.silences:
             self._refusing(silence, 0, self._silence(silence))
         self._play_alerts(0, end_ns)
-        for at_ns, step in sorted(self._steps(end_ns), key=itemgetter(0)):
+        for at_ns, step in sorted([*self._steps(end_ns), *more_steps], key=itemgetter(0)):
             if at_ns <= end_ns:
                 node.run_until(begin_ns + at_ns)
                 step()
         node.run_until(begin_ns + end_ns)
 
-    def _steps(self, end_ns: int) -> Iterator[tuple[int, Callable[[], None]]]:
+    def _steps(self, end_ns: int) -> Iterator[_Step]:
         """What people do, each with its time."""
         for at_ns in dict.fromkeys(self._test.restarts_ns):
             yield at_ns, partial(self._restart, at_ns, end_ns)
@@ -297,14 +307,43 @@ class _Play:
             firing, resolved = ([record.labels[it] for it in hashes] for hashes in (one.firing, one.resolved))
             yield Sent(one.at_ns - self._begin_ns, one.whom, firing, resolved, one.message)
 
-    async def explained(self) -> list[tuple[Labels, Sequence[str]]]:
-        """What explain says now of the alerts that have fired."""
-        found: list[tuple[Labels, Sequence[str]]] = []
+    def explain_until(self, problem_ns: int) -> list[Explained]:
+        """Play the test, and explain the alerts at the time of a problem.
+
+        This node has no history. So an alert that is over by then is explained in the last second that it fires.
+        """
+        explained: list[Explained] = []
+
+        def before_end(at_ns: int, labels: Mapping[str, str]) -> None:
+            answer = self.node.call(self._explanation(labels))
+            explained.append(Explained(at_ns, answer["labels"], answer["sentences"], is_before_end=True))
+
+        until_ns = problem_ns + SLACK_NS
+        last_changes = {
+            tuple(change.labels.items()): change
+            for change in self._changes
+            if change.at_ns - self._begin_ns <= until_ns
+        }
+        steps: list[_Step] = []
+        for change in islice(last_changes.values(), EXPLAINED_MAX):
+            if change.ends_ns is not None:
+                at_ns = max(change.ends_ns - NS, (change.starts_ns + change.ends_ns) // 2) - self._begin_ns
+                steps.append((at_ns, partial(before_end, at_ns, change.labels)))
+        self.until(until_ns, steps)
         for labels in list(self.node.record.labels.values())[:EXPLAINED_MAX]:
-            matchers = [Matcher(MatchType.EQUAL, name, value) for name, value in labels.items()]
-            _, answers = await self.node.app.explain(matchers, 1)
-            found += [(one["labels"], one["sentences"]) for one in cast("list[Any]", answers)]
-        return found
+            answer = self.node.call(self._explanation(labels))
+            if answer["state"] == "firing":
+                explained.append(Explained(problem_ns, labels, answer["sentences"]))
+            elif answer["state"] == "resolved":
+                integrations = [each for group in answer["groups"] for each in group["integrations"]]
+                sentences = dict.fromkeys(integration["sentence"] for integration in integrations)
+                explained.append(Explained(problem_ns, labels, list(filter(None, sentences))))
+        return [explanation for explanation in explained if explanation.sentences]
+
+    async def _explanation(self, labels: Mapping[str, str]) -> Any:  # noqa: ANN401 - JSON
+        matchers = [Matcher(MatchType.EQUAL, name, value) for name, value in labels.items()]
+        _, answers = await self.node.app.explain(matchers, 1)
+        return answers[0]
 
 
 def _flaws(whom: str, notification: Notification, message: str) -> Iterator[str]:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import groupby
+from operator import attrgetter
 from typing import Final
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
@@ -45,16 +47,17 @@ def _failure(path: str, result: Result) -> Iterator[str]:
     yield from (f"  {_sent(one)}" for one in result.sent[:_SENT_SHOWN])
     if len(result.sent) > _SENT_SHOWN:
         yield f"  and {len(result.sent) - _SENT_SHOWN} more"
-    begin, at_ns = result.test.begin, result.problems[0].at_ns
+    begin = result.test.begin
 
     def in_test(found: re.Match[str]) -> str:
         return _moment(parse_rfc3339(found[0]).ns, begin)
 
-    if result.explained:
-        yield f"At {_moment(begin.ns + at_ns, begin)}, explain says:"
-    for labels, sentences in result.explained:
-        yield f"  {format_labels(labels)}"
-        yield from (f"    {_TIME.sub(in_test, sentence)}" for sentence in sentences)
+    for (at_ns, is_before_end), explained in groupby(result.explained, attrgetter("at_ns", "is_before_end")):
+        just_before = ", just before the alert ends" if is_before_end else ""
+        yield f"At {_moment(begin.ns + at_ns, begin)}{just_before}, explain says:"
+        for _, labels, sentences, _ in explained:
+            yield f"  {format_labels(labels)}"
+            yield from (f"    {_TIME.sub(in_test, sentence)}" for sentence in sentences)
 
 
 def _moment(ns: int, begin: Time) -> str:

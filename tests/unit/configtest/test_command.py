@@ -613,3 +613,16 @@ def test_a_long_wait_for_a_heartbeat_and_its_long_absence_take_few_checks(
     )
     assert status == 0, out
     assert next(checks) < 5000, "a node makes 172,800 in four days"
+
+
+def test_an_alert_that_is_over_is_explained_as_it_was_just_before_its_end(run: Run) -> None:
+    status, out = run(
+        "alerts: [{labels: {alertname: HostDown, severity: page}, from: 1m, to: 1h}]",
+        "silences: [{matchers: [alertname=HostDown], to: 1h}]",
+        "notified: [{receiver: pager}]",
+    )
+    assert status == 1
+    assert "(59m59s), just before the alert ends, explain says:" in out
+    assert "Silenced until" in out
+    assert "not recorded" not in out
+    assert "history" not in out
