@@ -10,9 +10,10 @@ from typing import Final
 
 from amfast.daemon import sample_alerts
 from amfast.daemon.coordinator import Coordinator
+from amfast.dispatch.route import Route
 from amfast.events import Delivered, GroupInfo, Recording, warning_details
 from amfast.model.entry_kinds import TEST_REASON
-from amfast.model.labels import Labels
+from amfast.model.labels import Labels, make_labels
 from amfast.model.notification import Notification, NotifyError
 from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import FIRST
@@ -47,36 +48,48 @@ class Retests:
 
     async def retest(self, receiver: str, labels: Labels) -> list[Retested]:
         """Try each failing integration of a receiver once, with further labels. Raises AmfastError for wrong ones."""
-        body = sample_alerts.body_of(labels, {})
         # Wrong labels are refused before anything is sent.
-        sample_alerts.alerts_of(body, self._clock.now_ns())
+        sample_alerts.alerts_of(sample_alerts.body_of(labels, {}), self._clock.now_ns())
         async with self._turn:
             failing, retests = self._coordinator.failing(), []
             for delivery in self._coordinator.deliveries(receiver):
                 name = receiver, delivery.integration.kind, delivery.integration.index
                 if name in failing:
-                    retests.append(self._retest(name, delivery, body))
+                    retests.append(self._retest(name, delivery, labels))
             return await asyncio.gather(*retests)
 
-    async def _retest(self, name: IntegrationName, delivery: Delivery, body: bytes) -> Retested:
+    async def _retest(self, name: IntegrationName, delivery: Delivery, labels: Labels) -> Retested:
         nflog, key = self._coordinator.nflog, (b"", *name)
-        if logged_outage(nflog, key) is None:
+        if (outage := logged_outage(nflog, key)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
-        if error := await self._send(name[0], delivery, body):
+        # Templates may choose the address, so the test goes the way of the notification that has failed.
+        labels = make_labels({**sample_alerts.labels_in_key(outage.group_key), **labels})
+        body = sample_alerts.body_of(labels, {})
+        route = self._route_of(name[0], outage.group_key, labels)
+        if error := await self._send(name[0], route, delivery, body):
             return Retested(*name[1:], error)
         end_outage(nflog, key)
         warning = delivery.attempts.flaw
         if delivery.integration.send_resolved:
             await self._clock.sleep(_PAUSE_S)
             resolved = sample_alerts.resolved(body, self._clock.now_ns())
-            if error := await self._send(name[0], delivery, resolved):
+            if error := await self._send(name[0], route, delivery, resolved):
                 warning = f"its resolution has failed, so close its incident by hand: {error}"
         error = f"the test alert has arrived, but {_OVERDUE}" if name in self._coordinator.failing() else ""
         return Retested(*name[1:], error, warning)
 
-    async def _send(self, receiver: str, delivery: Delivery, body: bytes) -> str:
+    def _route_of(self, receiver: str, group_key: str, labels: Labels) -> Route:
+        """The route of the group that has failed, unless the given labels contradict its key."""
+        root = self._coordinator.routes
+        if sample_alerts.labels_in_key(group_key).items() <= labels.items():
+            for route in root.walk():
+                if route.options.receiver == receiver and group_key.startswith(f"{route.key}:"):
+                    return route
+        return sample_alerts.route_to(receiver, root, labels)
+
+    async def _send(self, receiver: str, route: Route, delivery: Delivery, body: bytes) -> str:
         """Make one attempt, which the API shows as the last, and return its error."""
-        notification = await self._notification(receiver, body)
+        notification = await self._notification(receiver, route, body)
         integration, attempts = delivery.integration, delivery.attempts
         attempt, began_us = Attempt(), self._clock.monotonic_us()
         attempts.begin(_GROUP_KEY, attempt, began_us)
@@ -100,12 +113,11 @@ class Retests:
             keep(Delivered(group, *whom, TEST_REASON, alerts.firing, alerts.resolved, details=details))
         return ""
 
-    async def _notification(self, receiver: str, body: bytes) -> Notification:
+    async def _notification(self, receiver: str, route: Route, body: bytes) -> Notification:
         """Templates may choose an address by labels, so the group has those of the alert and of its route."""
         now_ns = self._clock.now_ns()
         alerts = sample_alerts.alerts_of(body, now_ns)
         labels = next(iter(alerts)).labels
-        route = sample_alerts.route_to(receiver, self._coordinator.routes, labels)
         notification = Notification(
             receiver=receiver,
             group_key=_GROUP_KEY,

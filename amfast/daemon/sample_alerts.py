@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import re
 from codecs import BOM_UTF8
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from operator import itemgetter
 from typing import Final
 
 from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
@@ -20,6 +22,8 @@ from amfast.model.labels import Labels
 from amfast.model.timestamp import Time, format_nano
 from amfast.web.uri import is_request_uri
 
+_EQUALITY: Final = re.compile(r'(?<=[{, ])([A-Za-z_]\w*)="([^"\\]+)"')
+"""This finds a label of a group, or an equality matcher of a route, whose value needs no escapes."""
 _SEED: Final = 1
 _FOR_LONG_NS: Final = 3600 * 10**9
 _MANY: Final = 100_000
@@ -95,14 +99,23 @@ def alerts_of(body: bytes, now_ns: int) -> Alerts:
 def route_to(receiver: str, root: Route, labels: Labels) -> Route:
     """The route that a test notification takes, as the labels of routes may choose an address.
 
-    That is one which would take such an alert, or else the one with the most matchers that the labels fulfil.
+    That is one which would take such an alert, or else the one on whose way the labels fulfil most matchers.
     """
 
-    def count_fulfilled(route: Route) -> int:
-        return sum(matcher.matches_labels(labels, None) for matcher in route.matchers)
+    def scored(route: Route, score: int) -> Iterator[tuple[int, Route]]:
+        score += sum(matcher.matches_labels(labels, None) for matcher in route.matchers)
+        if route.options.receiver == receiver:
+            yield score, route
+        for child in route.children:
+            yield from scored(child, score)
 
     for route in root.match(labels):
         if route.options.receiver == receiver:
             return route
-    routes = [route for route in root.walk() if route.options.receiver == receiver]
-    return max(routes, key=count_fulfilled, default=root)
+    return max(scored(root, 0), key=itemgetter(0), default=(0, root))[1]
+
+
+def labels_in_key(group_key: str) -> dict[str, str]:
+    """The labels that the key of a group shows its alerts to have, except their name."""
+    pairs = _EQUALITY.findall(group_key)
+    return {name: value for name, value in pairs if name != "alertname"}

@@ -106,7 +106,7 @@ class AttemptReport:
         began_ns = now_ns - (now_us - (self.attempt.began_us or now_us)) * 1000
         entry = nflog.peek(due.key)
         if entry is None or entry is due.entry or not was_sent(entry, self._attempts):
-            outage = outage_of(self._attempts, why, began_ns, is_down=is_down and entry is due.entry)
+            outage = outage_of(self._attempts, due.key, why, began_ns, is_down=is_down and entry is due.entry)
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
 
     def paused(self, error: NotifyError) -> None:

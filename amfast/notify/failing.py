@@ -84,10 +84,11 @@ def was_sent(entry: EntryFields, attempts: Attempts) -> bool:
     return bool(entry.firing) or attempts.config is None or attempts.config.send_resolved
 
 
-def outage_of(attempts: Attempts, error: str, began_ns: int, *, is_down: bool) -> LoggedOutage:
+def outage_of(attempts: Attempts, key: Key, error: str, began_ns: int, *, is_down: bool) -> LoggedOutage:
     """The outage that a failure at ``began_ns`` would begin."""
     config = attempts.config
-    return LoggedOutage(began_ns, began_ns if is_down else 0, config is None or config.send_resolved, error)
+    send_resolved, group_key = config is None or config.send_resolved, key[0].decode(errors="replace")
+    return LoggedOutage(began_ns, began_ns if is_down else 0, send_resolved, error, group_key=group_key)
 
 
 def note_overdue(
@@ -133,7 +134,7 @@ def note_abandoned(
         if attempt.outage is None and not (attempt.is_misdirected or is_left_to_peer):
             began_ns = now_ns
         note_overdue(
-            nflog, name, attempts, outage_of(attempts, attempt.error, began_ns, is_down=False), now_ns
+            nflog, name, attempts, outage_of(attempts, key, attempt.error, began_ns, is_down=False), now_ns
         )
 
 

@@ -26,6 +26,7 @@ _ALL_GROUPS: Final = b"(all groups)"
 _FAILING: Final = " (failing)"
 _DIGITS_MAX: Final = 20
 _ERROR_CHARS_MAX: Final = 300
+_KEY_CHARS_MAX: Final = 500
 
 
 # The outage of an integration. It is named by the key of any of its groups.
@@ -46,6 +47,8 @@ class LoggedOutage(NamedTuple):
     settings: str = ""
     """See :func:`amfast.config.integration_digests.settings_digest`."""
     node: str = ""
+    group_key: str = ""
+    """The group with which it began, so that a retest can take the same address."""
 
 
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
@@ -59,7 +62,9 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
         return None
     error, settings = texts.get("error", "")[:_ERROR_CHARS_MAX], texts.get("settings", "")
     send_resolved = texts.get("send_resolved") == "true"
-    return LoggedOutage(since_ns, down_ns, send_resolved, error, settings, writer_of(entry).name)
+    return LoggedOutage(
+        since_ns, down_ns, send_resolved, error, settings, writer_of(entry).name, texts.get("group", "")
+    )
 
 
 def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None:
@@ -70,6 +75,7 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
         "send_resolved": "true" if outage.send_resolved else "false",
         "error": outage.error[:_ERROR_CHARS_MAX].encode(errors="replace").decode(),
         "settings": outage.settings,
+        "group": outage.group_key[:_KEY_CHARS_MAX].encode(errors="replace").decode(),
     }
     nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
 

@@ -169,9 +169,9 @@ def test_a_test_alert_takes_the_labels_by_which_a_template_chooses_the_address(h
         nodes.post({"i": "page"}, ends_in_s=100)
         nodes.pass_s(900)
         nodes.receivers["page"].mode = "well"
-        assert retest(nodes, "page")[1]["integrations"][0]["error"]
+        assert retest(nodes, "page&label=i=")[1]["integrations"][0]["error"]
         assert retest(nodes, "page&label==x")[0] == 400
-        assert retest(nodes, "page&label=i=page")[1]["integrations"][0]["error"] == ""
+        assert retest(nodes, "page")[1]["integrations"][0]["error"] == ""
 
 
 def test_a_test_alert_that_arrives_ends_the_failure_although_its_resolution_is_refused(monkeypatch):
@@ -215,7 +215,8 @@ def test_a_test_alert_takes_the_route_that_its_labels_choose():
         nodes.receivers["page"].mode = "fails"
         nodes.post({"team": "web", "env": "prod"}, ends_in_s=100)
         nodes.pass_s(900)
-        assert "503" in retest(nodes, "page&label=team=web")[1]["integrations"][0]["error"]
+        for query in ("page", "page&label=team=web", "page&label=team=web&label=env=test"):
+            assert "503" in retest(nodes, query)[1]["integrations"][0]["error"]
         assert not nodes.notified
 
 
