@@ -21,6 +21,8 @@ _GAP_MAX_NS: Final = 600 * NS
 _PART: Final = 100
 _SUM_MIN_NS: Final = 60 * NS
 """All gaps together may take a hundredth of the time, or this long if that is more."""
+_REQUESTS_NS: Final = 20 * NS
+"""Reading all pages of a history may take this long."""
 _NO_COVERAGE: Final = "The history does not say whether it is complete."
 
 
@@ -39,10 +41,14 @@ def with_coverage(past: Past, coverage: Coverage | None, since_ns: int, until_ns
     """Note what a history lacks of the time that was asked for."""
     if coverage is None:
         return with_gaps(past, _NO_COVERAGE)
-    if coverage.is_complete:
+    # The start of a full history moves on with the clock, and --since may equal its retention.
+    has_begun = coverage.since_ns <= since_ns + min(_REQUESTS_NS, (until_ns - since_ns) // _PART)
+    if coverage.is_complete or (
+        has_begun and coverage.since_ns > since_ns and not (coverage.gaps or coverage.unasked)
+    ):
         return past
     missing_ns = sum(gap.until_ns - gap.since_ns for gap in coverage.gaps)
-    lacks_only_gaps = coverage.gaps and coverage.since_ns <= since_ns and not coverage.unasked
+    lacks_only_gaps = coverage.gaps and has_begun and not coverage.unasked
     is_little = missing_ns <= max((until_ns - since_ns) // _PART, _SUM_MIN_NS)
     if lacks_only_gaps and is_little and all(map(_is_short_restart, coverage.gaps)):
         lacking = format_duration(-(-missing_ns // NS) * NS)

@@ -102,7 +102,7 @@ def run(options: Options, call: Call) -> None:
         not count
         and stated
         and options.since
-        and stated.since_ns < times.given(_since(options), Side.SINCE).ns
+        and stated.since_ns < times.given(_since(options), Side.SINCE).ns - 60 * NS
     ):
         call.write("The history goes further back: --since=30d asks for more.\n")
     if not count:

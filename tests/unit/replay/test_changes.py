@@ -669,3 +669,12 @@ def test_a_flag_that_is_switched_off_changes_to_false() -> None:
     assert compare_settings(old, new, is_masked=False)["a/webhook[0]"].changed == [
         ("send_resolved", "true", "false")
     ]
+
+
+@pytest.mark.parametrize(("begins_s", "is_missing"), [(2, False), (120, True)])
+def test_a_replay_of_the_whole_retention_lacks_nothing(
+    tool: Replay, begins_s: int, *, is_missing: bool
+) -> None:
+    coverage = {"since": at(begins_s), "gaps": [], "unasked": [], "complete": False}
+    _, out = tool(OTHER_ROUTE, until(0), change(200, "Other"), until(86400), coverage=coverage)
+    assert ("missing from this replay" in out) == is_missing
