@@ -101,6 +101,13 @@ class Delivered(NamedTuple):
     details: bytes = b""
     """Further JSON members of its entry, each preceded by a comma."""
 
+    def with_only(self, listed: frozenset[int]) -> Delivered:
+        """The same for a message that has listed only these alerts of its group."""
+        firing, resolved = (
+            tuple(filter(listed.__contains__, hashes)) for hashes in (self.firing, self.resolved)
+        )
+        return self._replace(firing=firing, resolved=resolved)
+
 
 @dataclass(frozen=True, slots=True)
 class NotNotified:
@@ -242,4 +249,4 @@ def warning_details(warning: str) -> bytes:
 
 
 ONLY_CHANGES_DETAILS: Final = b',"onlyChanges":true'
-"""The details of a notification that has only counted the alerts which the receiver knew already."""
+"""The details of a peer's notification that has listed only the alerts that had changed, if it is not known which."""

@@ -16,7 +16,7 @@ from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
 from amfast.notify.failing import IntegrationName
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WARNING_CHARS_MAX, texts_in
+from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WARNING_CHARS_MAX, listed_in, texts_in
 from amfast.notify.writer import Writer, writer_of
 from amfast.runtime.slices import portions
 
@@ -78,11 +78,11 @@ class PeerNotifications:
             group = self._group(entry.group_key, entry.receiver)
             texts = texts_in(entry.receiver_data) if entry.receiver_data else {}
             details = warning_details(texts[WARNING][:WARNING_CHARS_MAX]) if texts.get(WARNING) else b""
-            if ALL_LISTED_AT in texts:
+            if (listed := listed_in(texts)) is None and ALL_LISTED_AT in texts:
                 details += ONLY_CHANGES_DETAILS
-            keep(
-                Delivered(group, entry.integration, entry.idx, _UNKNOWN_REASON, *alerts, 1, *writer, details)
-            )
+            whom = entry.integration, entry.idx
+            delivered = Delivered(group, *whom, _UNKNOWN_REASON, *alerts, 1, *writer, details)
+            keep(delivered if listed is None else delivered.with_only(listed))
 
     def _note(self, entry: EntryFields) -> Writer | None:
         """Note the latest notification, and return its writer. Returns None if the entry stands for none."""

@@ -98,7 +98,7 @@ class StatusQueries:
             attempted_at_ns=wall_ns(shown.began_us),
             took_ns=None if shown.took_us is None else shown.took_us * 1000,
             error=shown.trouble(now_us),
-            next_at_ns=wall_ns(shown.next_us),
+            next_at_ns=None if shown.is_abandoned(now_us) else wall_ns(shown.next_us),
             warning="" if failure or shown.took_us is None else attempts.flaw,
         )
 

@@ -46,7 +46,7 @@ from amfast.notify.delivery import Delivery
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WAS_CUT, texts_in
+from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WAS_CUT, listed_in, texts_in
 from amfast.notify.writer import Writer
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
@@ -439,7 +439,7 @@ class _Explainer:
         doubt = ""
         if is_unrecorded and last is not None and last.at_ns is None and name not in past.notified_earlier:
             # The log also owes a resolution after an attempt that may have arrived.
-            doubt = about.doubt or UNANSWERED
+            doubt = about.doubt or (UNANSWERED if integration.send_resolved else "")
         is_unrecorded &= not (last and last.fires)
         if is_unrecorded:
             is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
@@ -478,7 +478,9 @@ class _Explainer:
             last = None
         if about.past is None:
             return last
-        if (last and last.has_only_changes) or ((last is None or last.at_ns is None) and not about.is_over):
+        if last and last.has_only_changes:
+            return (about.past.notified_earlier | about.past.notified_last).get(_name_of(key), last)
+        if (last is None or last.at_ns is None) and not about.is_over:
             return about.past.notified_last.get(_name_of(key), last)
         resolution = about.past.resolved.get(_name_of(key))
         if last and not last.fires and resolution and (resolution.at_ns or 0) + NS < (last.at_ns or 0):
@@ -521,6 +523,8 @@ class _Explainer:
     def _attempt(self, attempt: Attempt | None, notified_ns: int = 0) -> ex.Attempt | None:
         if attempt is None or (began_ns := self._wall_ns(attempt.began_us)) is None:
             return None
+        if attempt.is_abandoned(self._parts.clock.monotonic_us()):
+            return None
         if began_ns < notified_ns <= self._now_ns + COLLISION_NS:
             return None  # Another node has delivered what fails or hangs here.
         is_under_way = attempt.next_us is None and attempt.took_us is None
@@ -539,7 +543,8 @@ class _Logged(NamedTuple):
     omitted: frozenset[int]
     is_cut: bool = False
     warning: str = ""
-    has_only_changes: bool = False
+    listed: frozenset[int] | None = None
+    """The alerts that a message of changes is known to have listed; None for another message."""
 
     @classmethod
     def of(cls, parts: Parts, key: LogKey) -> Self:
@@ -555,14 +560,14 @@ class _Logged(NamedTuple):
             omitted,
             is_cut=WAS_CUT in texts,
             warning=texts.get(WARNING, ""),
-            has_only_changes=ALL_LISTED_AT in texts,
+            listed=(listed_in(texts) or frozenset()) if ALL_LISTED_AT in texts else None,
         )
 
     def last(self, alert: int, *, send_resolved: bool) -> ex.LastNotification | None:
         """The last notification of the alert with this hash."""
         if alert in self.firing or (alert in self.resolved and send_resolved):
             fires = alert in self.firing
-            notes = self.is_cut, self.warning, fires and self.has_only_changes
+            notes = self.is_cut, self.warning, fires and self.listed is not None and alert not in self.listed
             return ex.LastNotification(fires, self.writer.at_ns, self.writer.name, *notes)
         return ex.LastNotification(fires=True, at_ns=None) if alert in self.omitted else None
 

@@ -86,6 +86,11 @@ class LastNotification:
     has_only_changes: bool = False
     """Whether the message has listed only what had changed, and it is not known whether this alert had."""
 
+    @property
+    def has_listed(self) -> bool:
+        """Whether the message has listed the alert for certain."""
+        return not (self.is_cut or self.has_only_changes)
+
 
 @dataclass(frozen=True, slots=True)
 class NextNotification:
@@ -226,7 +231,6 @@ class Past:
     notified: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of each integration that had the alert as firing."""
     notified_last: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
-    """The last one that has listed it. A message of changes lists it only if it is the first."""
     resolved: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of its resolution after these. The log keeps an alert that later messages leave out."""
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
@@ -240,13 +244,15 @@ class Past:
     """The routes that took it when it began. Earlier versions have not recorded them."""
     muted_groups: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """By the id of a group, the time intervals that a flush has found to mute it while the alert fired."""
+    muted_receivers: dict[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
+    """By receiver, when a flush has first found such intervals, and their names."""
     ended_in_line: set[tuple[str, str]] = field(default_factory=set)
     """The integrations that got only its resolution, because it ended while the notification waited."""
     told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The last notification of its resolution that each integration has got as a fallback."""
-    mutes: dict[str, None] = field(default_factory=dict)
-    """What a flush has found to mute it while it fired, in order and in words such as ``silenced by ada``."""
-    mutes_earlier: dict[str, None] = field(default_factory=dict)
+    mutes: dict[str, int] = field(default_factory=dict)
+    """What a flush has found to mute it while it fired, in words such as ``silenced by ada``, and when it first has."""
+    mutes_earlier: dict[str, int] = field(default_factory=dict)
     """The same for the earlier firings of its incident."""
     was_muted_otherwise: bool = False
     """Whether one of those may have lasted into this firing."""
@@ -256,15 +262,20 @@ class Past:
     """Those of these integrations that got no resolution before the last firing began."""
     acknowledged_earlier: list[str] = field(default_factory=list)
     """As ``mutes``, for the acknowledgements during those."""
-    notified_before: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
-    """The first notification of each integration in the latest earlier incident of which anybody was notified."""
+    previous: Past | None = None
+    """If nobody was notified of this incident, the latest earlier one that was notified, has failed or was muted."""
+
+    @property
+    def was_notified(self) -> bool:
+        """Whether anybody was notified of its incident."""
+        return bool(self.notified or self.notified_earlier)
 
     def before_blip(self) -> Past:
         """The past of a further firing of the incident, which was too short for the history."""
         return Past(
             since_ns=self.since_ns,
             incident_began_ns=self.incident_began_ns,
-            notified_before=self.notified_before,
+            previous=self.previous,
             errors_earlier=self.errors_earlier | self.errors,
             unanswered=self.unanswered,
             notified_earlier=self.notified_earlier | self.notified,

@@ -14,6 +14,8 @@ from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED
 
 _QUIET_NS: Final = QUIET_S * NS
+_INCIDENTS_MAX: Final = 20
+"""So many earlier incidents are searched for one that was more than a blip."""
 _BATCH_NS: Final = 6 * NS
 """The mutes of one write share an entry, whose time is that of the first and may be this much too early for others."""
 
@@ -41,20 +43,35 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 
 def past_of(mentions: Sequence[Mention]) -> Past:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
+    past, older = _last_incident(mentions)
+    for _ in range(_INCIDENTS_MAX):
+        if not older or past.was_notified:
+            break
+        previous, older = _last_incident(older)
+        if previous.was_notified or previous.errors or previous.mutes:
+            past.previous = previous
+            break
+    return past
+
+
+def _last_incident(mentions: Sequence[Mention]) -> tuple[Past, Sequence[Mention]]:
+    """What the mentions have of the last incident, and those of the ones before it."""
     past = Past()
     events = [mention for mention in mentions if mention.kind not in OF_FLUSHES]
     last, *earlier = firings = _firings(events)
     for mention in last:
         _note(past, mention)
-    _note_listed(past, last)
     _note_earlier(past, earlier)
     past.incident_began_ns = _incident_began_ns(events)
-    past.notified_before = _notified_in_latest(events[sum(map(len, firings)) :])
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
     for mention in mentions:
         if mention.kind in MUTED_GROUPS and past.arrived_ns <= mention.at_ns < (past.ends_at_ns or NEVER_NS):
-            past.muted_groups[mention.entry["group"]["id"]] = tuple(mention.entry["by"]["timeIntervals"])
-    return past
+            intervals = tuple(mention.entry["by"]["timeIntervals"])
+            past.muted_groups[mention.entry["group"]["id"]] = intervals
+            past.muted_receivers[mention.entry["group"]["receiver"]["name"]] = mention.at_ns, intervals
+    if not (older := events[sum(map(len, firings)) :]):
+        return past, ()
+    return past, [mention for mention in mentions if mention.at_ns <= older[0].at_ns]
 
 
 def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
@@ -95,17 +112,6 @@ def _incident_began_ns(mentions: Sequence[Mention]) -> int | None:
     return began_ns
 
 
-def _notified_in_latest(mentions: Sequence[Mention]) -> dict[tuple[str, str], LastNotification]:
-    """The first notification of each integration in the latest firing of which anybody was notified."""
-    notified: dict[tuple[str, str], LastNotification] = {}
-    for mention in mentions:
-        if _is_page(mention):
-            _note_notified(notified, mention)
-        elif mention.kind == "fired" and notified:
-            break
-    return notified
-
-
 def _is_page(mention: Mention) -> bool:
     return mention.kind == "notified" and bool(mention.alert["state"] == "firing")
 
@@ -133,6 +139,9 @@ def _note(past: Past, mention: Mention) -> None:
             past.unanswered.add(_integration(mention))
     else:
         _note_notified(past.notified, mention)
+        later = past.notified_last.get(_integration(mention))
+        if later is None or later.has_only_changes:
+            past.notified_last[_integration(mention)] = _notification(mention)
 
 
 def _note_resolution(past: Past, mention: Mention) -> None:
@@ -144,12 +153,6 @@ def _note_resolution(past: Past, mention: Mention) -> None:
         past.ended_in_line.add(_integration(mention))
     elif mention.kind == "notified" and AS_FALLBACK in mention.entry.get("reason", ""):
         past.told_of_end.setdefault(_integration(mention), _notification(mention))
-
-
-def _note_listed(past: Past, firing: Sequence[Mention]) -> None:
-    for mention in filter(_is_page, reversed(firing)):
-        if _integration(mention) not in past.notified_last or not mention.entry.get("onlyChanges"):
-            past.notified_last[_integration(mention)] = _notification(mention)
 
 
 def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:
@@ -181,7 +184,7 @@ def _note_start(past: Past, fired: Mention) -> None:
 def _note_notified(notified: dict[tuple[str, str], LastNotification], mention: Mention) -> None:
     """Keep the first notification that has listed the alert for certain, or else the first."""
     earlier, later = _notification(mention), notified.get(_integration(mention))
-    if later is None or later.is_cut or not earlier.is_cut:
+    if later is None or earlier.has_listed or not later.has_listed:
         notified[_integration(mention)] = earlier
 
 
@@ -202,9 +205,9 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         mute = _mute(mention.kind, by)
         if mention.at_ns >= past.arrived_ns - _BATCH_NS:
             if not was_over:
-                past.mutes[mute] = None
+                past.mutes.setdefault(mute, mention.at_ns)
             continue
-        past.mutes_earlier[mute] = None
+        past.mutes_earlier.setdefault(mute, mention.at_ns)
         if not was_over:
             past.was_muted_otherwise = True
             if "acknowledgedAt" in by:
@@ -213,8 +216,13 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
 
 def _notification(mention: Mention) -> LastNotification:
     is_cut = mention.entry.get("reason", "").endswith(CUT)
-    warning = mention.entry.get("warning", "")
-    return LastNotification(mention.alert["state"] == "firing", mention.at_ns, is_cut=is_cut, warning=warning)
+    return LastNotification(
+        mention.alert["state"] == "firing",
+        mention.at_ns,
+        is_cut=is_cut,
+        warning=mention.entry.get("warning", ""),
+        has_only_changes="onlyChanges" in mention.entry,
+    )
 
 
 def _error(mention: Mention) -> str:

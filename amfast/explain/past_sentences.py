@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from amfast.explain.explanation import Explanation, Past
-from amfast.explain.why_not import why_not, why_not_former_receiver
-from amfast.explain.wording import LISTED_MAX, UNANSWERED, listed, moment, notified_at
+from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed, moment, notified_at
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
 
@@ -30,7 +30,8 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     unrecorded = {
         (group.receiver, one.name): _Unrecorded(why_not(about, past, group, one), one.doubt)
         for group, one in integrations
-        if (one.has_missed or one.doubt) and not (one.next and one.next.fires)
+        if (one.has_missed or one.doubt or was_no_news(about, past, group, one))
+        and not (one.next and one.next.fires)
     }
     still_open = past.still_open & {
         (group.receiver, one.name) for group, one in integrations if one.send_resolved
@@ -54,9 +55,18 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     if unnamed_mutes and past.since_ns is not None:
         mutes = listed(unnamed_mutes[:LISTED_MAX])
         yield f"It had fired before, from {moment(past.since_ns)} on, and was {mutes} then."
-    if past.notified_before and not (past.notified or past.notified_earlier):
-        pages = [f"{'/'.join(name)}{notified_at(first)}" for name, first in past.notified_before.items()]
-        yield f"In an earlier incident it was notified, to {listed(pages[:LISTED_MAX])}."
+    if past.previous is not None and not past.was_notified:
+        yield _previous_incident(past.previous)
+
+
+def _previous_incident(past: Past) -> str:
+    pages = past.notified_earlier | past.notified
+    facts = [f"{'/'.join(name)} was notified{notified_at(first)}" for name, first in pages.items()]
+    errors = past.errors_earlier | past.errors
+    facts += [f"{'/'.join(name)} failed ({error})" for name, error in errors.items() if name not in pages]
+    facts += [] if pages else [f"it was {mute}" for mute in past.mutes]
+    until = "" if past.ends_at_ns is None else f", until {moment(past.ends_at_ns)}"
+    return f"It had an earlier incident{until}, in which {listed(facts[:LISTED_MAX])}."
 
 
 def _expired(about: Explanation) -> str:
@@ -72,6 +82,8 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
     """The notification of an integration, and what else it has got or missed since the alert's start."""
     whom = "/".join(name)
     yield f"{whom} was notified{notified_at(past.notified[name], ' that it fired')}."
+    if mutes := _mutes_before(past, name):
+        yield f"Before {whom} was notified, {listed(mutes[:LISTED_MAX])}."
     if error := past.errors_earlier.get(name):
         yield f"{whom} had failed earlier in its incident ({error})."
     elif error := past.errors.get(name):
@@ -81,6 +93,15 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
         yield f"{whom} was also notified{notified_at(earlier)}, before the alert ended and came back."
     if about.state == "absent" and name in past.resolution_errors and name not in past.resolved:
         yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
+
+
+def _mutes_before(past: Past, name: tuple[str, str]) -> list[str]:
+    """What may have made the first notification of an integration late."""
+    notified_ns = (past.notified[name].at_ns or 0) - NS
+    mutes = [f"it was {mute}" for mute, at_ns in past.mutes.items() if at_ns < notified_ns]
+    muted_ns, intervals = past.muted_receivers.get(name[0], (notified_ns, ()))
+    # Of a route for the day and one for the night to the same receiver, one is muted while the other notifies.
+    return [*mutes, muted_by(intervals)] if muted_ns + ARRIVAL_NS < notified_ns else mutes
 
 
 def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:

@@ -17,6 +17,7 @@ from amfast.explain.explanation import (
     Inhibited,
     Integration,
     Interval,
+    LastNotification,
     NextNotification,
     Past,
     Turn,
@@ -24,7 +25,7 @@ from amfast.explain.explanation import (
 )
 from amfast.explain.past_sentences import may_others_know, past_sentences
 from amfast.explain.twins import with_twins_joined
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed, moment, notified_at
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, UNANSWERED, listed, moment, notified_at
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.goquote import quote
@@ -214,11 +215,21 @@ def _firing(about: Explanation, group: Group, one: Integration, name: str) -> st
     trouble = _trouble(about, group, one)
     if last is None:
         return _not_yet(about, group, one, coming, trouble)
+    return f"{name} was notified{notified_at(last)}{_since(about, one, last, coming, trouble)}."
+
+
+def _since(
+    about: Explanation, one: Integration, last: LastNotification, coming: NextNotification, trouble: str
+) -> str:
+    """What follows the last notification of an alert that fires."""
+    is_of_earlier_firing = (
+        (last.at_ns or about.now_ns) + _CLOCKS_NS < (about.starts_at_ns or 0) <= about.now_ns
+    )
+    if is_of_earlier_firing and not (one.send_resolved or trouble or coming.is_news):
+        return f" of an earlier firing ({NO_NEWS}){_again(coming)}"
     if trouble:
-        return (
-            f"{name} was notified{notified_at(last)}; the next notification has not arrived yet: {trouble}."
-        )
-    return f"{name} was notified{notified_at(last)}{_again(coming)}."
+        return f"; the next notification has not arrived yet: {trouble}"
+    return _again(coming)
 
 
 def _not_yet(

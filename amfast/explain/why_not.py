@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from amfast.explain.explanation import Explanation, Group, Integration, Past, PastRoute
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, listed
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, listed
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 
@@ -20,7 +20,27 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
         earlier = f"{integration.name} failed ({past.errors_earlier[name]}) earlier in its incident"
         return f"{earlier}, and the last time {reason}" if reason else earlier
-    return reason
+    if was_no_news(about, past, group, integration):
+        return NO_NEWS
+    # Once the log has forgotten it, that is the only way left in which a long firing can go without a message.
+    was_paged = any(
+        name in (*told.notified, *told.notified_earlier) for told in (past, past.previous or past)
+    )
+    is_long = _length_ns(about) > group.group_interval_ns + group.group_wait_ns
+    is_all_known = bool(past.routes) and not (reason or integration.doubt or past.was_muted_otherwise)
+    return NO_NEWS if was_paged and is_long and is_all_known and not integration.send_resolved else reason
+
+
+def was_no_news(about: Explanation, past: Past, group: Group, integration: Integration) -> bool:
+    """Whether the log shows that an integration without resolutions still has an earlier firing as open."""
+    last = integration.last
+    if integration.send_resolved or last is None or not last.fires or about.firing_ns is None:
+        return False
+    if last.at_ns is None:
+        is_earlier = bool(past.routes) and not integration.doubt
+    else:
+        is_earlier = last.at_ns < min(about.firing_ns[0], past.arrived_ns)
+    return is_earlier and (group.receiver, integration.name) not in past.notified
 
 
 def _of_last_firing(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
@@ -45,7 +65,7 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
     if errors:
         reason = listed([f"{name} failed ({error})" for name, error in errors.items()])
     elif route.group_id in past.muted_groups:
-        reason = _muted_by(past.muted_groups[route.group_id])
+        reason = muted_by(past.muted_groups[route.group_id])
     else:
         reason = _too_short(about, past, route, may_have_been_muted=bool(past.mutes or about.doubt))
     return _with_mutes(reason, list(past.mutes))
@@ -67,9 +87,9 @@ def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_hav
     # Of a route for the day and one for the night to the same receiver, one is always muted.
     unmuted = [route for route in routes if route.group_id not in past.muted_groups]
     if not unmuted:
-        return _muted_by(past.muted_groups[routes[0].group_id])
+        return muted_by(past.muted_groups[routes[0].group_id])
     if group.muted_then and not about.was_reloaded:
-        return _muted_by(group.muted_then)  # It has ended before any flush could record that.
+        return muted_by(group.muted_then)  # It has ended before any flush could record that.
     route = next((route for route in unmuted if route.group_id == group.id), unmuted[0])
     return _too_short(about, past, route, may_have_been_muted=may_have_been_muted)
 
@@ -79,7 +99,7 @@ def _by_present_route(about: Explanation, past: Past, group: Group, *, may_have_
         group.id, group.receiver, group.group_wait_ns, group.group_interval_ns, group.min_age_ns
     )
     if group.muted_then:
-        reason = _muted_by(group.muted_then)
+        reason = muted_by(group.muted_then)
     else:
         reason = _too_short(
             about, past, route, may_have_been_muted=may_have_been_muted or about.is_muted(group)
@@ -93,7 +113,8 @@ def _length_ns(about: Explanation) -> int:
     return 0 if about.firing_ns is None else about.firing_ns[1] - about.firing_ns[0]
 
 
-def _muted_by(intervals: Sequence[str]) -> str:
+def muted_by(intervals: Sequence[str]) -> str:
+    """The words for time intervals as a reason."""
     return f"the time interval {', '.join(intervals)} muted its route"
 
 

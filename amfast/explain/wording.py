@@ -11,6 +11,7 @@ from amfast.model.timestamp import NS, Time, format_nano
 ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
 LISTED_MAX: Final = 5
+NO_NEWS: Final = "without send_resolved, the node still took the alert for notified"
 UNANSWERED: Final = "an attempt without an answer may have arrived"
 _CUT: Final = " in a cut message, which may only have counted this alert"
 _ONLY_CHANGES: Final = " in a message that listed only what had changed"

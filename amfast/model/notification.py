@@ -87,8 +87,8 @@ class Notification:
     """A warning for the log about an attempt that has succeeded nevertheless. It shows no secret."""
     announced_rate: Rate | None = None
     """The rate limit that the service has named in its answer. Its period is 0 if the answer does not show it."""
-    has_left_out: bool = False
-    """Whether the message has listed only changes, so that it does not count as a repeat of the other alerts."""
+    listed: frozenset[int] | None = None
+    """The hashes of its alerts, if the message has listed only changes. It is then no repeat of the others."""
     is_cut: bool = False
     """Whether the message had no room for all its alerts, and has only counted some."""
     whole_group: Alerts | None = None

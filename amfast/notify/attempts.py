@@ -51,6 +51,10 @@ class Attempt:
     def is_outdated(self) -> bool:
         return self.outage is not None and self.outage.is_over
 
+    def is_abandoned(self, now_us: int) -> bool:
+        """Whether its next attempt is so late that none will come."""
+        return self.next_us is not None and self.next_us <= now_us - _ABANDONED_US
+
     def trouble(self, now_us: int) -> str:
         """Why the notification is overdue; empty if it is not."""
         hangs = self.began_us is not None and self.took_us is None and now_us - self.began_us >= UNANSWERED_US
@@ -137,7 +141,7 @@ class Attempts:
             attempt
             for group_key, attempt in (*self._failing.items(), *hanging)
             if attempt.trouble(now_us)
-            and (attempt.next_us is None or attempt.next_us > now_us - _ABANDONED_US)
+            and not attempt.is_abandoned(now_us)
             and not attempt.is_outdated
             and not (is_made_good and is_made_good(group_key, attempt))
         ]

@@ -8,7 +8,7 @@ from typing import Final, Literal, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Acknowledged, Flush
-from amfast.events import ONLY_CHANGES_DETAILS, Delivered, Notified, warning_details
+from amfast.events import Delivered, Notified, warning_details
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
@@ -37,11 +37,13 @@ from amfast.notify.receiver_data import (
     ACKNOWLEDGED_AT,
     ALL_LISTED_AT,
     KEY_SUFFIX,
+    LISTED,
     WARNING,
     WARNING_CHARS_MAX,
     WAS_CUT,
     acknowledged_ns,
     all_listed_ns,
+    listed_text,
     texts_in,
     with_texts,
 )
@@ -593,8 +595,8 @@ class Delivery:
             # The entry that is about to be replaced shows whether a peer has delivered what failed here.
             self._settle_attempt(flush, due.key)
         data, kept = _receiver_data(due), notification.kept
-        if notification.has_left_out and due.entry is not None:
-            kept = {**kept, ALL_LISTED_AT: str(all_listed_ns(due.entry))}
+        if notification.listed is not None and due.entry is not None:
+            kept = {**kept, ALL_LISTED_AT: str(all_listed_ns(due.entry)), **listed_text(notification.listed)}
         if flush.acknowledged is not None and not flush.acknowledged.firing.isdisjoint(due.firing):
             kept = {**kept, ACKNOWLEDGED_AT: str(flush.now_ns)}
         if key_suffix := self._key_suffix_of(due):
@@ -611,7 +613,7 @@ class Delivery:
     def _notification(self, flush: Flush, due: Due) -> Notification:
         data = _receiver_data(due)
         kept = texts_in(data) if data else {}
-        for name in (ALL_LISTED_AT, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT, WARNING):
+        for name in (ALL_LISTED_AT, LISTED, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT, WARNING):
             kept.pop(name, None)
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:
@@ -748,10 +750,9 @@ class Delivery:
             details = recording.annotations_sent(notification.alerts)
             if notification.trouble:
                 details += warning_details(notification.trouble[:WARNING_CHARS_MAX])
-            if notification.has_left_out:
-                details += ONLY_CHANGES_DETAILS
+            delivered = Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns, details)
             recording.keep(
-                Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns, details)
+                delivered if notification.listed is None else delivered.with_only(notification.listed)
             )
 
 

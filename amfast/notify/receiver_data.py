@@ -6,7 +6,7 @@ here know texts only; the rest goes from entry to entry as it is.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 # A part is a text and bytes, which is also the form of a field here, and of a text value.
@@ -14,6 +14,9 @@ from amfast._ext.codec.pb import EntryFields, decode_part, encode_part
 
 ALL_LISTED_AT: Final = "only_changes.all_listed_ns"
 """After a message that listed only changes, this text has the time of the last one that listed all alerts."""
+LISTED: Final = "only_changes.listed"
+"""The hashes of the alerts that such a message has listed, unless they are many. Peers need them for their history."""
+_LISTED_MAX: Final = 64
 ACKNOWLEDGED_AT: Final = "amfast.acknowledged_ns"
 """When a message took some of its alerts for acknowledged. Its entry is written only after the answer."""
 KEY_SUFFIX: Final = "fallback.key_suffix"
@@ -39,6 +42,21 @@ def texts_in(data: bytes) -> dict[str, str]:
 def all_listed_ns(entry: EntryFields) -> int:
     """The time of the last message that listed all alerts, up to the message of an entry."""
     return _time_ns(entry, ALL_LISTED_AT)
+
+
+def listed_text(hashes: Collection[int]) -> dict[str, str]:
+    """The text that names the alerts of a message of changes."""
+    return {LISTED: " ".join(map(str, sorted(hashes)))} if len(hashes) <= _LISTED_MAX else {}
+
+
+def listed_in(texts: Mapping[str, str]) -> frozenset[int] | None:
+    """The alerts that a message of changes has listed; None for another message, or if that is not known."""
+    if LISTED not in texts:
+        return None
+    try:
+        return frozenset(map(int, texts[LISTED].split(maxsplit=_LISTED_MAX)))
+    except ValueError:
+        return None
 
 
 def acknowledged_ns(entry: EntryFields) -> int:

@@ -1,6 +1,6 @@
 """Gives an integration only the alerts that have changed, for ``only_changes`` of ``amfast.yml``.
 
-This happens behind deduplication, so the notification log, the history and the fallback go on seeing the whole group.
+This happens behind deduplication, so the notification log and the fallback go on seeing the whole group.
 The status and the common labels stay those of the whole group too: one resolution must not read as the end of all, and
 a channel or a recipient that a template takes from the common labels must not change from message to message.
 
@@ -36,7 +36,8 @@ class OnlyChanges:
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
         changes = self._changes(notification)
-        notification.has_left_out = len(changes.alerts) < len(notification.alerts)
+        has_left_out = len(changes.alerts) < len(notification.alerts)
+        notification.listed = frozenset(changes.alerts.hashes) if has_left_out else None
         try:
             await self._integration.notify(changes)
         finally:

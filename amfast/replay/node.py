@@ -136,7 +136,7 @@ class Node:
     ``templates`` render the labels of routes. Without ``skips``, idle flushes are made too, as explain needs them.
     Heartbeats and reminders are checked every ``watch_interval_s``, by default more seldom than in the daemon.
     With ``records_listed``, a receiver with ``only_changes`` records what its messages list. Otherwise it records the
-    whole group, as the history does. With ``has_disk`` it keeps its files in memory, and can be restarted.
+    whole group, as the log does. With ``has_disk`` it keeps its files in memory, and can be restarted.
     """
 
     def __init__(  # noqa: PLR0913 - all but two have defaults

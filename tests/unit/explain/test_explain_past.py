@@ -162,7 +162,7 @@ def test_the_notification_of_an_earlier_firing_does_not_count(nodes: Nodes) -> N
     assert said(nodes) == [
         "Resolved by its sender at 08:06:40Z.",
         f"Nobody was notified that it fired: {WAIT}.",
-        "In an earlier incident it was notified, to pager/webhook[0] at 08:01:00Z.",
+        "It had an earlier incident, until 08:01:30Z, in which pager/webhook[0] was notified at 08:01:00Z.",
     ]
 
 

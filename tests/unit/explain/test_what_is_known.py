@@ -528,7 +528,10 @@ def test_a_blip_long_after_a_page_does_not_hide_that_page(nodes: Nodes) -> None:
     nodes.pass_s(1500)
     fire(nodes, PAGE, 10)
     nodes.pass_s(9000)
-    assert "In an earlier incident it was notified, to pager/webhook[0] at 08:01:00Z." in said(nodes)
+    assert (
+        "It had an earlier incident, until 08:40:30Z, in which pager/webhook[0] was notified at 08:01:00Z."
+        in said(nodes)
+    )
 
 
 def test_a_resolution_that_was_given_up_is_named(nodes: Nodes) -> None:
@@ -573,7 +576,10 @@ def test_a_message_of_changes_is_no_notification_of_the_other_alerts(
         nodes.crash(0)
         nodes.pass_s(100)
         entries = nodes.get("history?event=notified", 1)["entries"]
-        assert [entry.get("onlyChanges") for entry in entries] == [True, None]
+        assert [[alert["labels"]["instance"] for alert in entry["alerts"]] for entry in entries] == [
+            ["b"],
+            ["a"],
+        ]
 
 
 def test_an_alert_from_a_sender_whose_clock_is_behind_has_never_fired_here(nodes: Nodes) -> None:
@@ -606,3 +612,77 @@ def test_an_attempt_that_hangs_is_recorded_although_a_peer_delivers(tmp_path: Pa
         nodes.pass_s(900)
         (failed,) = nodes.get("history?event=failed")["entries"]
         assert (failed["node"], failed["mayHaveArrived"]) == ("node0", True)
+
+
+def test_a_peer_does_not_claim_to_know_which_of_many_changes_were_listed(tmp_path: Path) -> None:
+    extra = "receivers: {pager: {only_changes: true}}"
+    with Nodes(CONFIG, 2, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.post(PAGE)
+        nodes.pass_s(100)
+        for number in range(65):
+            nodes.post(PAGE | {"instance": str(number)})
+        nodes.pass_s(300)
+        assert said(nodes, "filter=instance=a")[0].startswith("pager/webhook[0] was notified at 08:01:00Z")
+        assert said(nodes, "filter=instance=7")[0].startswith("pager/webhook[0] was notified at 08:06:00Z")
+        assert nodes.get("history?event=notified&filter=instance=a")["entries"][0]["onlyChanges"]
+
+
+def test_a_blip_does_not_hide_an_earlier_page_that_was_lost(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    fire(nodes, PAGE, 2400)
+    for _ in range(2):
+        nodes.pass_s(1500)
+        fire(nodes, PAGE, 10)
+    nodes.pass_s(9000)
+    assert (
+        "It had an earlier incident, until 08:40:30Z, in which pager/webhook[0] failed (unexpected status code 503)."
+        in said(nodes)
+    )
+
+
+def test_the_silence_that_made_a_page_late_is_named(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=7200)
+    fire(nodes, PAGE, 8000)
+    nodes.pass_s(9000)
+    assert "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain)." in said(
+        nodes
+    )
+
+
+def test_the_time_interval_that_made_a_page_late_is_named(nodes: Nodes) -> None:
+    fire(nodes, {"alertname": "HostDown", "team": "day"}, 2000)
+    nodes.pass_s(9000)
+    assert "Before pager/webhook[0] was notified, the time interval morning muted its route." in said(nodes)
+
+
+@pytest.mark.parametrize("later_s", [60, 7200, 40_000])
+def test_a_relapse_is_no_news_to_an_integration_without_resolutions(nodes: Nodes, later_s: int) -> None:
+    alert = {"alertname": "HostDown", "instance": "a"}
+    nodes.post(alert | {"instance": "other"}, ends_in_s=9000)
+    fire(nodes, alert, 600)
+    nodes.pass_s(1500)
+    nodes.post(alert)
+    nodes.pass_s(900)
+    no_news = "without send_resolved, the node still took the alert for notified"
+    assert f"of an earlier firing ({no_news})" in said(nodes, "filter=instance=a")[0]
+    nodes.post(alert, ends_in_s=0, began_s=900)
+    nodes.pass_s(later_s)
+    assert of_notifications(nodes, "filter=instance=a") == [f"{NOBODY}{no_news}."]
+
+
+def test_a_fallback_that_is_not_needed_any_more_has_no_next_attempt(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def refuse(*_: object) -> int:
+        return 401
+
+    extra = "receivers: {pager: {fallback: chat, fallback_after: 1m}}"
+    with Nodes(CONFIG, 1, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        monkeypatch.setattr(nodes.receivers["chat"], "take", refuse)
+        nodes.post(PAGE)
+        nodes.pass_s(200)
+        nodes.receivers["pager"].mode = "well"
+        nodes.pass_s(3000)
+        assert not any("next attempt" in sentence for sentence in said(nodes))
+        assert nodes.get("receivers")[0]["integrations"][0]["nextNotifyAttempt"] is None
