@@ -452,6 +452,7 @@ class _Explainer:
         return ex.Integration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,
+            only_changes=delivery.only_changes,
             kind=integration.kind,
             index=integration.index,
             send_resolved=integration.send_resolved,

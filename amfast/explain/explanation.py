@@ -141,6 +141,8 @@ class Integration:
     """Whether the alert is over, and it is certain that the integration was not notified while it fired."""
     doubt: str = ""
     """If no notification of the firing is recorded, why there may have been one; empty if there cannot."""
+    only_changes: bool = False
+    """Whether its messages about other alerts do not list this one."""
 
     @property
     def name(self) -> str:

@@ -229,6 +229,8 @@ def _since(
         return f" of an earlier firing ({NO_NEWS}){_again(coming)}"
     if trouble:
         return f"; the next notification has not arrived yet: {trouble}"
+    if one.only_changes and coming.fires and not coming.is_news and coming.reason != REPEAT:
+        return f"; the message at {_when(coming)} lists only what has changed in its group"
     return _again(coming)
 
 

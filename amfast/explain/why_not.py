@@ -68,7 +68,10 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
         reason = muted_by(past.muted_groups[route.group_id])
     else:
         reason = _too_short(about, past, route, may_have_been_muted=bool(past.mutes or about.doubt))
-    return _with_mutes(reason, list(past.mutes))
+    return (
+        _with_mutes(reason, list(past.mutes))
+        or "it had a route there when it began, which a reload has taken away"
+    )
 
 
 def _with_mutes(reason: str, mutes: Sequence[str]) -> str:
@@ -136,10 +139,15 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
         return f"{short if is_one_firing else young}, less than the min_age of {format_duration(route.min_age_ns)}"
     if length_ns < route.group_wait_ns and not route.min_age_ns:
         return f"{short}, less than the group_wait of {format_duration(route.group_wait_ns)}"
-    was_unmuted = past.starts_at_ns is not None and not (past.was_muted_otherwise or may_have_been_muted)
-    interval = f"changes of its group are sent every {format_duration(route.group_interval_ns)}"
-    if length_ns < route.group_interval_ns and was_unmuted:
-        return f"{short}, and {interval}"
-    if 0 < (had_ns := ends_ns - past.arrived_ns) < route.group_interval_ns and was_unmuted:
-        return f"it ended {format_duration(had_ns // NS * NS)} after it had arrived, and {interval}"
-    return ""
+    if past.starts_at_ns is None or past.was_muted_otherwise or may_have_been_muted:
+        return ""
+    had_ns, due_ns = ends_ns - past.arrived_ns, age_ns - route.min_age_ns
+    if length_ns < route.group_interval_ns:
+        brief = short
+    elif route.min_age_ns and 0 <= due_ns < route.group_interval_ns:
+        brief = f"it ended {format_duration(due_ns // NS * NS)} after it had reached the min_age"
+    elif 0 < had_ns < route.group_interval_ns:
+        brief = f"it ended {format_duration(had_ns // NS * NS)} after it had arrived"
+    else:
+        return ""
+    return f"{brief}, and changes of its group are sent every {format_duration(route.group_interval_ns)}"

@@ -101,7 +101,7 @@ class Delivery:
         self.attempts = target.attempts or Attempts()
         self.destination = target.destination or Destination(integration.kind, b"%d" % id(self))
         self.logged_as = target.logged_as
-        self._only_changes = target.only_changes
+        self.only_changes = target.only_changes
         self._key_suffix = target.key_suffix
         self._channel = Channel(integration, self.destination, self.attempts)
         self._context = context
@@ -521,7 +521,7 @@ class Delivery:
                 self.notified(flush), () if entry is None else entry.resolved
             )
             alerts = _without(alerts, unknown) if unknown else alerts
-        if self._only_changes and entry is not None and alerts.resolved:
+        if self.only_changes and entry is not None and alerts.resolved:
             alerts = _without(alerts, self._old_recoveries(key, alerts, entry))
         return alerts
 

@@ -686,3 +686,34 @@ def test_a_fallback_that_is_not_needed_any_more_has_no_next_attempt(
         nodes.pass_s(3000)
         assert not any("next attempt" in sentence for sentence in said(nodes))
         assert nodes.get("receivers")[0]["integrations"][0]["nextNotifyAttempt"] is None
+
+
+def test_a_coming_message_of_changes_is_not_promised_for_the_other_alerts() -> None:
+    with Nodes(CONFIG, 1, "chat pager lead", "receivers: {pager: {only_changes: true}}") as nodes:
+        nodes.post(PAGE)
+        nodes.pass_s(100)
+        nodes.post(PAGE | {"instance": "b"})
+        assert said(nodes, "filter=instance=a")[0].endswith("lists only what has changed in its group.")
+
+
+def test_an_alert_that_is_old_enough_to_escalate_can_still_end_between_two_flushes(tmp_path: Path) -> None:
+    config = CONFIG.replace("receiver: lead, mute_time_intervals: [morning]", "receiver: lead")
+    with Nodes(config, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        nodes.post(SLOW | {"instance": "other"})
+        nodes.pass_s(60)
+        fire(nodes, SLOW | {"instance": "a"}, 960)
+        nodes.pass_s(900)
+        assert (
+            "after it had reached the min_age, and changes" in of_notifications(nodes, "filter=instance=a")[0]
+        )
+
+
+def test_a_route_that_is_taken_away_before_its_first_flush_is_the_reason(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(10)
+    nodes.config = CONFIG.replace("[severity=page]", "[severity=other]")
+    nodes.reload()
+    nodes.pass_s(900)
+    nodes.post(PAGE, ends_in_s=0, began_s=910)
+    nodes.pass_s(900)
+    assert any(sentence.endswith("which a reload has taken away.") for sentence in of_notifications(nodes))
