@@ -13,8 +13,9 @@ from amfast.daemon.coordinator import Coordinator
 from amfast.dispatch.route import Route
 from amfast.events import Delivered, GroupInfo, Recording, warning_details
 from amfast.model.entry_kinds import TEST_REASON
-from amfast.model.labels import Labels, make_labels
+from amfast.model.labels import Labels, format_labels, make_labels
 from amfast.model.notification import Notification, NotifyError
+from amfast.model.pace import Destination
 from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import FIRST
 from amfast.notify.delivery import Delivery
@@ -69,14 +70,18 @@ class Retests:
         if error := await self._send(name[0], route, delivery, body):
             return Retested(*name[1:], error)
         end_outage(nflog, key)
-        warning = delivery.attempts.flaw
+        warnings = [delivery.attempts.flaw]
+        if not isinstance(delivery.destination, Destination):
+            warnings.append(
+                f"templates choose its address, and only that of {format_labels(labels)} was tried"
+            )
         if delivery.integration.send_resolved:
             await self._clock.sleep(_PAUSE_S)
             resolved = sample_alerts.resolved(body, self._clock.now_ns())
             if error := await self._send(name[0], route, delivery, resolved):
-                warning = f"its resolution has failed, so close its incident by hand: {error}"
+                warnings.append(f"its resolution has failed, so close its incident by hand: {error}")
         error = f"the test alert has arrived, but {_OVERDUE}" if name in self._coordinator.failing() else ""
-        return Retested(*name[1:], error, warning)
+        return Retested(*name[1:], error, "; ".join(filter(None, warnings)))
 
     def _route_of(self, receiver: str, group_key: str, labels: Labels) -> Route:
         """The route of the group that has failed, unless the given labels contradict its key."""
