@@ -16,7 +16,7 @@ from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
 from amfast.notify.failing import IntegrationName
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WARNING_CHARS_MAX, listed_in, texts_in
+from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WARNING_CHARS_MAX, listed_in
 from amfast.notify.writer import Writer, writer_of
 from amfast.runtime.slices import portions
 
@@ -76,7 +76,7 @@ class PeerNotifications:
             resolved = entry.resolved if self._sends_resolved[_integration(entry)] else ()
             alerts = entry.firing, resolved
             group = self._group(entry.group_key, entry.receiver)
-            texts = texts_in(entry.receiver_data) if entry.receiver_data else {}
+            texts = self._nflog.notes_of(entry)
             details = warning_details(texts[WARNING][:WARNING_CHARS_MAX]) if texts.get(WARNING) else b""
             if (listed := listed_in(texts)) is None and ALL_LISTED_AT in texts:
                 details += ONLY_CHANGES_DETAILS

@@ -46,7 +46,7 @@ from amfast.notify.delivery import Delivery
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WAS_CUT, listed_in, texts_in
+from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WAS_CUT, listed_in
 from amfast.notify.writer import Writer
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
@@ -443,7 +443,9 @@ class _Explainer:
         is_unrecorded &= not (last and last.fires)
         if is_unrecorded:
             is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
-            is_followed = has_alert and integration.send_resolved and not is_on_its_way
+            is_followed = (
+                has_alert and integration.send_resolved and not (is_on_its_way or delivery.only_changes)
+            )
             has_resolution = last is not None and about.is_over
             if has_resolution or not self._log_is_proof(about, key, route, pipeline, is_followed=is_followed):
                 doubt = about.doubt or doubt
@@ -553,7 +555,7 @@ class _Logged(NamedTuple):
         entry, omitted = parts.nflog.peek(key), parts.nflog.omitted(key)
         if entry is None:
             return cls(Writer("", 0), frozenset(), frozenset(), omitted)
-        texts = texts_in(entry.receiver_data)
+        texts = parts.nflog.notes_of(entry)
         return cls(
             parts.writer(entry),
             frozenset(entry.firing),

@@ -16,6 +16,7 @@ from amfast._ext.http.request_timer import Timed
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.hidden_firing import hidden, revealed
 from amfast.notify.pending_resolved import Key, PendingResolved
+from amfast.notify.receiver_data import texts_in
 from amfast.notify.recoveries import Recoveries
 from amfast.notify.writer import signature, writer_of
 from amfast.runtime.clock import Clock
@@ -84,6 +85,12 @@ class NotificationLog:
     def is_of_go_member(self, entry: EntryFields) -> bool:
         """Whether an entry lacks the name of its writer, which amfast adds in a cluster and Alertmanager does not."""
         return bool(self._writer) and not writer_of(entry).name
+
+    def notes_of(self, entry: EntryFields) -> dict[str, str]:
+        """The texts about an entry's own message. Alertmanager only copies those of the entry before."""
+        return (
+            texts_in(entry.receiver_data) if entry.receiver_data and not self.is_of_go_member(entry) else {}
+        )
 
     def is_of_peer(self, entry: EntryFields) -> bool:
         """Whether another member has written an entry."""

@@ -10,7 +10,7 @@ from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
 from amfast.notify import nflog
 from amfast.notify.hidden_firing import revealed
 from amfast.notify.nflog import LogKey, NotificationLog, without_known
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.receiver_data import LISTED, texts_in, with_texts
 from amfast.runtime.slices import exhaust
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -360,5 +360,18 @@ def test_an_entry_that_takes_several_records_is_merged_in_slices_as_a_whole() ->
         here.record(KEY._replace(idx=1), {1}, set(), HOUR_NS)
         exhaust(there.merging(here.marshal()))
         assert there.marshal() == here.marshal()
+
+    run_virtual(main)
+
+
+def test_the_notes_that_alertmanager_has_copied_into_its_entry_say_nothing_of_its_message() -> None:
+    async def main(clock) -> None:
+        key, data = (b"group", "team", "webhook", 0), with_texts(b"", {LISTED: "1"})
+        log = NotificationLog(clock=clock, retention_ns=10**15)
+        log.sign_as("here")
+        log.record(key, (1, 2), (), 10**12, data)
+        own = log.peek(key)
+        assert log.notes_of(own) == {LISTED: "1"}
+        assert log.notes_of(own._replace(unknown=b"")) == {}
 
     run_virtual(main)
