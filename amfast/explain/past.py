@@ -48,7 +48,11 @@ def past_of(mentions: Sequence[Mention]) -> Past:
         if not older or past.was_notified:
             break
         previous, older = _last_incident(older)
-        if previous.was_notified or previous.errors or previous.mutes:
+        if previous.was_notified or previous.errors:
+            past.previous = previous
+            break
+        was_muted = previous.mutes or previous.muted_receivers
+        if was_muted and (previous.ends_at_ns or NEVER_NS) - (previous.since_ns or 0) >= _QUIET_NS:
             past.previous = previous
             break
     return past

@@ -14,6 +14,8 @@ from amfast.model.timestamp import NS
 _EXPIRED: Final = (
     "It expired because nobody repeated it. No resolution had arrived, so the problem may go on."
 )
+_RESENT_NS: Final = 600 * NS
+"""Prometheus repeats a resolution for longer than this, so a shorter gap hides none."""
 _NO_REASON: Final = "the reason is not recorded"
 
 
@@ -65,6 +67,7 @@ def _previous_incident(past: Past) -> str:
     errors = past.errors_earlier | past.errors
     facts += [f"{'/'.join(name)} failed ({error})" for name, error in errors.items() if name not in pages]
     facts += [] if pages else [f"it was {mute}" for mute in past.mutes]
+    facts = facts or [muted_by(intervals) for _, intervals in past.muted_receivers.values()][:1]
     until = "" if past.ends_at_ns is None else f", until {moment(past.ends_at_ns)}"
     return f"It had an earlier incident{until}, in which {listed(facts[:LISTED_MAX])}."
 
@@ -73,8 +76,10 @@ def _expired(about: Explanation) -> str:
     ends_ns = about.ends_at_ns or (about.past or Past()).ends_at_ns or 0
     gaps = about.coverage.gaps_within(ends_ns - QUIET_S * NS, ends_ns) if about.coverage else ()
     for gap in gaps:
+        if gap.until_ns - gap.since_ns < _RESENT_NS:
+            continue
         period = f"from {moment(gap.since_ns)} to {moment(gap.until_ns)} ({gap.reason})"
-        return f"It expired, but its sender may have resolved it unheard: the history has no record {period}."
+        return f"It expired, so the problem may go on, or its resolution was missed: there is no record {period}."
     return _EXPIRED
 
 
@@ -89,7 +94,7 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
     elif error := past.errors.get(name):
         yield f"{whom} also failed while it fired ({error})."
     earlier = past.notified_earlier.get(name)
-    if earlier is not None and past.starts_at_ns is not None and (earlier.at_ns or 0) >= past.starts_at_ns:
+    if earlier is not None:
         yield f"{whom} was also notified{notified_at(earlier)}, before the alert ended and came back."
     if about.state == "absent" and name in past.resolution_errors and name not in past.resolved:
         yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
@@ -159,7 +164,8 @@ def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
     if lack is None:
         return ""
     if lack.doubt:
-        return f"; whether also of its last firing is not known: {lack.doubt}"
+        known = f". No notification of that is recorded: {lack.reason}" if lack.reason else ""
+        return f"; whether also of its last firing is not known: {lack.doubt}{known}"
     if is_open:
         return ", and got no resolution before it fired again"
     return f", but not of its last firing: {lack.reason or _NO_REASON}"

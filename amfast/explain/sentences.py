@@ -135,6 +135,9 @@ def _unknown(about: Explanation, unknown: Unknown) -> Iterator[str]:
 def _incident(about: Explanation) -> Iterator[str]:
     """An incident is named if it did not begin with the alert, or if a further blip could still escalate."""
     if (began_ns := about.incident_began_ns) is None:
+        past = about.past or Past()
+        if past.incident_began_ns is not None and past.incident_began_ns + ARRIVAL_NS < past.arrived_ns:
+            yield f"Its incident began at {moment(past.incident_began_ns)}, with an earlier firing."
         return
     over_ns = 0 if about.firing_ns is None else about.firing_ns[1] + QUIET_S * NS
     if about.now_ns < over_ns and any(group.min_age_ns for group in about.groups):
@@ -223,7 +226,7 @@ def _since(
 ) -> str:
     """What follows the last notification of an alert that fires."""
     is_of_earlier_firing = (
-        (last.at_ns or about.now_ns) + _CLOCKS_NS < (about.starts_at_ns or 0) <= about.now_ns
+        (last.at_ns or about.now_ns) + ARRIVAL_NS < (about.starts_at_ns or 0) <= about.now_ns
     )
     if is_of_earlier_firing and not (one.send_resolved or trouble or coming.is_news):
         return f" of an earlier firing ({NO_NEWS}){_again(coming)}"

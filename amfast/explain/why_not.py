@@ -20,6 +20,8 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
         earlier = f"{integration.name} failed ({past.errors_earlier[name]}) earlier in its incident"
         return f"{earlier}, and the last time {reason}" if reason else earlier
+    if reason or integration.send_resolved:
+        return reason
     if was_no_news(about, past, group, integration):
         return NO_NEWS
     # Once the log has forgotten it, that is the only way left in which a long firing can go without a message.
@@ -27,8 +29,8 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
         name in (*told.notified, *told.notified_earlier) for told in (past, past.previous or past)
     )
     is_long = _length_ns(about) > group.group_interval_ns + group.group_wait_ns
-    is_all_known = bool(past.routes) and not (reason or integration.doubt or past.was_muted_otherwise)
-    return NO_NEWS if was_paged and is_long and is_all_known and not integration.send_resolved else reason
+    is_all_known = bool(past.routes) and not (integration.doubt or past.was_muted_otherwise)
+    return NO_NEWS if was_paged and is_long and is_all_known else ""
 
 
 def was_no_news(about: Explanation, past: Past, group: Group, integration: Integration) -> bool:

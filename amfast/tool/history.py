@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -113,6 +114,8 @@ def _warn_of_typing_errors(options: Options, call: Call) -> None:
     from amfast.tool.uncovered import why_no_alert, why_no_receiver  # noqa: PLC0415 - slow to load
 
     reasons = why_no_receiver(options.receiver, call)
+    if options.group and not re.fullmatch("[0-9a-f]{16}", options.group):
+        reasons.append("Warning: --group takes the ID of a group. To ask by labels, give them as matchers.")
     if options.matchers:
         reasons += why_no_alert(call.words.matchers(options.matchers), call, needs_near=True)
     call.warn(formats.lines(reasons))

@@ -599,7 +599,8 @@ def test_an_alert_that_expired_while_the_node_was_down_may_have_been_resolved(no
     nodes.start(0)
     nodes.pass_s(600)
     assert any(
-        sentence.startswith("It expired, but its sender may have resolved it") for sentence in said(nodes)
+        sentence.startswith("It expired, so the problem may go on, or its resolution")
+        for sentence in said(nodes)
     )
 
 
@@ -717,3 +718,71 @@ def test_a_route_that_is_taken_away_before_its_first_flush_is_the_reason(nodes: 
     nodes.post(PAGE, ends_in_s=0, began_s=910)
     nodes.pass_s(900)
     assert any(sentence.endswith("which a reload has taken away.") for sentence in of_notifications(nodes))
+
+
+def test_a_quick_restart_does_not_make_a_dead_sender_look_like_a_recovery(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=600)
+    nodes.pass_s(400)
+    nodes.restart(0)
+    nodes.pass_s(9000)
+    assert any(sentence.startswith("It expired because nobody repeated it.") for sentence in said(nodes))
+
+
+def test_the_first_page_and_the_start_of_an_incident_are_named_after_a_second_page(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 200)
+    nodes.pass_s(200)
+    fire(nodes, PAGE, 600)
+    nodes.pass_s(9000)
+    assert "pager/webhook[0] was also notified at 08:01:00Z, before the alert ended and came back." in said(
+        nodes
+    )
+    assert "Its incident began at 08:00:30Z, with an earlier firing." in said(nodes)
+
+
+def test_a_failure_is_the_reason_of_a_relapse_rather_than_that_it_was_no_news(nodes: Nodes) -> None:
+    alert = {"alertname": "HostDown", "instance": "a"}
+    nodes.post(alert | {"instance": "other"})
+    fire(nodes, alert, 600)
+    nodes.pass_s(1500)
+    nodes.receivers["chat"].mode = "fails"
+    nodes.post(alert | {"instance": "third"})
+    fire(nodes, alert, 900)
+    nodes.pass_s(60)
+    assert "failed (unexpected status code 503)" in of_notifications(nodes, "filter=instance=a")[0]
+
+
+def test_a_silenced_blip_does_not_hide_the_outage_before_it(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 2400)
+    nodes.pass_s(1500)
+    nodes.silence("instance=a", for_s=100)
+    fire(nodes, PAGE, 60)
+    nodes.pass_s(1500)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(9000)
+    assert any(
+        "until 08:40:30Z, in which pager/webhook[0] was notified" in sentence for sentence in said(nodes)
+    )
+
+
+def test_an_earlier_incident_within_a_time_interval_is_named(nodes: Nodes) -> None:
+    alert = {"alertname": "HostDown", "team": "day"}
+    fire(nodes, alert, 600)
+    nodes.pass_s(1000)
+    fire(nodes, alert, 10)
+    nodes.pass_s(9000)
+    assert any(
+        sentence.endswith("in which the time interval morning muted its route.") for sentence in said(nodes)
+    )
+
+
+def test_without_a_history_a_log_of_changes_proves_nothing_of_an_alert_that_it_has_dropped() -> None:
+    with Nodes(CONFIG, 1, "chat pager lead", "receivers: {pager: {only_changes: true}}") as nodes:
+        nodes.post(PAGE)
+        nodes.pass_s(100)
+        fire(nodes, PAGE | {"instance": "b"}, 600)
+        nodes.pass_s(300)
+        nodes.post(PAGE | {"instance": "c"})
+        for _ in range(7):
+            nodes.post(PAGE | {"instance": "b"}, ends_in_s=130 + 600 - nodes.now_s, began_s=nodes.now_s - 130)
+            nodes.pass_s(60)
+        assert not any(sentence.startswith(NOBODY) for sentence in said(nodes, "filter=instance=b"))
