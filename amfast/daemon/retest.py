@@ -63,15 +63,17 @@ class Retests:
         nflog, key = self._coordinator.nflog, (b"", *name)
         if (outage := logged_outage(nflog, key)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
-        # Templates may choose the address, so the test goes the way of the notification that has failed.
-        labels = make_labels({**sample_alerts.labels_in_key(outage.group_key), **labels})
+        # Where templates choose the address, the test goes the way of the notification that has failed.
+        has_one_address = isinstance(delivery.destination, Destination)
+        if not has_one_address:
+            labels = make_labels({**sample_alerts.labels_in_key(outage.group_key), **labels})
         body = sample_alerts.body_of(labels, {})
         route = self._route_of(name[0], outage.group_key, labels)
         if error := await self._send(name[0], route, delivery, body):
             return Retested(*name[1:], error)
         end_outage(nflog, key)
         warnings = [delivery.attempts.flaw]
-        if not isinstance(delivery.destination, Destination):
+        if not has_one_address:
             warnings.append(
                 f"templates choose its address, and only that of {format_labels(labels)} was tried"
             )
@@ -87,9 +89,10 @@ class Retests:
         """The route of the group that has failed, unless the given labels contradict its key."""
         root = self._coordinator.routes
         if sample_alerts.labels_in_key(group_key).items() <= labels.items():
-            for route in root.walk():
-                if route.options.receiver == receiver and group_key.startswith(f"{route.key}:"):
-                    return route
+            # The route of a fallback's group leads to another receiver.
+            routes = [route for route in root.walk() if group_key.startswith(f"{route.key}:")]
+            if routes:
+                return max(routes, key=lambda route: route.options.receiver == receiver)
         return sample_alerts.route_to(receiver, root, labels)
 
     async def _send(self, receiver: str, route: Route, delivery: Delivery, body: bytes) -> str:
