@@ -43,6 +43,7 @@ from amfast.mute.intervals import NamedIntervals
 from amfast.mute.silences import Silences
 from amfast.notify.attempts import Attempt
 from amfast.notify.delivery import Delivery
+from amfast.notify.failing import failing
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
@@ -451,10 +452,12 @@ class _Explainer:
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
+        failure = failing(self._parts.nflog, key[1:], delivery.attempts, self._parts.clock)
         return ex.Integration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,
             only_changes=delivery.only_changes,
+            failure=failure and (failure.since_ns, failure.error),
             kind=integration.kind,
             index=integration.index,
             send_resolved=integration.send_resolved,
@@ -482,7 +485,9 @@ class _Explainer:
         if about.past is None:
             return last
         if last and last.has_only_changes:
-            return (about.past.notified_earlier | about.past.notified_last).get(_name_of(key), last)
+            incidents = filter(None, (about.past, about.past.previous))
+            listed = ((past.notified_earlier | past.notified_last).get(_name_of(key)) for past in incidents)
+            return next(filter(None, listed), last)
         if (last is None or last.at_ns is None) and not about.is_over:
             return about.past.notified_last.get(_name_of(key), last)
         resolution = about.past.resolved.get(_name_of(key))

@@ -143,6 +143,8 @@ class Integration:
     """If no notification of the firing is recorded, why there may have been one; empty if there cannot."""
     only_changes: bool = False
     """Whether its messages about other alerts do not list this one."""
+    failure: tuple[int, str] | None = None
+    """Since when it is failing for any group, and with which error; None if it is not."""
 
     @property
     def name(self) -> str:

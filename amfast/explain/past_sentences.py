@@ -103,10 +103,14 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
 def _mutes_before(past: Past, name: tuple[str, str]) -> list[str]:
     """What may have made the first notification of an integration late."""
     notified_ns = (past.notified[name].at_ns or 0) - NS
-    mutes = [f"it was {mute}" for mute, at_ns in past.mutes.items() if at_ns < notified_ns]
+    recorded = past.mutes if name in past.notified_earlier else past.mutes | past.mutes_earlier
+    mutes = [f"it was {mute}" for mute, at_ns in recorded.items() if at_ns < notified_ns]
     muted_ns, intervals = past.muted_receivers.get(name[0], (notified_ns, ()))
     # Of a route for the day and one for the night to the same receiver, one is muted while the other notifies.
-    return [*mutes, muted_by(intervals)] if muted_ns + ARRIVAL_NS < notified_ns else mutes
+    are_all_muted = all(
+        route.group_id in past.muted_groups for route in past.routes if route.receiver == name[0]
+    )
+    return [*mutes, muted_by(intervals)] if are_all_muted and muted_ns + ARRIVAL_NS < notified_ns else mutes
 
 
 def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:

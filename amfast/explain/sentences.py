@@ -48,6 +48,7 @@ def _all(about: Explanation) -> Iterator[str]:
     yield from _which_alert(about)
     if about.is_other_time:
         yield from _other_time(about)
+        yield from _failures(about)
         return
     if about.state == "absent":
         yield from past_sentences(about)
@@ -55,6 +56,7 @@ def _all(about: Explanation) -> Iterator[str]:
     yield from _groups(about)
     if about.state == "resolved":
         yield from past_sentences(about)
+    yield from _failures(about)
     yield from _incident(about)
     is_due = any(one.next for group in about.groups for one in group.integrations)
     if about.turn is not None and is_due:
@@ -74,6 +76,16 @@ def _groups(about: Explanation) -> Iterator[str]:
             yield from filter(
                 None, (_fallback(about, group, group.fallback, one) for one in group.fallback.integrations)
             )
+
+
+def _failures(about: Explanation) -> Iterator[str]:
+    """A forecast takes every attempt for a success, which would reassure falsely of an integration that is failing."""
+    for group in about.groups:
+        for integration in group.integrations:
+            is_promised = about.is_other_time or about.state == "absent" or integration.next is not None
+            if integration.failure and is_promised and not (integration.attempt or integration.is_refusing):
+                since_ns, error = integration.failure
+                yield f"{group.receiver}/{integration.name} has been failing since {moment(since_ns)}: {error}."
 
 
 def sentence(about: Explanation, group: Group, one: Integration) -> str:

@@ -29,7 +29,9 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
         name in (*told.notified, *told.notified_earlier) for told in (past, past.previous or past)
     )
     is_long = _length_ns(about) > group.group_interval_ns + group.group_wait_ns
-    is_all_known = bool(past.routes) and not (integration.doubt or past.was_muted_otherwise)
+    is_all_known = bool(past.routes) and not (
+        integration.doubt or past.was_muted_otherwise or about.was_reloaded
+    )
     return NO_NEWS if was_paged and is_long and is_all_known else ""
 
 

@@ -177,7 +177,7 @@ class AttemptReport:
                     self._integration.kind,
                     self._integration.index,
                     due.firing,
-                    due.resolved,
+                    due.resolved if self._integration.send_resolved else tuple(sorted(due.missed)),
                     str(error),
                     self.attempt.number,
                     goes_on=is_retried,

@@ -786,3 +786,44 @@ def test_without_a_history_a_log_of_changes_proves_nothing_of_an_alert_that_it_h
             nodes.post(PAGE | {"instance": "b"}, ends_in_s=130 + 600 - nodes.now_s, began_s=nodes.now_s - 130)
             nodes.pass_s(60)
         assert not any(sentence.startswith(NOBODY) for sentence in said(nodes, "filter=instance=b"))
+
+
+@pytest.mark.parametrize("more", ["", "&at=2027-01-16T03:00:00Z"])
+def test_no_page_is_promised_without_a_word_of_a_failing_pager(nodes: Nodes, more: str) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    fire(nodes, PAGE, 600)
+    nodes.pass_s(900)
+    failing = "pager/webhook[0] has been failing since 08:01:00Z: unexpected status code 503."
+    assert failing in said(nodes, f"filter=alertname=Other&filter=severity=page{more}")
+
+
+def test_a_silence_during_earlier_flapping_has_made_the_first_page_late(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=1000)
+    fire(nodes, PAGE, 900)
+    nodes.pass_s(200)
+    fire(nodes, PAGE, 900)
+    nodes.pass_s(9000)
+    assert "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain)." in said(
+        nodes
+    )
+
+
+def test_a_muted_route_for_other_hours_has_not_made_a_page_late(tmp_path: Path) -> None:
+    muted = "  - {matchers: [severity=page], receiver: pager, group_by: [instance],"
+    muted += " mute_time_intervals: [morning], continue: true}\n"
+    config = CONFIG.replace("  routes:\n", "  routes:\n" + muted)
+    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE | {"instance": "other"})
+        nodes.pass_s(60)
+        fire(nodes, PAGE, 500)
+        nodes.pass_s(9000)
+        assert not any(sentence.startswith("Before") for sentence in said(nodes, "filter=instance=a"))
+
+
+def test_a_failed_message_without_resolutions_has_none_in_its_entry(nodes: Nodes) -> None:
+    nodes.post({"alertname": "HostDown", "instance": "other"})
+    fire(nodes, {"alertname": "HostDown", "instance": "a"}, 100)
+    nodes.receivers["chat"].mode = "fails"
+    nodes.post({"alertname": "HostDown", "instance": "third"})
+    nodes.pass_s(300)
+    assert {entry["resolved"] for entry in nodes.get("history?event=failed")["entries"]} == {0}
