@@ -1,11 +1,15 @@
 """The health, the list of receivers and the metric agree on when an integration is failing."""
 
 import json
+from types import SimpleNamespace
 
 import pytest
 
 from amfast.config.integration_digests import service_digest, settings_digest
 from amfast.config.load import loads
+from amfast.daemon.retest import _has_one_address
+from amfast.model.pace import Destination
+from amfast.notify.attempts import Attempts
 from amfast.tool.history import describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
@@ -358,3 +362,13 @@ def test_the_later_attempt_of_an_older_member_does_not_hide_since_when_an_integr
         lose_a_page(nodes)
         nodes.nodes[1].app.peer.requests.handle("deliveries", without_the_time)
         assert failing(nodes) == [0]
+
+
+@pytest.mark.parametrize(("to", "has_one"), [("ops", True), ("{{ .GroupLabels.team }}", False)])
+def test_a_retest_knows_that_a_template_chooses_the_recipient_of_a_mail(to, has_one):
+    mail = f"{{to: '{to}@x.example', from: a@x.example, smarthost: 'x.example:25'}}"
+    config = loads(f"route: {{receiver: a}}\nreceivers: [{{name: a, email_configs: [{mail}]}}]", "")
+    delivery = SimpleNamespace(
+        destination=Destination("email", b""), attempts=Attempts(config.receivers[0].integrations[0])
+    )
+    assert _has_one_address(delivery) == has_one
