@@ -22,7 +22,7 @@ from amfast.explain import explanation as ex
 from amfast.explain.dry_run import key_of
 from amfast.explain.evidence import AskHistory, Evidence, Inquiry
 from amfast.explain.explanation_json import as_json
-from amfast.explain.fallback import fallback_of
+from amfast.explain.fallback import failure_of, fallback_of
 from amfast.explain.forecast import Forecast, due_us
 from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
@@ -43,7 +43,6 @@ from amfast.mute.intervals import NamedIntervals
 from amfast.mute.silences import Silences
 from amfast.notify.attempts import Attempt
 from amfast.notify.delivery import Delivery
-from amfast.notify.failing import failing
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
@@ -452,12 +451,11 @@ class _Explainer:
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
-        failure = failing(self._parts.nflog, key[1:], delivery.attempts, self._parts.clock)
         return ex.Integration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,
             only_changes=delivery.only_changes,
-            failure=failure and (failure.since_ns, failure.error),
+            failure=failure_of(route.options.receiver, delivery, pipeline),
             kind=integration.kind,
             index=integration.index,
             send_resolved=integration.send_resolved,

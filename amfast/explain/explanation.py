@@ -248,8 +248,8 @@ class Past:
     """The routes that took it when it began. Earlier versions have not recorded them."""
     muted_groups: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """By the id of a group, the time intervals that a flush has found to mute it while the alert fired."""
-    muted_receivers: dict[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
-    """By receiver, when a flush has first found such intervals, and their names."""
+    first_muted: dict[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
+    """The same for the whole incident, with the time of the first such flush."""
     ended_in_line: set[tuple[str, str]] = field(default_factory=set)
     """The integrations that got only its resolution, because it ended while the notification waited."""
     told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
@@ -262,6 +262,8 @@ class Past:
     """Whether one of those may have lasted into this firing."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """As ``notified``, for the latest earlier firing of the same incident that each has got."""
+    notified_first: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
+    """As ``notified``, for the whole incident."""
     still_open: set[tuple[str, str]] = field(default_factory=set)
     """Those of these integrations that got no resolution before the last firing began."""
     acknowledged_earlier: list[str] = field(default_factory=list)
@@ -283,6 +285,7 @@ class Past:
             errors_earlier=self.errors_earlier | self.errors,
             unanswered=self.unanswered,
             notified_earlier=self.notified_earlier | self.notified,
+            notified_first=self.notified_first,
             mutes_earlier=self.mutes_earlier | self.mutes,
             acknowledged_earlier=self.acknowledged_earlier,
         )

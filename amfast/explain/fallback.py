@@ -6,6 +6,8 @@ from collections.abc import Callable
 
 from amfast.explain import explanation as ex
 from amfast.notify.attempts import Attempt
+from amfast.notify.delivery import Delivery
+from amfast.notify.failing import failing
 from amfast.notify.failure_log import clock_since_ns, failing_since_ns
 from amfast.notify.nflog import LogKey
 from amfast.notify.pipeline import Pipeline
@@ -42,6 +44,7 @@ def fallback_of(
             next=None,
             attempt=attempt(one.attempts.of(group_key)),
             is_refusing=False,
+            failure=failure_of(settings.receiver, one, pipeline),
         )
         for one in fallback.deliveries
     )
@@ -51,3 +54,10 @@ def fallback_of(
         # A fallback that has been due already gets further alerts at the group's interval.
         due_ns = fallback.clock.due_ns(regular_flush_ns, since_ns)
     return ex.Fallback(settings.receiver, settings.after_ns, since_ns, due_ns, integrations)
+
+
+def failure_of(receiver: str, delivery: Delivery, pipeline: Pipeline) -> tuple[int, str] | None:
+    """See :attr:`amfast.explain.explanation.Integration.failure`."""
+    name, context = (receiver, delivery.integration.kind, delivery.integration.index), pipeline.context
+    failure = failing(context.nflog, name, delivery.attempts, context.clock)
+    return failure and (failure.since_ns, failure.error)

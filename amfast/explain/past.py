@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import LastNotification, Past, PastRoute
@@ -48,10 +49,10 @@ def past_of(mentions: Sequence[Mention]) -> Past:
         if not older or past.was_notified:
             break
         previous, older = _last_incident(older)
-        if previous.was_notified or previous.errors:
+        if previous.was_notified or previous.errors or previous.errors_earlier:
             past.previous = previous
             break
-        was_muted = previous.mutes or previous.muted_receivers
+        was_muted = previous.mutes or previous.mutes_earlier or previous.first_muted
         if was_muted and (previous.ends_at_ns or NEVER_NS) - (previous.since_ns or 0) >= _QUIET_NS:
             past.previous = previous
             break
@@ -66,13 +67,18 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[Past, Sequence[Mention]
     for mention in last:
         _note(past, mention)
     _note_earlier(past, earlier)
+    for mention in filter(_is_page, chain.from_iterable(firings)):
+        _note_notified(past.notified_first, mention)
     past.incident_began_ns = _incident_began_ns(events)
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
     for mention in mentions:
-        if mention.kind in MUTED_GROUPS and past.arrived_ns <= mention.at_ns < (past.ends_at_ns or NEVER_NS):
-            intervals = tuple(mention.entry["by"]["timeIntervals"])
-            past.muted_groups[mention.entry["group"]["id"]] = intervals
-            past.muted_receivers[mention.entry["group"]["receiver"]["name"]] = mention.at_ns, intervals
+        if mention.kind in MUTED_GROUPS and (past.since_ns or 0) <= mention.at_ns < (
+            past.ends_at_ns or NEVER_NS
+        ):
+            group_id, intervals = mention.entry["group"]["id"], tuple(mention.entry["by"]["timeIntervals"])
+            past.first_muted[group_id] = mention.at_ns, intervals
+            if past.arrived_ns <= mention.at_ns:
+                past.muted_groups[group_id] = intervals
     if not (older := events[sum(map(len, firings)) :]):
         return past, ()
     return past, [mention for mention in mentions if mention.at_ns <= older[0].at_ns]

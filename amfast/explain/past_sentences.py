@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from amfast.explain.explanation import Explanation, Past
+from amfast.explain.explanation import Explanation, LastNotification, Past
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed, moment, notified_at
 from amfast.model.incident import QUIET_S
@@ -44,6 +44,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
                 unrecorded.pop((receiver, name), None), is_open=(receiver, name) in still_open
             )
             yield f"{receiver}/{name} was notified{notified_at(first, ' that it fired')}{but}."
+            yield from _first_page(past, (receiver, name), first)
     is_alike = len(unrecorded) == len(integrations) and len(set(unrecorded.values())) == 1
     reasons = [lack.reason for lack in unrecorded.values()]
     unnamed_mutes = [mute for mute in past.mutes_earlier if any(mute not in reason for reason in reasons)]
@@ -62,12 +63,12 @@ def past_sentences(about: Explanation) -> Iterator[str]:
 
 
 def _previous_incident(past: Past) -> str:
-    pages = past.notified_earlier | past.notified
+    pages = past.notified_first
     facts = [f"{'/'.join(name)} was notified{notified_at(first)}" for name, first in pages.items()]
     errors = past.errors_earlier | past.errors
     facts += [f"{'/'.join(name)} failed ({error})" for name, error in errors.items() if name not in pages]
-    facts += [] if pages else [f"it was {mute}" for mute in past.mutes]
-    facts = facts or [muted_by(intervals) for _, intervals in past.muted_receivers.values()][:1]
+    facts += [] if pages else [f"it was {mute}" for mute in past.mutes_earlier | past.mutes]
+    facts = facts or [muted_by(intervals) for _, intervals in past.first_muted.values()][:1]
     until = "" if past.ends_at_ns is None else f", until {moment(past.ends_at_ns)}"
     return f"It had an earlier incident{until}, in which {listed(facts[:LISTED_MAX])}."
 
@@ -87,30 +88,35 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
     """The notification of an integration, and what else it has got or missed since the alert's start."""
     whom = "/".join(name)
     yield f"{whom} was notified{notified_at(past.notified[name], ' that it fired')}."
-    if mutes := _mutes_before(past, name):
-        yield f"Before {whom} was notified, {listed(mutes[:LISTED_MAX])}."
+    yield from _first_page(past, name, past.notified[name])
     if error := past.errors_earlier.get(name):
         yield f"{whom} had failed earlier in its incident ({error})."
     elif error := past.errors.get(name):
         yield f"{whom} also failed while it fired ({error})."
-    earlier = past.notified_earlier.get(name)
-    if earlier is not None:
-        yield f"{whom} was also notified{notified_at(earlier)}, before the alert ended and came back."
     if about.state == "absent" and name in past.resolution_errors and name not in past.resolved:
         yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
 
 
-def _mutes_before(past: Past, name: tuple[str, str]) -> list[str]:
-    """What may have made the first notification of an integration late."""
-    notified_ns = (past.notified[name].at_ns or 0) - NS
-    recorded = past.mutes if name in past.notified_earlier else past.mutes | past.mutes_earlier
-    mutes = [f"it was {mute}" for mute, at_ns in recorded.items() if at_ns < notified_ns]
-    muted_ns, intervals = past.muted_receivers.get(name[0], (notified_ns, ()))
+def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> Iterator[str]:
+    """The first notification of the incident unless it is named already, and what may have made it late."""
+    whom, first = "/".join(name), past.notified_first.get(name, named)
+    if first.at_ns != named.at_ns:
+        yield f"{whom} was first notified{notified_at(first)}, before the alert ended and came back."
+    notified_ns = (first.at_ns or 0) - NS
+    mutes = [
+        f"it was {mute}" for mute, at_ns in (past.mutes | past.mutes_earlier).items() if at_ns < notified_ns
+    ]
     # Of a route for the day and one for the night to the same receiver, one is muted while the other notifies.
-    are_all_muted = all(
-        route.group_id in past.muted_groups for route in past.routes if route.receiver == name[0]
-    )
-    return [*mutes, muted_by(intervals)] if are_all_muted and muted_ns + ARRIVAL_NS < notified_ns else mutes
+    routes = [
+        past.first_muted.get(route.group_id, (notified_ns, ()))
+        for route in past.routes
+        if route.receiver == name[0]
+    ]
+    if routes and all(muted_ns + ARRIVAL_NS < notified_ns for muted_ns, _ in routes):
+        mutes.append(muted_by(routes[0][1]))
+    if mutes:
+        again = "" if first.at_ns == named.at_ns else "first "
+        yield f"Before {whom} was {again}notified, {listed(mutes[:LISTED_MAX])}."
 
 
 def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:

@@ -83,9 +83,18 @@ def _failures(about: Explanation) -> Iterator[str]:
     for group in about.groups:
         for integration in group.integrations:
             is_promised = about.is_other_time or about.state == "absent" or integration.next is not None
-            if integration.failure and is_promised and not (integration.attempt or integration.is_refusing):
-                since_ns, error = integration.failure
-                yield f"{group.receiver}/{integration.name} has been failing since {moment(since_ns)}: {error}."
+            attempt, said = integration.attempt, sentence(about, group, integration)
+            if is_promised and not (attempt and _attempt(attempt) in said):
+                yield from _failure(group.receiver, integration)
+        if group.fallback is not None and group.fallback.due_at_ns is not None:
+            for integration in group.fallback.integrations:
+                yield from () if integration.attempt else _failure(group.fallback.receiver, integration)
+
+
+def _failure(receiver: str, integration: Integration) -> Iterator[str]:
+    if integration.failure is not None and not integration.is_refusing:
+        since_ns, error = integration.failure
+        yield f"{receiver}/{integration.name} has been failing since {moment(since_ns)}: {error}."
 
 
 def sentence(about: Explanation, group: Group, one: Integration) -> str:

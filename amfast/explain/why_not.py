@@ -24,15 +24,13 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
         return reason
     if was_no_news(about, past, group, integration):
         return NO_NEWS
-    # Once the log has forgotten it, that is the only way left in which a long firing can go without a message.
+    # Once the log has forgotten it, that is the usual way left in which a long firing can go without a message.
     was_paged = any(
         name in (*told.notified, *told.notified_earlier) for told in (past, past.previous or past)
     )
     is_long = _length_ns(about) > group.group_interval_ns + group.group_wait_ns
-    is_all_known = bool(past.routes) and not (
-        integration.doubt or past.was_muted_otherwise or about.was_reloaded
-    )
-    return NO_NEWS if was_paged and is_long and is_all_known else ""
+    is_all_known = bool(past.routes) and not (integration.doubt or past.was_muted_otherwise)
+    return f"most likely, {NO_NEWS}" if was_paged and is_long and is_all_known else ""
 
 
 def was_no_news(about: Explanation, past: Past, group: Group, integration: Integration) -> bool:

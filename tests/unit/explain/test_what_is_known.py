@@ -668,7 +668,8 @@ def test_a_relapse_is_no_news_to_an_integration_without_resolutions(nodes: Nodes
     assert f"of an earlier firing ({no_news})" in said(nodes, "filter=instance=a")[0]
     nodes.post(alert, ends_in_s=0, began_s=900)
     nodes.pass_s(later_s)
-    assert of_notifications(nodes, "filter=instance=a") == [f"{NOBODY}{no_news}."]
+    likely = "most likely, " if later_s > 9000 else ""
+    assert of_notifications(nodes, "filter=instance=a") == [f"{NOBODY}{likely}{no_news}."]
 
 
 def test_a_fallback_that_is_not_needed_any_more_has_no_next_attempt(
@@ -733,7 +734,7 @@ def test_the_first_page_and_the_start_of_an_incident_are_named_after_a_second_pa
     nodes.pass_s(200)
     fire(nodes, PAGE, 600)
     nodes.pass_s(9000)
-    assert "pager/webhook[0] was also notified at 08:01:00Z, before the alert ended and came back." in said(
+    assert "pager/webhook[0] was first notified at 08:01:00Z, before the alert ended and came back." in said(
         nodes
     )
     assert "Its incident began at 08:00:30Z, with an earlier firing." in said(nodes)
@@ -827,3 +828,33 @@ def test_a_failed_message_without_resolutions_has_none_in_its_entry(nodes: Nodes
     nodes.post({"alertname": "HostDown", "instance": "third"})
     nodes.pass_s(300)
     assert {entry["resolved"] for entry in nodes.get("history?event=failed")["entries"]} == {0}
+
+
+def test_an_alert_that_flaps_for_an_hour_has_its_first_page_and_the_silence_before_that(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=1000)
+    for _ in range(6):
+        fire(nodes, PAGE, 310)
+        nodes.pass_s(290)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(9000)
+    first = nodes.get("history?event=notified")["entries"][-1]["at"][11:19]
+    assert f"pager/webhook[0] was first notified at {first}Z, before the alert ended and came back." in said(
+        nodes
+    )
+    assert any(
+        sentence.startswith("Before pager/webhook[0] was first notified, it was silenced")
+        for sentence in said(nodes)
+    )
+
+
+def test_the_failure_of_its_own_group_is_named_for_another_time_and_for_the_fallback(tmp_path: Path) -> None:
+    extra = "receivers: {pager: {fallback: chat, fallback_after: 2m}}"
+    with Nodes(CONFIG, 1, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = nodes.receivers["chat"].mode = "fails"
+        nodes.post({"alertname": "Other"})
+        nodes.pass_s(60)
+        nodes.post(PAGE)
+        nodes.pass_s(60)
+        assert any(sentence.startswith("chat/webhook[0] has been failing") for sentence in said(nodes))
+        later = said(nodes, "filter=alertname=HostDown&at=2027-01-16T03:00:00Z")
+        assert any(sentence.startswith("pager/webhook[0] has been failing") for sentence in later)
