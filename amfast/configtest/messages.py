@@ -45,6 +45,7 @@ class Messages:
         self.templates = load_templates(config.templates, lambda: gotime.Time(self._now_ns, zones.LOCAL))
         self._integrations: dict[str, Integration] = {}
         self._texts: list[str] = []
+        self._config: IntegrationConfig | None = None
         self._loop = asyncio.new_event_loop()
         self._thread = ThreadPoolExecutor(1, "messages")
 
@@ -62,7 +63,7 @@ class Messages:
         ):  # Jira remembers the issues of the last test.
             receiver = Receiver(notification.receiver, integrations=(_without_secrets(config),))
             (self._integrations[whom],) = build(receiver, self, self, self.templates, _no_pause)
-        self._now_ns, self._texts = notification.now_ns, []
+        self._now_ns, self._texts, self._config = notification.now_ns, [], config
         self._thread.submit(
             self._loop.run_until_complete, self._integrations[whom].notify(notification)
         ).result()
@@ -85,6 +86,8 @@ class Messages:
     ) -> Answer:
         """Keep the texts of a request, and accept it. Raises HttpError if the real client could not make it."""
         _check_request(url, headers, config)
+        if lacking := self._config and _lacking_addressee(self._config, body):
+            raise HttpError(f"{lacking} renders to nothing, which the service refuses", retry=False)
         if method != "GET":
             self._texts += _texts_of((body or b"").decode("utf-8", "replace") or urlsplit(url).query)
         return ACCEPTED
@@ -117,6 +120,22 @@ def _check_request(url: str, headers: Mapping[str, str], config: HttpConfig) -> 
     if config.authorization is not None and config.authorization.credentials is not None:
         values.append(config.authorization.credentials.reveal())
     heads.joined(values or [""])
+
+
+def _lacking_addressee(config: IntegrationConfig, body: bytes | None) -> str:
+    """The key that a service needs and that a node would send empty; empty if there is none."""
+    try:
+        message = json.loads(body or b"")
+    except (ValueError, RecursionError):
+        return ""
+    has_token = getattr(config, "app_token", None) or getattr(config, "app_token_file", None)
+    if config.kind == "slack" and has_token and not message.get("channel"):
+        return "channel"
+    if config.kind == "webex" and not message.get("roomId"):
+        return "room_id"
+    if config.kind == "jira" and "fields" in message and isinstance(message["fields"], dict):
+        return "project" if message["fields"].get("project") == {"key": ""} else ""
+    return ""
 
 
 def _without_secrets(config: Any) -> IntegrationConfig:  # noqa: ANN401 - the keys depend on the kind

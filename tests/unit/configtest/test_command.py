@@ -626,3 +626,23 @@ def test_an_alert_that_is_over_is_explained_as_it_was_just_before_its_end(run: R
     assert "Silenced until" in out
     assert "not recorded" not in out
     assert "history" not in out
+
+
+@pytest.mark.parametrize(
+    ("kind", "keys"),
+    [
+        ("slack", "app_token: t, channel: '{{ .CommonLabels.team }}'"),
+        ("webex", "room_id: '{{ .CommonLabels.team }}', http_config: {authorization: {credentials: t}}"),
+        (
+            "jira",
+            "api_url: 'https://jira.example/rest/api/2/', issue_type: Bug, project: '{{ .CommonLabels.team }}'",
+        ),
+    ],
+)
+def test_an_addressee_that_renders_to_nothing_fails_the_test(run: Run, kind: str, keys: str) -> None:
+    config = f"route: {{receiver: a}}\nreceivers: [{{name: a, {kind}_configs: [{{{keys}}}]}}]"
+    status, out = run(PAGE, "notified: [{receiver: a}]", config=config)
+    assert (status, "renders to nothing" in out) == (1, True), out
+    assert (
+        run(PAGE.replace("severity: page", "team: web"), "notified: [{receiver: a}]", config=config)[0] == 0
+    )
