@@ -9,7 +9,7 @@ from typing import Any, Final, NamedTuple
 from amfast.explain.explanation import LastNotification, Past, PastRoute
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
-from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, OF_FLUSHES
+from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED
@@ -102,13 +102,23 @@ def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
                 break
             if mention.kind in ("ended", "fired"):
                 began_ns = None
-            if not firings[-1] or firings[-1][-1].kind == "fired":
+            if mention.kind == "ended":
+                firings.append(_take_resolutions(firings[-1]))
+            elif not firings[-1] or firings[-1][-1].kind == "fired":
                 firings.append([])
         firings[-1].append(mention)
         if mention.kind == "fired":
             starts_ns = _ns(mention.alert["startsAt"])
             began_ns = may_have_fired_ns(starts_ns, mention.at_ns)
     return firings
+
+
+def _take_resolutions(firing: list[Mention]) -> list[Mention]:
+    """Remove the resolutions from before a firing has arrived, which are those of the firing before it."""
+    taken: list[Mention] = []
+    while firing and firing[-1].kind in NOTIFICATIONS and firing[-1].alert["state"] != "firing":
+        taken.insert(0, firing.pop())
+    return taken
 
 
 def _incident_began_ns(mentions: Sequence[Mention]) -> int | None:

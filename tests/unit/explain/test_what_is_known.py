@@ -858,3 +858,16 @@ def test_the_failure_of_its_own_group_is_named_for_another_time_and_for_the_fall
         assert any(sentence.startswith("chat/webhook[0] has been failing") for sentence in said(nodes))
         later = said(nodes, "filter=alertname=HostDown&at=2027-01-16T03:00:00Z")
         assert any(sentence.startswith("pager/webhook[0] has been failing") for sentence in later)
+
+
+def test_an_expiry_between_two_pages_with_one_start_is_not_left_out(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(530)
+    nodes.post(PAGE, began_s=530)
+    nodes.pass_s(600)
+    nodes.post(PAGE, ends_in_s=0, began_s=1130)
+    nodes.pass_s(9000)
+    assert of_notifications(nodes) == ["pager/webhook[0] was notified at 08:09:20Z that it fired."]
+    assert "pager/webhook[0] was first notified at 08:01:00Z, before the alert ended and came back." in said(
+        nodes
+    )
