@@ -104,7 +104,9 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
         yield f"{whom} was first notified{notified_at(first)}, before the alert ended and came back."
     notified_ns = (first.at_ns or 0) - NS
     mutes = [
-        f"it was {mute}" for mute, at_ns in (past.mutes | past.mutes_earlier).items() if at_ns < notified_ns
+        f"it was {mute} at {moment(at_ns)}"
+        for mute, at_ns in (past.mutes | past.mutes_earlier).items()
+        if at_ns < notified_ns
     ]
     # Of a route for the day and one for the night to the same receiver, one is muted while the other notifies.
     routes = [

@@ -20,10 +20,10 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
         earlier = f"{integration.name} failed ({past.errors_earlier[name]}) earlier in its incident"
         return f"{earlier}, and the last time {reason}" if reason else earlier
+    if was_no_news(about, past, group, integration):
+        return f"{NO_NEWS}; besides, {reason}" if reason else NO_NEWS
     if reason or integration.send_resolved:
         return reason
-    if was_no_news(about, past, group, integration):
-        return NO_NEWS
     # Once the log has forgotten it, that is the usual way left in which a long firing can go without a message.
     was_paged = any(
         name in (*told.notified, *told.notified_earlier) for told in (past, past.previous or past)

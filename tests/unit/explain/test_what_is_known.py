@@ -645,8 +645,9 @@ def test_the_silence_that_made_a_page_late_is_named(nodes: Nodes) -> None:
     nodes.silence("instance=a", for_s=7200)
     fire(nodes, PAGE, 8000)
     nodes.pass_s(9000)
-    assert "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain)." in said(
-        nodes
+    assert (
+        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) at 08:01:00Z."
+        in said(nodes)
     )
 
 
@@ -804,8 +805,9 @@ def test_a_silence_during_earlier_flapping_has_made_the_first_page_late(nodes: N
     nodes.pass_s(200)
     fire(nodes, PAGE, 900)
     nodes.pass_s(9000)
-    assert "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain)." in said(
-        nodes
+    assert (
+        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) at 08:01:00Z."
+        in said(nodes)
     )
 
 
@@ -871,3 +873,14 @@ def test_an_expiry_between_two_pages_with_one_start_is_not_left_out(nodes: Nodes
     assert "pager/webhook[0] was first notified at 08:01:00Z, before the alert ended and came back." in said(
         nodes
     )
+
+
+def test_a_short_silence_does_not_hide_that_a_relapse_was_no_news(nodes: Nodes) -> None:
+    alert = {"alertname": "HostDown", "instance": "a"}
+    nodes.post(alert | {"instance": "other"})
+    fire(nodes, alert, 600)
+    nodes.pass_s(1500)
+    nodes.silence("instance=a", from_s=600, for_s=400)
+    fire(nodes, alert, 3000)
+    nodes.pass_s(60)
+    assert "for notified; besides, it was silenced" in of_notifications(nodes, "filter=instance=a")[0]
