@@ -219,6 +219,13 @@ class PastRoute(NamedTuple):
     has_integrations: bool = True
 
 
+class PastMute(NamedTuple):
+    """When a flush has first found a mute, and when that began. Earlier versions have not recorded the latter."""
+
+    found_ns: int
+    began_ns: int | None
+
+
 @dataclass(slots=True)
 class Past:
     """What the history has of the last firing of an alert. Integrations are given by receiver and name."""
@@ -254,9 +261,9 @@ class Past:
     """The integrations that got only its resolution, because it ended while the notification waited."""
     told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The last notification of its resolution that each integration has got as a fallback."""
-    mutes: dict[str, int] = field(default_factory=dict)
-    """What a flush has found to mute it while it fired, in words such as ``silenced by ada``, and when it first has."""
-    mutes_earlier: dict[str, int] = field(default_factory=dict)
+    mutes: dict[str, PastMute] = field(default_factory=dict)
+    """What a flush has found to mute it while it fired, in words such as ``silenced by ada``."""
+    mutes_earlier: dict[str, PastMute] = field(default_factory=dict)
     """The same for the earlier firings of its incident."""
     was_muted_otherwise: bool = False
     """Whether one of those may have lasted into this firing."""

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from itertools import chain
 from typing import Any, Final, NamedTuple
 
-from amfast.explain.explanation import LastNotification, Past, PastRoute
+from amfast.explain.explanation import LastNotification, Past, PastMute, PastRoute
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
@@ -222,12 +222,13 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         was_over = "endsAt" in by and _ns(by["endsAt"]) <= past.arrived_ns
         if mention.at_ns < past.since_ns - _BATCH_NS or is_too_late:
             continue
-        mute = _mute(mention.kind, by)
+        mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
+        times = PastMute(mention.at_ns, _ns(start) if start else None)
         if mention.at_ns >= past.arrived_ns - _BATCH_NS:
             if not was_over:
-                past.mutes.setdefault(mute, mention.at_ns)
+                past.mutes.setdefault(mute, times)
             continue
-        past.mutes_earlier.setdefault(mute, mention.at_ns)
+        past.mutes_earlier.setdefault(mute, times)
         if not was_over:
             past.was_muted_otherwise = True
             if "acknowledgedAt" in by:

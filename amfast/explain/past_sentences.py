@@ -101,12 +101,13 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
     """The first notification of the incident unless it is named already, and what may have made it late."""
     whom, first = "/".join(name), past.notified_first.get(name, named)
     if first.at_ns != named.at_ns:
-        yield f"{whom} was first notified{notified_at(first)}, before the alert ended and came back."
+        # The record may begin within the incident, so this is not called the first.
+        yield f"{whom} was notified already{notified_at(first)}, before the alert ended and came back."
     notified_ns = (first.at_ns or 0) - NS
     mutes = [
-        f"it was {mute} at {moment(at_ns)}"
-        for mute, at_ns in (past.mutes | past.mutes_earlier).items()
-        if at_ns < notified_ns
+        f"it was {mute}" if began_ns is None else f"it was {mute} from {moment(began_ns)}"
+        for mute, (found_ns, began_ns) in (past.mutes | past.mutes_earlier).items()
+        if found_ns < notified_ns
     ]
     # Of a route for the day and one for the night to the same receiver, one is muted while the other notifies.
     routes = [
@@ -117,8 +118,8 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
     if routes and all(muted_ns + ARRIVAL_NS < notified_ns for muted_ns, _ in routes):
         mutes.append(muted_by(routes[0][1]))
     if mutes:
-        again = "" if first.at_ns == named.at_ns else "first "
-        yield f"Before {whom} was {again}notified, {listed(mutes[:LISTED_MAX])}."
+        when = "" if first.at_ns == named.at_ns else " that time"
+        yield f"Before {whom} was notified{when}, {listed(mutes[:LISTED_MAX])}."
 
 
 def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:

@@ -158,7 +158,7 @@ def _incident(about: Explanation) -> Iterator[str]:
     if (began_ns := about.incident_began_ns) is None:
         past = about.past or Past()
         if past.incident_began_ns is not None and past.incident_began_ns + ARRIVAL_NS < past.arrived_ns:
-            yield f"Its incident began at {moment(past.incident_began_ns)}, with an earlier firing."
+            yield f"It had fired already at {moment(past.incident_began_ns)}, within the same incident."
         return
     over_ns = 0 if about.firing_ns is None else about.firing_ns[1] + QUIET_S * NS
     if about.now_ns < over_ns and any(group.min_age_ns for group in about.groups):

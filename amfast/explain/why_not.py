@@ -20,7 +20,7 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
         earlier = f"{integration.name} failed ({past.errors_earlier[name]}) earlier in its incident"
         return f"{earlier}, and the last time {reason}" if reason else earlier
-    if was_no_news(about, past, group, integration):
+    if was_no_news(about, past, group, integration) and name not in past.errors:
         return f"{NO_NEWS}; besides, {reason}" if reason else NO_NEWS
     if reason or integration.send_resolved:
         return reason

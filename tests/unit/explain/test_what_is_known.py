@@ -646,7 +646,7 @@ def test_the_silence_that_made_a_page_late_is_named(nodes: Nodes) -> None:
     fire(nodes, PAGE, 8000)
     nodes.pass_s(9000)
     assert (
-        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) at 08:01:00Z."
+        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z."
         in said(nodes)
     )
 
@@ -735,10 +735,11 @@ def test_the_first_page_and_the_start_of_an_incident_are_named_after_a_second_pa
     nodes.pass_s(200)
     fire(nodes, PAGE, 600)
     nodes.pass_s(9000)
-    assert "pager/webhook[0] was first notified at 08:01:00Z, before the alert ended and came back." in said(
-        nodes
+    assert (
+        "pager/webhook[0] was notified already at 08:01:00Z, before the alert ended and came back."
+        in said(nodes)
     )
-    assert "Its incident began at 08:00:30Z, with an earlier firing." in said(nodes)
+    assert "It had fired already at 08:00:30Z, within the same incident." in said(nodes)
 
 
 def test_a_failure_is_the_reason_of_a_relapse_rather_than_that_it_was_no_news(nodes: Nodes) -> None:
@@ -750,7 +751,9 @@ def test_a_failure_is_the_reason_of_a_relapse_rather_than_that_it_was_no_news(no
     nodes.post(alert | {"instance": "third"})
     fire(nodes, alert, 900)
     nodes.pass_s(60)
-    assert "failed (unexpected status code 503)" in of_notifications(nodes, "filter=instance=a")[0]
+    assert of_notifications(nodes, "filter=instance=a") == [
+        f"{NOBODY}webhook[0] failed (unexpected status code 503)."
+    ]
 
 
 def test_a_silenced_blip_does_not_hide_the_outage_before_it(nodes: Nodes) -> None:
@@ -806,7 +809,7 @@ def test_a_silence_during_earlier_flapping_has_made_the_first_page_late(nodes: N
     fire(nodes, PAGE, 900)
     nodes.pass_s(9000)
     assert (
-        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) at 08:01:00Z."
+        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z."
         in said(nodes)
     )
 
@@ -840,11 +843,12 @@ def test_an_alert_that_flaps_for_an_hour_has_its_first_page_and_the_silence_befo
     fire(nodes, PAGE, 10)
     nodes.pass_s(9000)
     first = nodes.get("history?event=notified")["entries"][-1]["at"][11:19]
-    assert f"pager/webhook[0] was first notified at {first}Z, before the alert ended and came back." in said(
-        nodes
+    assert (
+        f"pager/webhook[0] was notified already at {first}Z, before the alert ended and came back."
+        in said(nodes)
     )
     assert any(
-        sentence.startswith("Before pager/webhook[0] was first notified, it was silenced")
+        sentence.startswith("Before pager/webhook[0] was notified that time, it was silenced")
         for sentence in said(nodes)
     )
 
@@ -870,8 +874,9 @@ def test_an_expiry_between_two_pages_with_one_start_is_not_left_out(nodes: Nodes
     nodes.post(PAGE, ends_in_s=0, began_s=1130)
     nodes.pass_s(9000)
     assert of_notifications(nodes) == ["pager/webhook[0] was notified at 08:09:20Z that it fired."]
-    assert "pager/webhook[0] was first notified at 08:01:00Z, before the alert ended and came back." in said(
-        nodes
+    assert (
+        "pager/webhook[0] was notified already at 08:01:00Z, before the alert ended and came back."
+        in said(nodes)
     )
 
 
