@@ -81,7 +81,7 @@ class Retests:
         warnings = [delivery.attempts.flaw]
         if not has_one_address:
             warnings.append(
-                f"templates choose its address, and only that of {format_labels(labels)} was tried"
+                f"templates choose its address, and only that of a TestAlert with {format_labels(labels)} was tried"
             )
         if delivery.integration.send_resolved:
             await self._clock.sleep(_PAUSE_S)

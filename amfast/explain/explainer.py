@@ -524,7 +524,9 @@ class _Explainer:
         if not logged_ns:
             # Within this time, the entry of a notification would not have expired yet.
             return about.now_ns - since_ns < route.options.repeat_interval_ns
-        return is_followed and (about.firing_ns is None or about.firing_ns[0] <= since_ns)
+        # After its end the log drops an alert, which its sender may then put into the group again.
+        starts_ns, ends_ns = about.firing_ns or (since_ns, NEVER_NS)
+        return is_followed and starts_ns <= since_ns and logged_ns < ends_ns
 
     def _attempt(self, attempt: Attempt | None, notified_ns: int = 0) -> ex.Attempt | None:
         if attempt is None or (began_ns := self._wall_ns(attempt.began_us)) is None:

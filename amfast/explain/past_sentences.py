@@ -38,13 +38,8 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     still_open = past.still_open & {
         (group.receiver, one.name) for group, one in integrations if one.send_resolved
     }
-    for (receiver, name), first in past.notified_earlier.items():
-        if (receiver, name) not in past.notified:
-            but = _of_last_firing(
-                unrecorded.pop((receiver, name), None), is_open=(receiver, name) in still_open
-            )
-            yield f"{receiver}/{name} was notified{notified_at(first, ' that it fired')}{but}."
-            yield from _first_page(past, (receiver, name), first)
+    for name in [name for name in past.notified_earlier if name not in past.notified]:
+        yield from _earlier_page(past, name, unrecorded.pop(name, None), is_open=name in still_open)
     is_alike = len(unrecorded) == len(integrations) and len(set(unrecorded.values())) == 1
     reasons = [lack.reason for lack in unrecorded.values()]
     unnamed_mutes = [mute for mute in past.mutes_earlier if any(mute not in reason for reason in reasons)]
@@ -95,6 +90,17 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
         yield f"{whom} also failed while it fired ({error})."
     if about.state == "absent" and name in past.resolution_errors and name not in past.resolved:
         yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
+
+
+def _earlier_page(
+    past: Past, name: tuple[str, str], lack: _Unrecorded | None, *, is_open: bool
+) -> Iterator[str]:
+    """The notification of an integration that has got only earlier firings of the incident."""
+    whom, page = "/".join(name), past.notified_earlier[name]
+    yield f"{whom} was notified{notified_at(page, ' that it fired')}{_of_last_firing(lack, is_open=is_open)}."
+    yield from _first_page(past, name, page)
+    if error := past.errors_earlier.get(name):
+        yield f"{whom} had failed earlier in its incident ({error})."
 
 
 def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> Iterator[str]:

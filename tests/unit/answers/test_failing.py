@@ -177,7 +177,10 @@ def test_a_test_alert_takes_the_labels_by_which_a_template_chooses_the_address(h
         assert retest(nodes, "page&label==x")[0] == 400
         (tried,) = retest(nodes, "page")[1]["integrations"]
         assert tried["error"] == ""
-        assert tried["warning"] == 'templates choose its address, and only that of {i="page"} was tried'
+        assert (
+            tried["warning"]
+            == 'templates choose its address, and only that of a TestAlert with {i="page"} was tried'
+        )
 
 
 def test_a_test_alert_that_arrives_ends_the_failure_although_its_resolution_is_refused(monkeypatch):

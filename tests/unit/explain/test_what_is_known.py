@@ -889,3 +889,27 @@ def test_a_short_silence_does_not_hide_that_a_relapse_was_no_news(nodes: Nodes) 
     fire(nodes, alert, 3000)
     nodes.pass_s(60)
     assert "for notified; besides, it was silenced" in of_notifications(nodes, "filter=instance=a")[0]
+
+
+def test_a_last_blip_does_not_hide_the_failure_that_made_the_page_late(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE)
+    nodes.pass_s(1400)
+    nodes.receivers["pager"].mode = "well"
+    nodes.pass_s(400)
+    nodes.post(PAGE, ends_in_s=0, began_s=1800)
+    nodes.pass_s(30)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(9000)
+    assert "pager/webhook[0] had failed earlier in its incident (unexpected status code 503)." in said(nodes)
+
+
+def test_without_a_history_a_repeated_resolution_does_not_deny_the_page() -> None:
+    with Nodes(CONFIG, 1, "chat pager lead") as nodes:
+        fire(nodes, PAGE, 400)
+        nodes.pass_s(400)
+        nodes.post(PAGE | {"instance": "b"})
+        nodes.pass_s(60)
+        nodes.post(PAGE, ends_in_s=-460, began_s=860)
+        nodes.pass_s(5)
+        assert not any(sentence.startswith(NOBODY) for sentence in said(nodes, "filter=instance=a"))
