@@ -206,7 +206,10 @@ def _listed(matchers: Sequence[str]) -> str:
 
 
 def in_local_time(text: str, now: str, layout: str = times.DATE_FORMAT) -> str:
-    """A text with local times, in a layout of Go if one is given. Without it, times of today have no date."""
+    """A text with local times, in a layout of Go if one is given.
+
+    Without it, times of today have no date, unless they would seem to share that of an earlier time in their line.
+    """
     today = _local(now)[_DAY]
 
     def shown(found: re.Match[str]) -> str:
@@ -214,7 +217,9 @@ def in_local_time(text: str, now: str, layout: str = times.DATE_FORMAT) -> str:
         if layout != times.DATE_FORMAT:
             return times.shown(local, layout)
         clock = local[_MINUTE] if local[_SECOND].endswith(":00") else local[_SECOND]
-        return clock if local[_DAY] == today else f"{local[_DAY]} {clock}"
+        earlier = _TIME.findall(text, text.rfind("\n", 0, found.start()) + 1, found.start())
+        is_clear = local[_DAY] == today and all(_local(moment)[_DAY] == today for moment in earlier)
+        return clock if is_clear else f"{local[_DAY]} {clock}"
 
     return _TIME.sub(shown, text)
 

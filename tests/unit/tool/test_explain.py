@@ -198,3 +198,9 @@ def test_a_peer_is_asked_at_the_port_of_the_node_that_named_it():
 def test_times_may_have_a_layout_of_go():
     text = "until 2026-12-18T03:14:20Z"
     assert in_local_time(text, "2026-12-18T03:00:00.000Z", "Jan 2 15:04 MST") == "until Dec 18 04:14 CET"
+
+
+def test_a_time_of_today_has_its_date_after_one_of_another_day() -> None:
+    text = "from 2026-12-17T12:00:00Z to 2026-12-18T12:00:00Z\nat 2026-12-18T12:00:00Z"
+    period, moment = in_local_time(text, "2026-12-18T12:00:00.000Z").split("\n")
+    assert (period.count("2026-12-1"), moment.count("2026")) == (2, 0)
