@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 from amfast.explain.explanation import Explanation, LastNotification, Past
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed, moment, notified_at
+from amfast.model.alert import NEVER_NS
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
 
@@ -97,8 +98,13 @@ def _earlier_page(
 ) -> Iterator[str]:
     """The notification of an integration that has got only earlier firings of the incident."""
     whom, page = "/".join(name), past.notified_earlier[name]
-    yield f"{whom} was notified{notified_at(page, ' that it fired')}{_of_last_firing(lack, is_open=is_open)}."
+    but = _of_last_firing(lack, is_open=is_open)
+    yield f"{whom} was notified{notified_at(page, ' that it fired')}{but}."
     yield from _first_page(past, name, page)
+    later = _mutes_found(past, name[0], page.at_ns or 0, NEVER_NS)
+    is_said = len(later) == 1 and lack is not None and not is_open and bool(past.mutes)
+    if later and not is_said:
+        yield f"After {whom} was notified, {listed(later[:LISTED_MAX])}."
     if error := past.errors_earlier.get(name):
         yield f"{whom} had failed earlier in its incident ({error})."
 
@@ -109,23 +115,28 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
     if first.at_ns != named.at_ns:
         # The record may begin within the incident, so this is not called the first.
         yield f"{whom} was notified already{notified_at(first)}, before the alert ended and came back."
-    notified_ns = (first.at_ns or 0) - NS
+    notified_ns = first.at_ns or 0
+    if mutes := _mutes_found(past, name[0], 0, notified_ns - NS):
+        when = "" if first.at_ns == named.at_ns else " that time"
+        yield f"Before {whom} was notified{when}, {listed(mutes[:LISTED_MAX])}."
+
+
+def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> list[str]:
+    """What flushes have first found to mute the alert for a receiver between two times."""
     mutes = [
         f"it was {mute}" if began_ns is None else f"it was {mute} from {moment(began_ns)}"
         for mute, (found_ns, began_ns) in (past.mutes | past.mutes_earlier).items()
-        if found_ns < notified_ns
+        if since_ns <= found_ns < until_ns
     ]
     # Of a route for the day and one for the night to the same receiver, one is muted while the other notifies.
     routes = [
-        past.first_muted.get(route.group_id, (notified_ns, ()))
+        past.first_muted.get(route.group_id, (until_ns, ()))
         for route in past.routes
-        if route.receiver == name[0]
+        if route.receiver == receiver
     ]
-    if routes and all(muted_ns + ARRIVAL_NS < notified_ns for muted_ns, _ in routes):
+    if routes and all(since_ns <= muted_ns < until_ns - ARRIVAL_NS for muted_ns, _ in routes):
         mutes.append(muted_by(routes[0][1]))
-    if mutes:
-        when = "" if first.at_ns == named.at_ns else " that time"
-        yield f"Before {whom} was notified{when}, {listed(mutes[:LISTED_MAX])}."
+    return mutes
 
 
 def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:

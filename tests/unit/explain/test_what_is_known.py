@@ -913,3 +913,16 @@ def test_without_a_history_a_repeated_resolution_does_not_deny_the_page() -> Non
         nodes.post(PAGE, ends_in_s=-460, began_s=860)
         nodes.pass_s(5)
         assert not any(sentence.startswith(NOBODY) for sentence in said(nodes, "filter=instance=a"))
+
+
+def test_the_silence_under_which_a_paged_alert_goes_on_flapping_is_named(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 200)
+    nodes.silence("instance=a", for_s=20_000)
+    for _ in range(5):
+        nodes.pass_s(30)
+        fire(nodes, PAGE, 700)
+    nodes.pass_s(9000)
+    assert any(
+        sentence.startswith("After pager/webhook[0] was notified, it was silenced by ops")
+        for sentence in said(nodes)
+    )
