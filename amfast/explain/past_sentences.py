@@ -107,6 +107,8 @@ def _earlier_page(
         yield f"After {whom} was notified, {listed(later[:LISTED_MAX])}."
     if error := past.errors_earlier.get(name):
         yield f"{whom} had failed earlier in its incident ({error})."
+    elif is_open and (error := past.errors.get(name)):
+        yield f"{whom} failed while it last fired ({error})."
 
 
 def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> Iterator[str]:
@@ -119,6 +121,8 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
     if mutes := _mutes_found(past, name[0], 0, notified_ns - NS):
         when = "" if first.at_ns == named.at_ns else " that time"
         yield f"Before {whom} was notified{when}, {listed(mutes[:LISTED_MAX])}."
+    if mutes := _mutes_found(past, name[0], notified_ns, (named.at_ns or 0) - NS):
+        yield f"Before {whom} was notified again, {listed(mutes[:LISTED_MAX])}."
 
 
 def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> list[str]:

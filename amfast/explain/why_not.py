@@ -141,11 +141,20 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
         return f"{short if is_one_firing else young}, less than the min_age of {format_duration(route.min_age_ns)}"
     if length_ns < route.group_wait_ns and not route.min_age_ns:
         return f"{short}, less than the group_wait of {format_duration(route.group_wait_ns)}"
+    if route.min_age_ns and past.mutes_earlier and not (past.mutes or past.acknowledged_earlier):
+        return f"the time in which it was muted does not count for the min_age of {format_duration(route.min_age_ns)}"
+    return _between_flushes(past, route, length_ns, age_ns, ends_ns, may_have_been_muted=may_have_been_muted)
+
+
+def _between_flushes(
+    past: Past, route: PastRoute, length_ns: int, age_ns: int, ends_ns: int, *, may_have_been_muted: bool
+) -> str:
+    """How an alert can have been due for less than a ``group_interval``; empty if it cannot."""
     if past.starts_at_ns is None or past.was_muted_otherwise or may_have_been_muted:
         return ""
     had_ns, due_ns = ends_ns - past.arrived_ns, age_ns - route.min_age_ns
     if length_ns < route.group_interval_ns:
-        brief = short
+        brief = f"it fired for only {format_duration(length_ns // NS * NS)}"
     elif route.min_age_ns and 0 <= due_ns < route.group_interval_ns:
         brief = f"it ended {format_duration(due_ns // NS * NS)} after it had reached the min_age"
     elif 0 < had_ns < route.group_interval_ns:

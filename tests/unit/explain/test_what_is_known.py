@@ -926,3 +926,29 @@ def test_the_silence_under_which_a_paged_alert_goes_on_flapping_is_named(nodes: 
         sentence.startswith("After pager/webhook[0] was notified, it was silenced by ops")
         for sentence in said(nodes)
     )
+
+
+def test_the_silence_between_two_pages_of_an_incident_is_named(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 200)
+    nodes.pass_s(200)
+    nodes.silence("instance=a", for_s=7200)
+    fire(nodes, PAGE, 8000)
+    nodes.pass_s(9000)
+    assert any(
+        sentence.startswith("Before pager/webhook[0] was notified again, it was silenced")
+        for sentence in said(nodes)
+    )
+
+
+def test_an_incident_that_was_mostly_silenced_is_too_young_to_escalate(tmp_path: Path) -> None:
+    config = CONFIG.replace("receiver: lead, mute_time_intervals: [morning]", "receiver: lead")
+    with Nodes(config, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        nodes.silence("team=slow", for_s=7200)
+        fire(nodes, SLOW, 7150)
+        nodes.pass_s(100)
+        fire(nodes, SLOW, 420)
+        nodes.pass_s(9000)
+        assert of_notifications(nodes) == [
+            f"{NOBODY}the time in which it was muted does not count for the min_age of 15m."
+        ]
+        assert any("was silenced by ops" in sentence for sentence in said(nodes))
