@@ -224,6 +224,8 @@ class PastMute(NamedTuple):
 
     found_ns: int
     began_ns: int | None
+    ends_ns: int | None = None
+    """The end that a silence had at that time. Somebody may have changed it since."""
 
 
 @dataclass(slots=True)

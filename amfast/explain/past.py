@@ -223,7 +223,9 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         if mention.at_ns < past.since_ns - _BATCH_NS or is_too_late:
             continue
         mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
-        times = PastMute(mention.at_ns, _ns(start) if start else None)
+        times = PastMute(
+            mention.at_ns, _ns(start) if start else None, _ns(by["endsAt"]) if "endsAt" in by else None
+        )
         if mention.at_ns >= past.arrived_ns - _BATCH_NS:
             if not was_over:
                 past.mutes.setdefault(mute, times)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from amfast.explain.explanation import Explanation, LastNotification, Past
+from amfast.explain.explanation import Explanation, LastNotification, Past, PastMute
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed, moment, notified_at
 from amfast.model.alert import NEVER_NS
@@ -128,9 +128,9 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
 def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> list[str]:
     """What flushes have first found to mute the alert for a receiver between two times."""
     mutes = [
-        f"it was {mute}" if began_ns is None else f"it was {mute} from {moment(began_ns)}"
-        for mute, (found_ns, began_ns) in (past.mutes | past.mutes_earlier).items()
-        if since_ns <= found_ns < until_ns
+        f"it was {mute}{_period(times)}"
+        for mute, times in (past.mutes | past.mutes_earlier).items()
+        if since_ns <= times.found_ns < until_ns
     ]
     # Of a route for the day and one for the night to the same receiver, one is muted while the other notifies.
     routes = [
@@ -141,6 +141,11 @@ def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> lis
     if routes and all(since_ns <= muted_ns < until_ns - ARRIVAL_NS for muted_ns, _ in routes):
         mutes.append(muted_by(routes[0][1]))
     return mutes
+
+
+def _period(mute: PastMute) -> str:
+    since = "" if mute.began_ns is None else f" from {moment(mute.began_ns)}"
+    return since if mute.ends_ns is None else f"{since}, set to end at {moment(mute.ends_ns)}"
 
 
 def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:

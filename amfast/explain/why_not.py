@@ -141,9 +141,22 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
         return f"{short if is_one_firing else young}, less than the min_age of {format_duration(route.min_age_ns)}"
     if length_ns < route.group_wait_ns and not route.min_age_ns:
         return f"{short}, less than the group_wait of {format_duration(route.group_wait_ns)}"
-    if route.min_age_ns and past.mutes_earlier and not (past.mutes or past.acknowledged_earlier):
+    if _was_mostly_muted(past, route, ends_ns):
         return f"the time in which it was muted does not count for the min_age of {format_duration(route.min_age_ns)}"
     return _between_flushes(past, route, length_ns, age_ns, ends_ns, may_have_been_muted=may_have_been_muted)
+
+
+def _was_mostly_muted(past: Past, route: PastRoute, ends_ns: int) -> bool:
+    """Whether the mutes of earlier firings have left an incident less time than the ``min_age`` of a route."""
+    has_escalated = any(receiver == route.receiver for receiver, _ in past.notified_earlier)
+    if not route.min_age_ns or has_escalated or past.mutes or past.acknowledged_earlier:
+        return False
+    age_ns = ends_ns - (past.incident_began_ns or ends_ns)
+    return any(
+        age_ns - (min(mute.ends_ns, ends_ns) - max(mute.began_ns, ends_ns - age_ns)) < route.min_age_ns
+        for mute in past.mutes_earlier.values()
+        if mute.began_ns is not None and mute.ends_ns is not None
+    )
 
 
 def _between_flushes(
@@ -152,6 +165,9 @@ def _between_flushes(
     """How an alert can have been due for less than a ``group_interval``; empty if it cannot."""
     if past.starts_at_ns is None or past.was_muted_otherwise or may_have_been_muted:
         return ""
+    has_escalated = any(receiver == route.receiver for receiver, _ in past.notified_earlier)
+    if route.min_age_ns and not has_escalated and (past.mutes_earlier or route.group_id in past.first_muted):
+        return ""  # It is not recorded how much of its age was muted, and did not count.
     had_ns, due_ns = ends_ns - past.arrived_ns, age_ns - route.min_age_ns
     if length_ns < route.group_interval_ns:
         brief = f"it fired for only {format_duration(length_ns // NS * NS)}"

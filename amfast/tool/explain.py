@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from ipaddress import ip_address
 from typing import Any, Final
@@ -213,15 +214,24 @@ def in_local_time(text: str, now: str, layout: str = times.DATE_FORMAT) -> str:
     today = _local(now)[_DAY]
 
     def shown(found: re.Match[str]) -> str:
-        local = _local(found[0])
+        try:
+            local = _local(found[0])
+        except ValueError:  # A comment may have something that only looks like a time.
+            return found[0]
         if layout != times.DATE_FORMAT:
             return times.shown(local, layout)
         clock = local[_MINUTE] if local[_SECOND].endswith(":00") else local[_SECOND]
         earlier = _TIME.findall(text, text.rfind("\n", 0, found.start()) + 1, found.start())
-        is_clear = local[_DAY] == today and all(_local(moment)[_DAY] == today for moment in earlier)
+        is_clear = local[_DAY] == today and not any(day != today for day in _days(earlier))
         return clock if is_clear else f"{local[_DAY]} {clock}"
 
     return _TIME.sub(shown, text)
+
+
+def _days(texts: Sequence[str]) -> Iterator[str]:
+    for text in texts:
+        with suppress(ValueError):
+            yield _local(text)[_DAY]
 
 
 def _local(text: str) -> str:

@@ -646,8 +646,8 @@ def test_the_silence_that_made_a_page_late_is_named(nodes: Nodes) -> None:
     fire(nodes, PAGE, 8000)
     nodes.pass_s(9000)
     assert (
-        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z."
-        in said(nodes)
+        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z, "
+        "set to end at 10:00:30Z." in said(nodes)
     )
 
 
@@ -809,8 +809,8 @@ def test_a_silence_during_earlier_flapping_has_made_the_first_page_late(nodes: N
     fire(nodes, PAGE, 900)
     nodes.pass_s(9000)
     assert (
-        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z."
-        in said(nodes)
+        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z, "
+        "set to end at 08:17:10Z." in said(nodes)
     )
 
 
@@ -952,3 +952,14 @@ def test_an_incident_that_was_mostly_silenced_is_too_young_to_escalate(tmp_path:
             f"{NOBODY}the time in which it was muted does not count for the min_age of 15m."
         ]
         assert any("was silenced by ops" in sentence for sentence in said(nodes))
+
+
+def test_a_short_silence_long_ago_is_not_blamed_for_a_missed_escalation(tmp_path: Path) -> None:
+    config = CONFIG.replace("receiver: lead, mute_time_intervals: [morning]", "receiver: lead")
+    with Nodes(config, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        nodes.silence("team=slow", for_s=300)
+        fire(nodes, SLOW, 7000)
+        nodes.pass_s(200)
+        fire(nodes, SLOW, 10)
+        nodes.pass_s(9000)
+        assert not any("does not count for the min_age" in sentence for sentence in said(nodes))

@@ -204,3 +204,8 @@ def test_a_time_of_today_has_its_date_after_one_of_another_day() -> None:
     text = "from 2026-12-17T12:00:00Z to 2026-12-18T12:00:00Z\nat 2026-12-18T12:00:00Z"
     period, moment = in_local_time(text, "2026-12-18T12:00:00.000Z").split("\n")
     assert (period.count("2026-12-1"), moment.count("2026")) == (2, 0)
+
+
+def test_a_comment_that_only_looks_like_a_time_stays_as_it_is() -> None:
+    text = "(see 2026-13-45T99:00:00Z) until 2026-12-18T12:00:00Z"
+    assert in_local_time(text, "2026-12-18T12:00:00.000Z").startswith("(see 2026-13-45T99:00:00Z) until ")
