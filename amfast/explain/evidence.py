@@ -102,6 +102,8 @@ class Inquiry:
         shared = await self.of_all()
         _, past = shared.alerts.get(fingerprint, (labels, Past()))
         needed_ns = min(past.since_ns or 0, since_ns or past.since_ns or 0)
+        if past.ends_at_ns is not None and not past.was_notified and past.previous is None:
+            needed_ns = 0  # An earlier incident may have been notified.
         if not shared.is_too_short(needed_ns) or self._own_pages >= _OWN_PAGES_MAX:
             return shared
         self._own_pages += 1
@@ -143,10 +145,11 @@ def _evidence_in(page: Any) -> Evidence:  # noqa: ANN401 - JSON
     if page["next"]:
         evidence.unread_ns = max(evidence.unread_ns, at_ns or LAST_NS)
     for fingerprint, of_alert in mentions.items():
-        evidence.alerts[fingerprint] = (
-            make_labels(of_alert[0].alert["labels"]),
-            past_of(of_alert),
-        )
+        past = past_of(of_alert)
+        if past.lacks_start and past.since_ns is not None and evidence.unread_ns:
+            # The incident reaches into the entries that were not read.
+            past.since_ns = min(past.since_ns, evidence.unread_ns)
+        evidence.alerts[fingerprint] = make_labels(of_alert[0].alert["labels"]), past
     return evidence
 
 

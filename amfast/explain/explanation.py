@@ -239,6 +239,8 @@ class Past:
     """When the start was recorded."""
     since_ns: int | None = None
     """From when its incident may have been notified."""
+    lacks_start: bool = False
+    """Whether the entries that were read begin in the middle of a firing of its incident."""
     incident_began_ns: int | None = None
     """When it was first recorded as firing after its last long gap."""
     notified: dict[tuple[str, str], LastNotification] = field(default_factory=dict)

@@ -69,6 +69,7 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[Past, Sequence[Mention]
     _note_earlier(past, earlier)
     for mention in filter(_is_page, chain.from_iterable(firings)):
         _note_notified(past.notified_first, mention)
+    past.lacks_start = not any(mention.kind == "fired" for mention in firings[-1])
     past.incident_began_ns = _incident_began_ns(events)
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
     for mention in mentions:

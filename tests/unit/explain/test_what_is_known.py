@@ -963,3 +963,19 @@ def test_a_short_silence_long_ago_is_not_blamed_for_a_missed_escalation(tmp_path
         fire(nodes, SLOW, 10)
         nodes.pass_s(9000)
         assert not any("does not count for the min_age" in sentence for sentence in said(nodes))
+
+
+def test_the_entries_of_other_alerts_do_not_hide_the_page_before_a_blip(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(60)
+    for number in range(60):
+        fire(nodes, {"alertname": "HostDown", "instance": str(number)}, 4)
+        nodes.pass_s(4)
+    nodes.post(PAGE, ends_in_s=0, began_s=540)
+    nodes.pass_s(70)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(2400)
+    (alert,) = nodes.get("explain?filter=alertname=HostDown&limit=1")["alerts"]
+    assert alert["labels"] == PAGE
+    assert any(sentence.startswith("pager/webhook[0] was notified at") for sentence in alert["sentences"])
+    assert not any(sentence.startswith(NOBODY) for sentence in alert["sentences"])
