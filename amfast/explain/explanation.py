@@ -269,6 +269,8 @@ class Past:
     """What a flush has found to mute it while it fired, in words such as ``silenced by ada``."""
     mutes_earlier: dict[str, PastMute] = field(default_factory=dict)
     """The same for the earlier firings of its incident."""
+    every_mute: dict[tuple[str, int | None], PastMute] = field(default_factory=dict)
+    """All mutes of its incident by their words and their start, as one cause may mute it twice."""
     was_muted_otherwise: bool = False
     """Whether one of those may have lasted into this firing."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
@@ -297,6 +299,7 @@ class Past:
             unanswered=self.unanswered,
             notified_earlier=self.notified_earlier | self.notified,
             notified_first=self.notified_first,
+            every_mute=self.every_mute,
             mutes_earlier=self.mutes_earlier | self.mutes,
             acknowledged_earlier=self.acknowledged_earlier,
         )

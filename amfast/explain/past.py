@@ -230,8 +230,10 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         if mention.at_ns >= past.arrived_ns - _BATCH_NS:
             if not was_over:
                 past.mutes.setdefault(mute, times)
+                past.every_mute.setdefault((mute, times.began_ns), times)
             continue
         past.mutes_earlier.setdefault(mute, times)
+        past.every_mute.setdefault((mute, times.began_ns), times)
         if not was_over:
             past.was_muted_otherwise = True
             if "acknowledgedAt" in by:

@@ -129,7 +129,7 @@ def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> lis
     """What flushes have first found to mute the alert for a receiver between two times."""
     mutes = [
         f"it was {mute}{_period(times)}"
-        for mute, times in (past.mutes | past.mutes_earlier).items()
+        for (mute, _), times in past.every_mute.items()
         if since_ns <= times.found_ns < until_ns
     ]
     # Of a route for the day and one for the night to the same receiver, one is muted while the other notifies.

@@ -142,7 +142,7 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
     if length_ns < route.group_wait_ns and not route.min_age_ns:
         return f"{short}, less than the group_wait of {format_duration(route.group_wait_ns)}"
     if _was_mostly_muted(past, route, ends_ns):
-        return f"the time in which it was muted does not count for the min_age of {format_duration(route.min_age_ns)}"
+        return f"muted time did not count for the min_age of {format_duration(route.min_age_ns)}"
     return _between_flushes(past, route, length_ns, age_ns, ends_ns, may_have_been_muted=may_have_been_muted)
 
 

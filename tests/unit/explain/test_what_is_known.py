@@ -948,9 +948,7 @@ def test_an_incident_that_was_mostly_silenced_is_too_young_to_escalate(tmp_path:
         nodes.pass_s(100)
         fire(nodes, SLOW, 420)
         nodes.pass_s(9000)
-        assert of_notifications(nodes) == [
-            f"{NOBODY}the time in which it was muted does not count for the min_age of 15m."
-        ]
+        assert of_notifications(nodes) == [f"{NOBODY}muted time did not count for the min_age of 15m."]
         assert any("was silenced by ops" in sentence for sentence in said(nodes))
 
 
@@ -962,7 +960,7 @@ def test_a_short_silence_long_ago_is_not_blamed_for_a_missed_escalation(tmp_path
         nodes.pass_s(200)
         fire(nodes, SLOW, 10)
         nodes.pass_s(9000)
-        assert not any("does not count for the min_age" in sentence for sentence in said(nodes))
+        assert not any("did not count for the min_age" in sentence for sentence in said(nodes))
 
 
 def test_the_entries_of_other_alerts_do_not_hide_the_page_before_a_blip(nodes: Nodes) -> None:
@@ -979,3 +977,13 @@ def test_the_entries_of_other_alerts_do_not_hide_the_page_before_a_blip(nodes: N
     assert alert["labels"] == PAGE
     assert any(sentence.startswith("pager/webhook[0] was notified at") for sentence in alert["sentences"])
     assert not any(sentence.startswith(NOBODY) for sentence in alert["sentences"])
+
+
+def test_a_second_silence_with_the_same_words_is_named_too(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=200)
+    fire(nodes, PAGE, 600)
+    nodes.silence("instance=a", for_s=20_000)
+    nodes.pass_s(30)
+    fire(nodes, PAGE, 3000)
+    nodes.pass_s(9000)
+    assert any("from 08:10:30Z, set to end" in sentence for sentence in said(nodes))
