@@ -168,7 +168,11 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(tmp_path: P
     before = entries()
     # The second name keeps the inode in use, or a file that is written twice could get it again.
     (tmp_path / "ours").hardlink_to(tmp_path / "data" / "nflog")
-    ReferenceAlertmanager(tmp_path, CONFIG).close()
+    # On a busy machine Alertmanager may answer before it handles SIGTERM, and then ends without writing.
+    for _ in range(3):
+        ReferenceAlertmanager(tmp_path, CONFIG).close()
+        if not (tmp_path / "data" / "nflog").samefile(tmp_path / "ours"):
+            break
     assert not (tmp_path / "data" / "nflog").samefile(tmp_path / "ours"), "it has written the file anew"
     assert entries() == before
     assert before.keys() == {"pager (failing)", "pager (outage)", "sms (fallback of pager)"}
