@@ -28,7 +28,7 @@ from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
 from amfast.explain.past import may_have_fired_ns
-from amfast.explain.wording import ARRIVAL_NS, UNANSWERED
+from amfast.explain.wording import ARRIVAL_NS, ON_TIME_NS, UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
@@ -248,15 +248,20 @@ class _Explainer:
         """The notification log mostly suffices for an alert that fires, which spares the history a search.
 
         But the log forgets an alert that expires. If its sender was only cut off, it comes back with its old start.
+        Nor does the log say what has held up a page.
         """
         integrations = [integration for group in groups for integration in group.integrations]
         if any(integration.doubt for integration in integrations):
             return True
         if any(integration.last and integration.last.has_only_changes for integration in integrations):
             return True
-        if alert is None or self._at_ns or about.silences or alert.starts_at_ns > about.now_ns - ARRIVAL_NS:
+        if alert is None or self._at_ns or alert.starts_at_ns > about.now_ns - ARRIVAL_NS:
             return False
-        return any(integration.last is None or not integration.last.fires for integration in integrations)
+        if any(_may_have_been_late(group, alert.starts_at_ns) for group in groups):
+            return True
+        return not about.silences and any(
+            integration.last is None or not integration.last.fires for integration in integrations
+        )
 
     def _since_ns(self, labels: Labels, alert: StoredAlert | None) -> int | None:
         """From when a stored alert may have been notified: in this firing, or in its last incident if it is over."""
@@ -600,6 +605,13 @@ class _About(NamedTuple):
     evidence: Evidence | None = None
     doubt: str = "the history was not asked"
     """Why the history may lack a notification of it; empty if it cannot."""
+
+
+def _may_have_been_late(group: ex.Group, starts_ns: int) -> bool:
+    """Whether the last notification of an integration came later than a new group would have sent its first."""
+    due_ns = starts_ns + max(group.group_wait_ns, group.min_age_ns)
+    notifications = filter(None, (integration.last for integration in group.integrations))
+    return any((last.at_ns or 0) > due_ns + ON_TIME_NS for last in notifications)
 
 
 def _end_ns(alert: StoredAlert | None, past: ex.Past | None) -> int | None:

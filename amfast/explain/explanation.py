@@ -251,6 +251,8 @@ class Past:
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
     errors_earlier: dict[tuple[str, str], str] = field(default_factory=dict)
     """The last error of each integration in the earlier firings of the same incident."""
+    errors_before_page: dict[tuple[str, str], str] = field(default_factory=dict)
+    """The last error of each integration before its first notification of the incident."""
     resolution_errors: dict[tuple[str, str], str] = field(default_factory=dict)
     """The last error of each integration in notifying its resolution."""
     unanswered: set[tuple[str, str]] = field(default_factory=set)

@@ -69,6 +69,11 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[Past, Sequence[Mention]
     _note_earlier(past, earlier)
     for mention in filter(_is_page, chain.from_iterable(firings)):
         _note_notified(past.notified_first, mention)
+    for mention in chain.from_iterable(firings):
+        if mention.kind == "failed" and mention.alert["state"] == "firing":
+            first = past.notified_first.get(_integration(mention))
+            if first is not None and mention.at_ns < (first.at_ns or 0):
+                past.errors_before_page.setdefault(_integration(mention), _error(mention))
     past.lacks_start = not any(mention.kind == "fired" for mention in firings[-1])
     past.incident_began_ns = _incident_began_ns(events)
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])

@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from amfast.explain.explanation import Explanation, LastNotification, Past, PastMute
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, UNANSWERED, listed, moment, notified_at
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, ON_TIME_NS, UNANSWERED, listed, moment, notified_at
 from amfast.model.alert import NEVER_NS
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
@@ -54,8 +54,36 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     if unnamed_mutes and past.since_ns is not None:
         mutes = listed(unnamed_mutes[:LISTED_MAX])
         yield f"It had fired before, from {moment(past.since_ns)} on, and was {mutes} then."
+    elif about.incident_began_ns is None and _began_earlier(past):
+        yield f"It had fired already at {moment(past.incident_began_ns or 0)}, within the same incident."
     if past.previous is not None and not past.was_notified:
         yield _previous_incident(past.previous)
+
+
+def late_pages(about: Explanation) -> Iterator[str]:
+    """What came before the first notifications of an alert that still fires, if those were late."""
+    past = about.past or Past()
+    for name, first in past.notified_first.items():
+        if not _was_late(past, name[0], first):
+            continue
+        facts = _mutes_found(past, name[0], 0, (first.at_ns or 0) - NS)
+        if error := past.errors_before_page.get(name):
+            facts.append(f"an attempt failed ({error})")
+        if facts:
+            yield f"Before {'/'.join(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."
+
+
+def _began_earlier(past: Past) -> bool:
+    return past.incident_began_ns is not None and past.incident_began_ns + ARRIVAL_NS < past.arrived_ns
+
+
+def _was_late(past: Past, receiver: str, first: LastNotification) -> bool:
+    """Whether the first notification of an incident came later than its routes would have sent it in a new group."""
+    waits_ns = [
+        max(route.group_wait_ns, route.min_age_ns) for route in past.routes if route.receiver == receiver
+    ]
+    began_ns = min(past.incident_began_ns or past.arrived_ns, past.since_ns or past.arrived_ns)
+    return (first.at_ns or 0) > began_ns + min(waits_ns, default=0) + ON_TIME_NS
 
 
 def _previous_incident(past: Past) -> str:
@@ -102,6 +130,7 @@ def _earlier_page(
     yield f"{whom} was notified{notified_at(page, ' that it fired')}{but}."
     yield from _first_page(past, name, page)
     later = _mutes_found(past, name[0], page.at_ns or 0, NEVER_NS)
+    later = [mute for mute in later if mute not in but]
     is_said = len(later) == 1 and lack is not None and not is_open and bool(past.mutes)
     if later and not is_said:
         yield f"After {whom} was notified, {listed(later[:LISTED_MAX])}."
@@ -118,11 +147,11 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
         # The record may begin within the incident, so this is not called the first.
         yield f"{whom} was notified already{notified_at(first)}, before the alert ended and came back."
     notified_ns = first.at_ns or 0
-    if mutes := _mutes_found(past, name[0], 0, notified_ns - NS):
+    if _was_late(past, name[0], first) and (mutes := _mutes_found(past, name[0], 0, notified_ns - NS)):
         when = "" if first.at_ns == named.at_ns else " that time"
         yield f"Before {whom} was notified{when}, {listed(mutes[:LISTED_MAX])}."
     if mutes := _mutes_found(past, name[0], notified_ns, (named.at_ns or 0) - NS):
-        yield f"Before {whom} was notified again, {listed(mutes[:LISTED_MAX])}."
+        yield f"Between these notifications of {whom}, {listed(mutes[:LISTED_MAX])}."
 
 
 def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> list[str]:

@@ -23,7 +23,7 @@ from amfast.explain.explanation import (
     Turn,
     Unknown,
 )
-from amfast.explain.past_sentences import may_others_know, past_sentences
+from amfast.explain.past_sentences import late_pages, may_others_know, past_sentences
 from amfast.explain.twins import with_twins_joined
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, UNANSWERED, listed, moment, notified_at
 from amfast.matching.matcher import format_matchers
@@ -56,6 +56,8 @@ def _all(about: Explanation) -> Iterator[str]:
     yield from _groups(about)
     if about.state == "resolved":
         yield from past_sentences(about)
+    elif about.state == "firing":
+        yield from late_pages(about)
     yield from _failures(about)
     yield from _incident(about)
     is_due = any(one.next for group in about.groups for one in group.integrations)
@@ -156,9 +158,6 @@ def _unknown(about: Explanation, unknown: Unknown) -> Iterator[str]:
 def _incident(about: Explanation) -> Iterator[str]:
     """An incident is named if it did not begin with the alert, or if a further blip could still escalate."""
     if (began_ns := about.incident_began_ns) is None:
-        past = about.past or Past()
-        if past.incident_began_ns is not None and past.incident_began_ns + ARRIVAL_NS < past.arrived_ns:
-            yield f"It had fired already at {moment(past.incident_began_ns)}, within the same incident."
         return
     over_ns = 0 if about.firing_ns is None else about.firing_ns[1] + QUIET_S * NS
     if about.now_ns < over_ns and any(group.min_age_ns for group in about.groups):

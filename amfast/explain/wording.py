@@ -10,6 +10,8 @@ from amfast.model.timestamp import NS, Time, format_nano
 
 ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
+ON_TIME_NS: Final = 20 * NS
+"""A notification that comes this long after it was due, as after a peer wait, needs no reason."""
 LISTED_MAX: Final = 5
 NO_NEWS: Final = "without send_resolved, the node still took the alert for notified"
 UNANSWERED: Final = "an attempt without an answer may have arrived"

@@ -487,7 +487,7 @@ def test_the_silence_between_two_pages_of_an_incident_is_named(nodes: Nodes) -> 
     fire(nodes, PAGE, 8000)
     nodes.pass_s(9000)
     assert any(
-        sentence.startswith("Before pager/webhook[0] was notified again, it was silenced")
+        sentence.startswith("Between these notifications of pager/webhook[0], it was silenced")
         for sentence in said(nodes)
     )
 
@@ -539,3 +539,57 @@ def test_a_second_silence_with_the_same_words_is_named_too(nodes: Nodes) -> None
     fire(nodes, PAGE, 3000)
     nodes.pass_s(9000)
     assert any("from 08:10:30Z, set to end" in sentence for sentence in said(nodes))
+
+
+@pytest.mark.parametrize("asked_after_s", [3700, 30_000])
+def test_the_silence_that_made_a_page_late_is_named_while_the_alert_fires(
+    nodes: Nodes, asked_after_s: int
+) -> None:
+    nodes.silence("instance=a", for_s=3600)
+    nodes.post(PAGE, ends_in_s=90_000)
+    nodes.pass_s(asked_after_s)
+    assert (
+        "Before pager/webhook[0] was notified at 09:01:00Z, it was silenced by ops@example.org (node drain) "
+        "from 08:00:30Z, set to end at 09:00:30Z." in said(nodes)
+    )
+
+
+def test_the_failure_that_made_a_page_late_is_named_while_the_alert_fires(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE, ends_in_s=90_000)
+    nodes.pass_s(900)
+    nodes.receivers["pager"].mode = "well"
+    nodes.pass_s(900)
+    assert any(
+        sentence.startswith("Before pager/webhook[0] was notified at")
+        and sentence.endswith("an attempt failed (unexpected status code 503).")
+        for sentence in said(nodes)
+    )
+
+
+def test_a_repeat_is_not_taken_for_a_late_page(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=90_000)
+    nodes.pass_s(600)
+    nodes.silence("instance=a", for_s=600)
+    nodes.pass_s(30_000)
+    assert len(said(nodes)) == 1
+
+
+def test_a_silence_that_was_over_when_the_page_was_due_is_not_named(tmp_path: Path) -> None:
+    quick = "  - {matchers: [severity=page], receiver: chat, group_wait: 1s, continue: true}\n"
+    config = CONFIG.replace("  routes:\n", "  routes:\n" + quick)
+    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.silence("instance=a", for_s=10)
+        fire(nodes, PAGE, 900)
+        nodes.pass_s(9000)
+        before = [sentence for sentence in said(nodes) if sentence.startswith("Before")]
+        assert [sentence.split()[1] for sentence in before] == ["chat/webhook[0]"]
+
+
+def test_the_start_of_an_incident_is_said_once(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=8500)
+    fire(nodes, PAGE, 8400)
+    nodes.pass_s(200)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(9000)
+    assert sum(sentence.startswith("It had fired") for sentence in said(nodes)) == 1
