@@ -32,7 +32,7 @@ from amfast.model.notification import WITH_ONE_INCIDENT, Notification
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
-from amfast.notify.attempts import Known, carried_over
+from amfast.notify.attempts import Known, carried_over, note_changes
 from amfast.notify.delivery import Delivery, Target
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failing import Failing, IntegrationName, failing, follow_configuration, named_integrations
@@ -338,6 +338,8 @@ class Coordinator:
         before, self._in_force = self._in_force, new
         for receiver_name, integrations in new.known.items():
             follow_configuration(self.nflog, receiver_name, integrations)
+            if before is not None:
+                note_changes(integrations, before.known.get(receiver_name, ()), parts.clock.now_ns())
         parts.context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers

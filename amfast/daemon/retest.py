@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.daemon import sample_alerts
 from amfast.daemon.coordinator import Coordinator
 from amfast.dispatch.route import Route
@@ -16,11 +15,10 @@ from amfast.events import Delivered, GroupInfo, Recording, warning_details
 from amfast.model.entry_kinds import TEST_REASON
 from amfast.model.labels import Labels, format_labels, make_labels
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.pace import Destination
 from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import FIRST
 from amfast.notify.delivery import Delivery
-from amfast.notify.failing import IntegrationName
+from amfast.notify.failing import IntegrationName, has_one_address
 from amfast.notify.failure_log import end_outage, logged_outage
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
@@ -31,11 +29,6 @@ _ANSWER_S: Final = 25
 _PAUSE_S: Final = 1.5
 """The resolution waits this long, as many services take one message a second."""
 _OVERDUE: Final = "a real notification is still overdue until the next flush of its group"
-_RECIPIENT_KEYS: Final = (
-    *("to", "channel", "room_id", "routing_key", "responders", "project"),
-    *("to_user", "to_party", "to_tag", "topic_arn", "target_arn", "phone_number"),
-)
-"""These keys of integrations choose among the recipients behind one destination."""
 _GROUP_KEY: Final = 'test:{alertname="TestAlert"}'
 """No route makes such a key, so the test neither joins nor closes a real incident."""
 
@@ -70,8 +63,8 @@ class Retests:
         if (outage := logged_outage(nflog, key)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
         # Where templates choose the address, the test goes the way of the notification that has failed.
-        has_one_address = _has_one_address(delivery)
-        if not has_one_address:
+        is_fixed = has_one_address(delivery.attempts, delivery.destination)
+        if not is_fixed:
             labels = make_labels({**sample_alerts.labels_in_key(outage.group_key), **labels})
         body = sample_alerts.body_of(labels, {})
         route = self._route_of(name[0], outage.group_key, labels)
@@ -79,7 +72,7 @@ class Retests:
             return Retested(*name[1:], error)
         end_outage(nflog, key)
         warnings = [delivery.attempts.flaw]
-        if not has_one_address:
+        if not is_fixed:
             warnings.append(
                 f"templates choose its address, and only that of a TestAlert with {format_labels(labels)} was tried"
             )
@@ -146,9 +139,3 @@ class Retests:
             data = await in_steps(data_in_steps(notification, route_labels_rendered=False), self._clock.pause)
             notification.route_labels, _ = templates.route_labels(data)
         return notification
-
-
-def _has_one_address(delivery: Delivery) -> bool:
-    """Whether no template chooses where the messages of an integration go, or to whom."""
-    recipients = [getattr(delivery.attempts.config, key, "") for key in _RECIPIENT_KEYS]
-    return isinstance(delivery.destination, Destination) and TEMPLATE_MARK not in repr(recipients)

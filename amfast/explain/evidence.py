@@ -21,9 +21,11 @@ from amfast.model.entry_kinds import OF_FLUSHES
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
+from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 
 AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
+FindSilence = Callable[[str], Silence | None]
 
 _INTERRUPTIONS: Final = ("started", "stopped", "lost")
 _KINDS: Final = ("fired", "ended", "notified", "failed", *OF_FLUSHES, *_INTERRUPTIONS)
@@ -84,7 +86,10 @@ def _hole_in(coverage: Coverage, since_ns: int, until_ns: int) -> str:
 class Inquiry:
     """Asks the history when that is first needed. Without ``ask``, ``lack`` says why there is no history."""
 
-    def __init__(self, ask: AskHistory | None, lack: str, matchers: Sequence[Matcher]) -> None:
+    def __init__(
+        self, ask: AskHistory | None, lack: str, matchers: Sequence[Matcher], find_silence: FindSilence
+    ) -> None:
+        self._find_silence = find_silence
         self._ask = ask
         self._lack = lack
         self._matchers = matchers
@@ -119,7 +124,7 @@ class Inquiry:
             return Evidence(lack=self._lack)
         try:
             query = HistoryQuery(matchers, kinds=_KINDS, limit=size, alerts=size)
-            return _evidence_in(json.loads(await self._ask(query)))
+            return _evidence_in(json.loads(await self._ask(query)), self._find_silence)
         except NoHistory as error:
             why = str(error)
         except TooMuch:
@@ -129,7 +134,7 @@ class Inquiry:
         return Evidence(lack=f"the history cannot be asked: {why}", has_failed=True)
 
 
-def _evidence_in(page: Any) -> Evidence:  # noqa: ANN401 - JSON
+def _evidence_in(page: Any, find_silence: FindSilence) -> Evidence:  # noqa: ANN401 - JSON
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)
     at_ns = 0
@@ -140,8 +145,9 @@ def _evidence_in(page: Any) -> Evidence:  # noqa: ANN401 - JSON
             continue
         if entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0)) > len(entry["alerts"]):
             evidence.unread_ns = max(evidence.unread_ns, at_ns)
+        silence = find_silence(entry["by"]["silence"]) if entry["event"] == "silenced" else None
         for alert in entry["alerts"]:
-            mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert))
+            mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence))
     if page["next"]:
         evidence.unread_ns = max(evidence.unread_ns, at_ns or LAST_NS)
     for fingerprint, of_alert in mentions.items():

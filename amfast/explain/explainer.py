@@ -106,7 +106,7 @@ async def explain(
             if parts.has_history
             else "the history is switched off"
         )
-        inquiry = Inquiry(parts.history, lack, matchers)
+        inquiry = Inquiry(parts.history, lack, matchers, parts.silences.get)
         gone = [] if found else [of_alert for of_alert, _ in (await inquiry.of_all()).alerts.values()]
         explainer = _Explainer(parts, inquiry, at_ns)
         explanations = [await explainer.explanation(alert.labels, alert) for alert in found]
@@ -227,6 +227,7 @@ class _Explainer:
             is_other_time=self._at_ns is not None,
             past=about.past,
             ended_by=self._ended_by(about, alert),
+            is_resolved_by_sender=alert is not None and _is_resolved_by_sender(alert),
             coverage=evidence.coverage,
             doubt=about.doubt,
             no_history=evidence.lack if evidence.has_failed or alert is None else "",
@@ -302,8 +303,7 @@ class _Explainer:
         recorded = None if about.past is None else about.past.ended_by
         if recorded is not None or alert is None:
             return recorded
-        _, _, _, _, (reported_ns, _), _, _ = alert.fields()
-        return "sender" if alert.ends_at_ns <= reported_ns else "expiry"
+        return "sender" if _is_resolved_by_sender(alert) else "expiry"
 
     def _incident_began_ns(self, labels: Labels) -> int | None:
         incident = self._parts.store.incidents.of(label_fingerprint(labels))
@@ -439,12 +439,16 @@ class _Explainer:
         queue = outgoing.queue if outgoing is not None and outgoing.is_in_line else None
         is_paused = queue is not None and queue.paused_until_us > self._parts.clock.monotonic_us()
         last = self._last(about, key, integration.send_resolved)
+        if last is not None and last.at_ns is not None and last.at_ns < delivery.attempts.changed_ns:
+            last = replace(last, is_of_other_settings=True)
         name, past = _name_of(key), about.past or ex.Past()
         is_unrecorded = (about.is_there or about.past is not None) and name not in past.notified
         doubt = ""
         if is_unrecorded and last is not None and last.at_ns is None and name not in past.notified_earlier:
-            # The log also owes a resolution after an attempt that may have arrived.
-            doubt = about.doubt or (UNANSWERED if integration.send_resolved else "")
+            # The log owes a resolution for an earlier incident, or after an attempt that may have arrived.
+            doubt = about.doubt or (
+                UNANSWERED if integration.send_resolved and name in past.unanswered else ""
+            )
         is_unrecorded &= not (last and last.fires)
         if is_unrecorded:
             is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
@@ -480,20 +484,36 @@ class _Explainer:
 
     def _last(self, about: _About, key: LogKey, send_resolved: bool) -> ex.LastNotification | None:
         last = self._logged(key).last(about.hash, send_resolved=send_resolved)
-        if last and last.at_ns and not last.fires and about.firing_ns and last.at_ns < about.firing_ns[0]:
+        if (
+            last
+            and last.at_ns
+            and not last.fires
+            and about.firing_ns
+            and last.at_ns < _last_arrival_ns(about)
+        ):
             return None  # That was the resolution of an earlier firing.
         if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
             # A resolution may be owed only because an attempt without an answer may have arrived.
             last = None
-        if about.past is None:
-            return last
+        return last if about.past is None else self._by_history(about, about.past, key, last)
+
+    def _by_history(
+        self, about: _About, past: ex.Past, key: LogKey, last: ex.LastNotification | None
+    ) -> ex.LastNotification | None:
+        """Correct the last notification of the log by what the history has of the messages."""
+        is_recorded_whole = past.ends_at_ns is not None and about.is_over and not about.doubt
+        if last and not last.fires and is_recorded_whole and _name_of(key) not in past.resolved:
+            return None  # An entry of the log keeps the resolutions that its message has left out as known.
         if last and last.has_only_changes:
-            incidents = filter(None, (about.past, about.past.previous))
-            listed = ((past.notified_earlier | past.notified_last).get(_name_of(key)) for past in incidents)
+            incidents = filter(None, (past, past.previous))
+            listed = (
+                (incident.notified_earlier | incident.notified_last).get(_name_of(key))
+                for incident in incidents
+            )
             return next(filter(None, listed), last)
         if (last is None or last.at_ns is None) and not about.is_over:
-            return about.past.notified_last.get(_name_of(key), last)
-        resolution = about.past.resolved.get(_name_of(key))
+            return past.notified_last.get(_name_of(key), last)
+        resolution = past.resolved.get(_name_of(key))
         if last and not last.fires and resolution and (resolution.at_ns or 0) + NS < (last.at_ns or 0):
             return resolution
         return last
@@ -605,6 +625,16 @@ class _About(NamedTuple):
     evidence: Evidence | None = None
     doubt: str = "the history was not asked"
     """Why the history may lack a notification of it; empty if it cannot."""
+
+
+def _last_arrival_ns(about: _About) -> int:
+    """When the last firing of an alert that is over began here. After an expiry, its sender names an earlier start."""
+    return max(0 if about.firing_ns is None else about.firing_ns[0], (about.past or ex.Past()).arrived_ns)
+
+
+def _is_resolved_by_sender(alert: StoredAlert) -> bool:
+    _, _, _, _, (reported_ns, _), _, _ = alert.fields()
+    return alert.ends_at_ns <= reported_ns
 
 
 def _may_have_been_late(group: ex.Group, starts_ns: int) -> bool:

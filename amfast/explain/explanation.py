@@ -85,6 +85,8 @@ class LastNotification:
     """What did not work of it, such as a recipient who was refused."""
     has_only_changes: bool = False
     """Whether the message has listed only what had changed, and it is not known whether this alert had."""
+    is_of_other_settings: bool = False
+    """Whether a reload has changed the integration since. The log goes by its index, as in Alertmanager."""
 
     @property
     def has_listed(self) -> bool:
@@ -225,7 +227,8 @@ class PastMute(NamedTuple):
     found_ns: int
     began_ns: int | None
     ends_ns: int | None = None
-    """The end that a silence had at that time. Somebody may have changed it since."""
+    is_end_known: bool = False
+    """Otherwise the end is that which a silence had at the flush, and somebody may have changed it since."""
 
 
 @dataclass(slots=True)
@@ -362,6 +365,8 @@ class Explanation:
     """This is set if the labels are those of the question, and not of an alert."""
     ended_by: EndedBy | None = None
     """What has ended an alert that is over; None if that is not known."""
+    is_resolved_by_sender: bool = False
+    """Whether the last report of the stored alert was its resolution, which may have followed an expiry."""
     coverage: Coverage | None = None
     """Of which times the history has a record; None if it was not read."""
     no_history: str = ""

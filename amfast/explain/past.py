@@ -11,6 +11,7 @@ from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
 from amfast.model.incident import QUIET_S
+from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED
 
@@ -27,6 +28,8 @@ class Mention(NamedTuple):
     at_ns: int
     entry: Any
     alert: Any
+    silence: Silence | None = None
+    """The silence of the entry as it is now, unless the node has forgotten it. Its end may have changed since."""
 
     @property
     def kind(self) -> str:
@@ -225,13 +228,14 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         # An inhibition has the start of its source, which may be older than the rule.
         has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
-        was_over = "endsAt" in by and _ns(by["endsAt"]) <= past.arrived_ns
+        ends_ns = _ns(by["endsAt"]) if "endsAt" in by else None
+        if mention.silence is not None:
+            ends_ns = mention.silence.ends_at_ns
+        was_over = ends_ns is not None and ends_ns <= past.arrived_ns
         if mention.at_ns < past.since_ns - _BATCH_NS or is_too_late:
             continue
         mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
-        times = PastMute(
-            mention.at_ns, _ns(start) if start else None, _ns(by["endsAt"]) if "endsAt" in by else None
-        )
+        times = PastMute(mention.at_ns, _ns(start) if start else None, ends_ns, mention.silence is not None)
         if mention.at_ns >= past.arrived_ns - _BATCH_NS:
             if not was_over:
                 past.mutes.setdefault(mute, times)

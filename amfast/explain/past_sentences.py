@@ -13,7 +13,7 @@ from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
 
 _EXPIRED: Final = (
-    "It expired because nobody repeated it. No resolution had arrived, so the problem may go on."
+    "It expired because nobody repeated it. No resolution had come by then, so the problem may go on."
 )
 _RESENT_NS: Final = 600 * NS
 """Prometheus repeats a resolution for longer than this, so a shorter gap hides none."""
@@ -98,6 +98,8 @@ def _previous_incident(past: Past) -> str:
 
 
 def _expired(about: Explanation) -> str:
+    if about.is_resolved_by_sender:
+        return "It expired because nobody repeated it. Its sender has resolved it since."
     ends_ns = about.ends_at_ns or (about.past or Past()).ends_at_ns or 0
     gaps = about.coverage.gaps_within(ends_ns - QUIET_S * NS, ends_ns) if about.coverage else ()
     for gap in gaps:
@@ -169,12 +171,12 @@ def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> lis
     ]
     if routes and all(since_ns <= muted_ns < until_ns - ARRIVAL_NS for muted_ns, _ in routes):
         mutes.append(muted_by(routes[0][1]))
-    return mutes
+    return list(dict.fromkeys(mutes))
 
 
 def _period(mute: PastMute) -> str:
     since = "" if mute.began_ns is None else f" from {moment(mute.began_ns)}"
-    return since if mute.ends_ns is None else f"{since}, set to end at {moment(mute.ends_ns)}"
+    return f"{since} until {moment(mute.ends_ns or 0)}" if mute.is_end_known else since
 
 
 def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:

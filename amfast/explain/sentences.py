@@ -124,6 +124,7 @@ def _which_alert(about: Explanation) -> Iterator[str]:
         nor = "" if about.coverage is None else ", and the history has none"
         yield f"This node knows no alert with these labels{nor}."
         if about.coverage is not None:
+            yield "One that has reached the node only after its end leaves no entry."
             yield about.coverage.sentence()
     elif about.state == "absent" and past is not None:
         since = "" if past.starts_at_ns is None else f" from {moment(past.starts_at_ns)}"

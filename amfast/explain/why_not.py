@@ -54,7 +54,7 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
     if about.past is None and about.coverage and not about.doubt and _length_ns(about) > ARRIVAL_NS:
-        return "it was over already whenever it arrived, which may be due to the clock of its sender"
+        return "it was over already whenever it arrived, as after a break in the network or by a slow clock"
     by_routes = _by_recorded_routes if past.routes else _by_present_route
     return _with_mutes(
         by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt)), mutes

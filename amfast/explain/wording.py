@@ -16,6 +16,9 @@ LISTED_MAX: Final = 5
 NO_NEWS: Final = "without send_resolved, the node still took the alert for notified"
 UNANSWERED: Final = "an attempt without an answer may have arrived"
 _CUT: Final = " in a cut message, which may only have counted this alert"
+_CHANGED: Final = (
+    " (a reload has changed or moved this integration since, so that may have gone to another address)"
+)
 _ONLY_CHANGES: Final = " in a message that listed only what had changed"
 
 
@@ -30,6 +33,7 @@ def notified_at(last: LastNotification, what: str = "") -> str:
     by = f" by {last.node}" if last.node else ""
     when = " before" if last.at_ns is None else f" at {moment(last.at_ns)}{by}"
     but = f" (not all of it worked: {last.warning})" if last.warning else ""
+    but += _CHANGED if last.is_of_other_settings else ""
     if last.is_cut or last.has_only_changes:
         return f" of its group{when}{_CUT if last.is_cut else _ONLY_CHANGES}{but}"
     return f"{when}{what}{but}"

@@ -66,6 +66,8 @@ class Attempts:
 
     def __init__(self, config: IntegrationConfig | None = None) -> None:
         self.config = config
+        self.changed_ns = 0
+        """When a reload has given the integration's kind and index to these settings; 0 if none has."""
         self.flaw = ""
         """What did not work of the last notification that was delivered, such as a recipient who was refused."""
         self._last: Attempt | None = None
@@ -161,3 +163,13 @@ def carried_over(integrations: Sequence[IntegrationConfig], before: Sequence[Kno
             left.remove(known)
         found.append(known or (config, Attempts(config)))
     return found
+
+
+def note_changes(known: Sequence[Known], before: Sequence[Known], now_ns: int) -> None:
+    """Note the integrations of a receiver that have taken the index of one with other settings."""
+    for kind in {config.kind for config, _ in known}:
+        earlier = [config for config, _ in before if config.kind == kind]
+        present = [(config, attempts) for config, attempts in known if config.kind == kind]
+        for (config, attempts), earlier_config in zip(present, earlier, strict=False):
+            if config != earlier_config:
+                attempts.changed_ns = now_ns

@@ -191,7 +191,7 @@ class Delivery:
             and (failed := self.attempts.settle(flush.group_key)) is not None
         ):
             name = flush.receiver, self.integration.kind, self.integration.index
-            note_abandoned(context.nflog, name, self.attempts, key, failed, context.clock)
+            note_abandoned(context.nflog, name, self.attempts, self.destination, key, failed, context.clock)
 
     def _pending(self, key: Key) -> frozenset[int]:
         """The alerts that the group has to keep when they are resolved, as the integration has yet to hear of that."""

@@ -15,11 +15,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.integration_digests import settings_digest
+from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
+from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.attempts import Attempt, Attempts, Known
 from amfast.notify.failure_log import (
     LoggedOutage,
@@ -33,6 +35,11 @@ from amfast.notify.pending_resolved import Key
 from amfast.notify.writer import writer_of
 from amfast.runtime.clock import Clock
 
+_RECIPIENT_KEYS: Final = (
+    *("to", "channel", "room_id", "routing_key", "responders", "project"),
+    *("to_user", "to_party", "to_tag", "topic_arn", "target_arn", "phone_number"),
+)
+"""These keys of integrations choose among the recipients behind one destination."""
 IntegrationName = tuple[str, str, int]
 """An integration is named by its receiver, its kind and its index."""
 
@@ -113,6 +120,7 @@ def note_abandoned(
     nflog: NotificationLog,
     name: IntegrationName,
     attempts: Attempts,
+    destination: DestinationOf,
     key: Key,
     attempt: Attempt,
     clock: Clock,
@@ -120,7 +128,8 @@ def note_abandoned(
     """Note that a notification was overdue until its alerts ended or were muted.
 
     If its message was refused, that is a lost page whatever has arrived for other groups. If the service, its address
-    or the credentials were at fault, a delivery since shows that they are mended.
+    or the credentials were at fault, a delivery since shows that they are mended, unless templates may have chosen
+    another address for it.
     """
     now_ns = clock.now_ns()
     zero_ns = now_ns - clock.monotonic_us() * 1000
@@ -131,11 +140,18 @@ def note_abandoned(
         # A peer may have delivered the message, and then have logged the end of its group over that entry.
         entry = nflog.peek(key)
         is_left_to_peer = entry is not None and entry.timestamp_ns > began_ns and nflog.is_of_peer(entry)
-        if attempt.outage is None and not (attempt.is_misdirected or is_left_to_peer):
+        is_of_service = attempt.outage is not None or attempt.is_misdirected
+        if not (is_left_to_peer or (is_of_service and has_one_address(attempts, destination))):
             began_ns = now_ns
         note_overdue(
             nflog, name, attempts, outage_of(attempts, key, attempt.error, began_ns, is_down=False), now_ns
         )
+
+
+def has_one_address(attempts: Attempts, destination: DestinationOf) -> bool:
+    """Whether no template chooses where the messages of an integration go, or to whom."""
+    recipients = [getattr(attempts.config, key, "") for key in _RECIPIENT_KEYS]
+    return isinstance(destination, Destination) and TEMPLATE_MARK not in repr(recipients)
 
 
 def named_integrations(

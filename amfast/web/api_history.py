@@ -97,7 +97,7 @@ class HistoryApi:
 def read_question(params: Params, mode: MatcherMode, now_ns: int) -> HistoryQuery:
     """Parse the query. Raises BadParameter for the first invalid parameter."""
     receiver = receiver_pattern(params)
-    kinds = params.many("event")
+    kinds = list(dict.fromkeys(params.many("event")))
     if strange := [kind for kind in kinds if kind not in KINDS]:
         raise BadParameter(f"there is no event {strange[0][:64]!r}, but {', '.join(KINDS)}")
     return HistoryQuery(

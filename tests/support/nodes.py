@@ -144,6 +144,8 @@ class Nodes:
 
         def start_anew() -> None:
             node.machine.lose("everything")
+            for file in () if node.history_folder is None else list(node.history_folder.iterdir()):
+                file.unlink()
             self.loop.after(0, node.start)
 
         self.loop.at(self.loop.now_us, node.stop, start_anew)

@@ -1,15 +1,14 @@
 """The health, the list of receivers and the metric agree on when an integration is failing."""
 
 import json
-from types import SimpleNamespace
 
 import pytest
 
 from amfast.config.integration_digests import service_digest, settings_digest
 from amfast.config.load import loads
-from amfast.daemon.retest import _has_one_address
 from amfast.model.pace import Destination
 from amfast.notify.attempts import Attempts
+from amfast.notify.failing import has_one_address
 from amfast.tool.history import describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
@@ -371,7 +370,16 @@ def test_the_later_attempt_of_an_older_member_does_not_hide_since_when_an_integr
 def test_a_retest_knows_that_a_template_chooses_the_recipient_of_a_mail(to, has_one):
     mail = f"{{to: '{to}@x.example', from: a@x.example, smarthost: 'x.example:25'}}"
     config = loads(f"route: {{receiver: a}}\nreceivers: [{{name: a, email_configs: [{mail}]}}]", "")
-    delivery = SimpleNamespace(
-        destination=Destination("email", b""), attempts=Attempts(config.receivers[0].integrations[0])
-    )
-    assert _has_one_address(delivery) == has_one
+    attempts = Attempts(config.receivers[0].integrations[0])
+    assert has_one_address(attempts, Destination("email", b"")) == has_one
+
+
+@pytest.mark.parametrize("mode", ["fails", "refuses"])
+def test_a_delivery_to_another_address_does_not_hide_a_page_that_is_lost_later(mode):
+    with Nodes(CONFIG.replace("http://page/", "http://{{ .GroupLabels.i }}/"), 1, "page other") as nodes:
+        nodes.receivers["page"].mode = mode
+        nodes.post({"i": "page"}, ends_in_s=100)
+        nodes.pass_s(95)
+        nodes.post({"i": "other"})
+        nodes.pass_s(900)
+        assert failing(nodes) == [0]

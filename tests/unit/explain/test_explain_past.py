@@ -116,12 +116,13 @@ def test_assumed_labels_and_near_names_are_named(nodes: Nodes) -> None:
     nodes.post({"alertname": "DiskFull", "instance": "db1"})
     assert said(nodes, "filter=alertname=hostdown") == [
         "This node knows no alert with these labels, and the history has none.",
+        "One that has reached the node only after its end leaves no entry.",
         "The history begins at 08:00:00Z.",
         'Did you mean alertname="HostDown"?',
         'What follows assumes no other labels than {alertname="hostdown"}; routes also ask for severity and team.',
         "One would be sent to chat 30s after it arrives.",
     ]
-    assert said(nodes, "filter=alertname=DiskFull&filter=instanse=db1")[2] == 'Did you mean instance="db1"?'
+    assert said(nodes, "filter=alertname=DiskFull&filter=instanse=db1")[3] == 'Did you mean instance="db1"?'
 
 
 # Why nobody was notified

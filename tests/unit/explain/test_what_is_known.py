@@ -91,12 +91,9 @@ def test_alerts_that_share_its_labels_do_not_push_its_notification_off_the_page(
 # Holes in the record
 
 
-def test_a_replaced_node_does_not_know_what_its_predecessor_has_notified(
-    nodes: Nodes, tmp_path: Path
-) -> None:
+def test_a_replaced_node_does_not_know_what_its_predecessor_has_notified(nodes: Nodes) -> None:
     nodes.post(PAGE)
     nodes.pass_s(90)
-    nodes.nodes[0].history_folder = tmp_path
     nodes.replace(0)
     nodes.post(PAGE, began_s=91)
     begins = "the history begins only at 08:02:00Z."

@@ -139,7 +139,7 @@ def test_an_alert_from_a_sender_whose_clock_is_behind_has_never_fired_here(nodes
     nodes.post(PAGE, ends_in_s=-120, began_s=500)
     nodes.pass_s(5)
     assert of_notifications(nodes) == [
-        f"{NOBODY}it was over already whenever it arrived, which may be due to the clock of its sender."
+        f"{NOBODY}it was over already whenever it arrived, as after a break in the network or by a slow clock."
     ]
 
 
@@ -198,8 +198,8 @@ def test_the_silence_that_made_a_page_late_is_named(nodes: Nodes) -> None:
     fire(nodes, PAGE, 8000)
     nodes.pass_s(9000)
     assert (
-        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z, "
-        "set to end at 10:00:30Z." in said(nodes)
+        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z "
+        "until 10:00:30Z." in said(nodes)
     )
 
 
@@ -361,8 +361,8 @@ def test_a_silence_during_earlier_flapping_has_made_the_first_page_late(nodes: N
     fire(nodes, PAGE, 900)
     nodes.pass_s(9000)
     assert (
-        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z, "
-        "set to end at 08:17:10Z." in said(nodes)
+        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z "
+        "until 08:17:10Z." in said(nodes)
     )
 
 
@@ -538,7 +538,7 @@ def test_a_second_silence_with_the_same_words_is_named_too(nodes: Nodes) -> None
     nodes.pass_s(30)
     fire(nodes, PAGE, 3000)
     nodes.pass_s(9000)
-    assert any("from 08:10:30Z, set to end" in sentence for sentence in said(nodes))
+    assert any("from 08:10:30Z until" in sentence for sentence in said(nodes))
 
 
 @pytest.mark.parametrize("asked_after_s", [3700, 30_000])
@@ -550,7 +550,7 @@ def test_the_silence_that_made_a_page_late_is_named_while_the_alert_fires(
     nodes.pass_s(asked_after_s)
     assert (
         "Before pager/webhook[0] was notified at 09:01:00Z, it was silenced by ops@example.org (node drain) "
-        "from 08:00:30Z, set to end at 09:00:30Z." in said(nodes)
+        "from 08:00:30Z until 09:00:30Z." in said(nodes)
     )
 
 
