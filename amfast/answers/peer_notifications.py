@@ -16,7 +16,7 @@ from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
 from amfast.notify.failing import IntegrationName
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WARNING_CHARS_MAX, listed_in
+from amfast.notify.receiver_data import ALL_LISTED_AT, LEFT_OUT, WARNING, WARNING_CHARS_MAX, listed_in
 from amfast.notify.writer import Writer, writer_of
 from amfast.runtime.slices import portions
 
@@ -74,9 +74,11 @@ class PeerNotifications:
             self._early.append(entry)
         elif (writer := self._note(entry)) is not None and (keep := self._recording.keep) is not None:
             resolved = entry.resolved if self._sends_resolved[_integration(entry)] else ()
-            alerts = entry.firing, resolved
             group = self._group(entry.group_key, entry.receiver)
             texts = self._nflog.notes_of(entry)
+            if left_out := listed_in(texts, LEFT_OUT):
+                resolved = tuple(alert for alert in resolved if alert not in left_out)
+            alerts = entry.firing, resolved
             details = warning_details(texts[WARNING][:WARNING_CHARS_MAX]) if texts.get(WARNING) else b""
             if (listed := listed_in(texts)) is None and ALL_LISTED_AT in texts:
                 details += ONLY_CHANGES_DETAILS

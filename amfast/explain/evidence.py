@@ -65,7 +65,7 @@ class Evidence:
         if self.is_too_short(since_ns):
             return "the history has more entries for these labels than explain reads"
         until_ns = ends_ns + _ANSWER_NS
-        if hole := _hole_in(self.coverage, since_ns, until_ns):
+        if hole := hole_in(self.coverage, since_ns, until_ns):
             return hole
         # The other nodes go on recording, but they learn of a notification only after its answer.
         for at_ns, words in reversed(self.interruptions):
@@ -74,7 +74,7 @@ class Evidence:
         return ""
 
 
-def _hole_in(coverage: Coverage, since_ns: int, until_ns: int) -> str:
+def hole_in(coverage: Coverage, since_ns: int, until_ns: int) -> str:
     """The first thing that a coverage lacks of a period, in words; empty if it lacks nothing."""
     if since_ns < coverage.since_ns:
         return f"the history begins only at {_time(coverage.since_ns)}"

@@ -501,8 +501,7 @@ class _Explainer:
         self, about: _About, past: ex.Past, key: LogKey, last: ex.LastNotification | None
     ) -> ex.LastNotification | None:
         """Correct the last notification of the log by what the history has of the messages."""
-        is_recorded_whole = past.ends_at_ns is not None and about.is_over and not about.doubt
-        if last and not last.fires and is_recorded_whole and _name_of(key) not in past.resolved:
+        if last and not last.fires and _name_of(key) not in past.resolved and _would_be_recorded(about, last):
             return None  # An entry of the log keeps the resolutions that its message has left out as known.
         if last and last.has_only_changes:
             incidents = filter(None, (past, past.previous))
@@ -625,6 +624,14 @@ class _About(NamedTuple):
     evidence: Evidence | None = None
     doubt: str = "the history was not asked"
     """Why the history may lack a notification of it; empty if it cannot."""
+
+
+def _would_be_recorded(about: _About, resolution: ex.LastNotification) -> bool:
+    """Whether the history has the end of an alert, and a whole record of the time of a message."""
+    if about.evidence is None or about.past is None or about.past.ends_at_ns is None:
+        return False
+    sent_ns = resolution.at_ns or 0
+    return about.is_over and not about.evidence.doubt(sent_ns, sent_ns)
 
 
 def _last_arrival_ns(about: _About) -> int:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from amfast.explain.evidence import hole_in
 from amfast.explain.explanation import Explanation, LastNotification, Past, PastMute
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, ON_TIME_NS, UNANSWERED, listed, moment, notified_at
@@ -25,8 +26,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     if about.ended_by == "expiry":
         yield _expired(about)
     past = about.past or Past()
-    if past.starts_at_ns is not None and past.arrived_ns - past.starts_at_ns >= QUIET_S * NS:
-        yield f"It arrived, or came back, only at {moment(past.arrived_ns)}."
+    yield from _late_arrival(about, past)
     for notified in past.notified:
         yield from _page(about, past, notified)
     integrations = [(group, one) for group in about.groups for one in group.integrations]
@@ -58,6 +58,18 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         yield f"It had fired already at {moment(past.incident_began_ns or 0)}, within the same incident."
     if past.previous is not None and not past.was_notified:
         yield _previous_incident(past.previous)
+
+
+def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:
+    """That an alert was recorded long after its start, which says something of the alert only within the coverage."""
+    if past.starts_at_ns is None or about.coverage is None:
+        return
+    late_ns = past.arrived_ns - past.starts_at_ns
+    if hole := hole_in(about.coverage, past.starts_at_ns, past.arrived_ns):
+        if late_ns > ARRIVAL_NS and past.was_notified:
+            yield f"Earlier notifications may be missing here: {hole}."
+    elif late_ns >= QUIET_S * NS:
+        yield f"It arrived, or came back, only at {moment(past.arrived_ns)}."
 
 
 def late_pages(about: Explanation) -> Iterator[str]:

@@ -249,13 +249,13 @@ def _since(
     is_of_earlier_firing = (
         (last.at_ns or about.now_ns) + ARRIVAL_NS < (about.starts_at_ns or 0) <= about.now_ns
     )
-    if is_of_earlier_firing and not (one.send_resolved or trouble or coming.is_news):
-        return f" of an earlier firing ({NO_NEWS}){_again(coming)}"
     if trouble:
         return f"; the next notification has not arrived yet: {trouble}"
+    is_no_news = is_of_earlier_firing and not (one.send_resolved or coming.is_news)
+    of_which = f" of an earlier firing ({NO_NEWS})" if is_no_news else ""
     if one.only_changes and coming.fires and not coming.is_news and coming.reason != REPEAT:
-        return f"; the message at {_when(coming)} lists only what has changed in its group"
-    return _again(coming)
+        return f"{of_which}; the message at {_when(coming)} lists only what has changed in its group"
+    return of_which + _again(coming)
 
 
 def _not_yet(

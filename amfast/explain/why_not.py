@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from amfast.explain.explanation import Explanation, Group, Integration, Past, PastRoute
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, listed
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, listed, moment
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 
@@ -46,7 +46,7 @@ def was_no_news(about: Explanation, past: Past, group: Group, integration: Integ
 
 
 def _of_last_firing(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
-    mutes = list(past.mutes) or (past.acknowledged_earlier if group.min_age_ns else [])
+    mutes = _mutes_of(past) or (past.acknowledged_earlier if group.min_age_ns else [])
     if error := past.errors.get((group.receiver, integration.name)):
         return _with_mutes(f"{integration.name} failed ({error})", mutes)
     if integration.has_waited or (group.receiver, integration.name) in past.ended_in_line:
@@ -71,9 +71,20 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
     else:
         reason = _too_short(about, past, route, may_have_been_muted=bool(past.mutes or about.doubt))
     return (
-        _with_mutes(reason, list(past.mutes))
+        _with_mutes(reason, _mutes_of(past))
         or "it had a route there when it began, which a reload has taken away"
     )
+
+
+def _mutes_of(past: Past) -> list[str]:
+    """The mutes of the last firing. One that was over before the alert says so, as it is only a part of the reason."""
+    ends_ns = {words: mute.ends_ns or 0 for (words, _), mute in past.every_mute.items() if mute.is_end_known}
+    return [
+        f"{words} until {moment(ends_ns[words])}"
+        if 0 < ends_ns.get(words, 0) < (past.ends_at_ns or 0)
+        else words
+        for words in past.mutes
+    ]
 
 
 def _with_mutes(reason: str, mutes: Sequence[str]) -> str:

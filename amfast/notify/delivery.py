@@ -37,6 +37,7 @@ from amfast.notify.receiver_data import (
     ACKNOWLEDGED_AT,
     ALL_LISTED_AT,
     KEY_SUFFIX,
+    LEFT_OUT,
     LISTED,
     WARNING,
     WARNING_CHARS_MAX,
@@ -594,26 +595,33 @@ class Delivery:
         else:
             # The entry that is about to be replaced shows whether a peer has delivered what failed here.
             self._settle_attempt(flush, due.key)
-        data, kept = _receiver_data(due), notification.kept
+        data, kept = _receiver_data(due), self._texts_to_log(flush, due, notification)
+        at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us, sent_us)
+        if notification.alerts:
+            self._record(flush, due, notification, at_ns)
+        return due
+
+    def _texts_to_log(self, flush: Flush, due: Due, notification: Notification) -> Mapping[str, str]:
+        """What the integration keeps, and the notes of ``receiver_data.py``."""
+        kept = notification.kept
         if notification.listed is not None and due.entry is not None:
             kept = {**kept, ALL_LISTED_AT: str(all_listed_ns(due.entry)), **listed_text(notification.listed)}
         if flush.acknowledged is not None and not flush.acknowledged.firing.isdisjoint(due.firing):
             kept = {**kept, ACKNOWLEDGED_AT: str(flush.now_ns)}
         if key_suffix := self._key_suffix_of(due):
             kept = {**kept, KEY_SUFFIX: key_suffix}
+        if self.integration.send_resolved and len(due.sent_alerts) < len(due.alerts):
+            kept = {**kept, **listed_text(set(due.resolved).difference(due.sent_alerts.resolved), LEFT_OUT)}
         if notification.is_cut:
             kept = {**kept, WAS_CUT: "true"}
         if notification.trouble:
             kept = {**kept, WARNING: notification.trouble[:WARNING_CHARS_MAX]}
-        at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us, sent_us)
-        if notification.alerts:
-            self._record(flush, due, notification, at_ns)
-        return due
+        return kept
 
     def _notification(self, flush: Flush, due: Due) -> Notification:
         data = _receiver_data(due)
         kept = texts_in(data) if data else {}
-        for name in (ALL_LISTED_AT, LISTED, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT, WARNING):
+        for name in (ALL_LISTED_AT, LISTED, LEFT_OUT, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT, WARNING):
             kept.pop(name, None)
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:

@@ -62,7 +62,7 @@ def failing(
     now_us = clock.monotonic_us()
     zero_ns = clock.now_ns() - now_us * 1000  # Monotonic time was 0 at this wall time.
 
-    outage = logged_outage(nflog, (b"", *name))
+    outage = _outage_in_force(nflog, name, attempts)
     attempt = attempts.overdue(now_us, partial(_is_made_good, nflog, name, attempts, zero_ns))
     if attempt is None:
         return outage and Failing(
@@ -70,6 +70,15 @@ def failing(
         )
     since_ns = zero_ns + attempt.first_began_us * 1000
     return Failing(min(since_ns, outage.since_ns) if outage else since_ns, attempt.trouble(now_us), attempt)
+
+
+def _outage_in_force(
+    nflog: NotificationLog, name: IntegrationName, attempts: Attempts
+) -> LoggedOutage | None:
+    outage = logged_outage(nflog, (b"", *name))
+    if outage is None or not outage.is_set_aside:
+        return outage
+    return outage if attempts.config and outage.settings == settings_digest(attempts.config) else None
 
 
 def _is_made_good(
@@ -103,7 +112,7 @@ def note_overdue(
 ) -> None:
     """Begin an outage, unless it is known or a success has followed the failure."""
     key = b"", *name
-    known = logged_outage(nflog, key)
+    known = _outage_in_force(nflog, name, attempts)
     # A time in the future comes from a wrong clock, and must not put off the fallback.
     if known is not None and max(known.since_ns, known.down_ns) <= now_ns:
         if known.down_ns or not new.down_ns:
@@ -165,7 +174,10 @@ def named_integrations(
 
 
 def follow_configuration(nflog: NotificationLog, receiver: str, known: Sequence[Known]) -> None:
-    """End the outages of the integrations that have changed. One that has only moved takes its outage along."""
+    """Set the outages of the integrations that have changed aside. One that has only moved takes its outage along.
+
+    They are not ended, because other nodes may keep the old settings, and this one may go back to them.
+    """
     configs = {(b"", *name): config for name, config, _ in named_integrations(receiver, known)}
     # The last one may have moved up, because one before it was removed.
     keys = configs.keys() | {(*key[:3], key[3] + 1) for key in configs}
@@ -176,5 +188,7 @@ def follow_configuration(nflog: NotificationLog, receiver: str, known: Sequence[
     for key in sorted(keys - staying):
         if (outage := displaced.pop(settings.get(key, ""), None)) is not None:
             write_outage(nflog, key, outage)
-        elif key in outages:
+        elif key in outages and outages[key].settings in settings.values():
             end_outage(nflog, key)
+        elif key in outages and not outages[key].is_set_aside:
+            write_outage(nflog, key, outages[key]._replace(down_ns=0, is_set_aside=True))

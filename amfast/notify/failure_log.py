@@ -49,6 +49,8 @@ class LoggedOutage(NamedTuple):
     node: str = ""
     group_key: str = ""
     """The group with which it began, so that a retest can take the same address."""
+    is_set_aside: bool = False
+    """Whether some node has got other settings since. It then holds only where ``settings`` are in force."""
 
 
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
@@ -62,9 +64,8 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
         return None
     error, settings = texts.get("error", "")[:_ERROR_CHARS_MAX], texts.get("settings", "")
     send_resolved = texts.get("send_resolved") == "true"
-    return LoggedOutage(
-        since_ns, down_ns, send_resolved, error, settings, writer_of(entry).name, texts.get("group", "")
-    )
+    node, group_key = writer_of(entry).name, texts.get("group", "")
+    return LoggedOutage(since_ns, down_ns, send_resolved, error, settings, node, group_key, "aside" in texts)
 
 
 def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None:
@@ -77,6 +78,8 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
         "settings": outage.settings,
         "group": outage.group_key[:_KEY_CHARS_MAX].encode(errors="replace").decode(),
     }
+    if outage.is_set_aside:
+        texts["aside"] = "true"
     nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
 
 

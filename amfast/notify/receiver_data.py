@@ -16,6 +16,8 @@ ALL_LISTED_AT: Final = "only_changes.all_listed_ns"
 """After a message that listed only changes, this text has the time of the last one that listed all alerts."""
 LISTED: Final = "only_changes.listed"
 """The hashes of the alerts that such a message has listed, unless they are many. Peers need them for their history."""
+LEFT_OUT: Final = "amfast.left_out"
+"""The hashes of the resolved alerts that an entry has and its message lacks, unless they are many."""
 _LISTED_MAX: Final = 64
 ACKNOWLEDGED_AT: Final = "amfast.acknowledged_ns"
 """When a message took some of its alerts for acknowledged. Its entry is written only after the answer."""
@@ -44,17 +46,17 @@ def all_listed_ns(entry: EntryFields) -> int:
     return _time_ns(entry, ALL_LISTED_AT)
 
 
-def listed_text(hashes: Collection[int]) -> dict[str, str]:
-    """The text that names the alerts of a message of changes."""
-    return {LISTED: " ".join(map(str, sorted(hashes)))} if len(hashes) <= _LISTED_MAX else {}
+def listed_text(hashes: Collection[int], name: str = LISTED) -> dict[str, str]:
+    """The text that names some alerts, by default those of a message of changes."""
+    return {name: " ".join(map(str, sorted(hashes)))} if len(hashes) <= _LISTED_MAX else {}
 
 
-def listed_in(texts: Mapping[str, str]) -> frozenset[int] | None:
-    """The alerts that a message of changes has listed; None for another message, or if that is not known."""
-    if LISTED not in texts:
+def listed_in(texts: Mapping[str, str], name: str = LISTED) -> frozenset[int] | None:
+    """The alerts that :func:`listed_text` has named; None if an entry has no such text."""
+    if name not in texts:
         return None
     try:
-        return frozenset(map(int, texts[LISTED].split(maxsplit=_LISTED_MAX)))
+        return frozenset(map(int, texts[name].split(maxsplit=_LISTED_MAX)))
     except ValueError:
         return None
 

@@ -194,16 +194,7 @@ class _Witness:
             ):
                 self._counts["history: was notified"] += 1
                 recorded.append((self._outlets[name], _seconds(entry["at"])))
-                if self._has_got(name, entry["at"], is_firing=state == "firing"):
-                    continue
-                # The log keeps a resolution that later messages leave out, and peers cannot tell.
-                if (
-                    entry.get("fromLog")
-                    and state == "resolved"
-                    and self._has_got(name, None, is_firing=False)
-                ):
-                    self._counts["history: a resolution from the log is repeated with a later time"] += 1
-                else:
+                if not self._has_got(name, entry["at"], is_firing=state == "firing"):
                     yield f"the history says that {name} got it as {state} at {entry['at']}"
         coverage = Coverage.from_json(page["coverage"])
         for request in self._accepted:

@@ -383,3 +383,16 @@ def test_a_delivery_to_another_address_does_not_hide_a_page_that_is_lost_later(m
         nodes.post({"i": "other"})
         nodes.pass_s(900)
         assert failing(nodes) == [0]
+
+
+def test_settings_that_are_tried_and_taken_back_do_not_end_a_failure():
+    with Nodes(CONFIG, 2, "page other") as nodes:
+        lose_a_page(nodes)
+        nodes.config = CONFIG.replace(PAGE, OTHER)
+        nodes.loop.at(nodes.loop.now_us, nodes.nodes[1].reload)
+        nodes.pass_s(10)
+        assert "receiver" in [problem["kind"] for problem in nodes.get("cluster")["problems"]]
+        nodes.config = CONFIG
+        nodes.reload()
+        nodes.pass_s(10)
+        assert failing(nodes, 0) == failing(nodes, 1) == [0]

@@ -107,3 +107,52 @@ def test_a_node_that_comes_back_does_not_take_an_expiry_for_a_resolution(
         for _ in range(12):
             nodes.pass_s(30)
             assert "has resolved it since" not in text(nodes)
+
+
+def test_a_silence_that_was_over_before_the_alert_is_not_passed_off_as_the_whole_reason(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=60)
+    fire(nodes, PAGE, 280)
+    nodes.pass_s(4000)
+    assert "it was silenced by ops@example.org (node drain) until 08:01:30Z." in text(nodes)
+
+
+def test_a_message_of_changes_is_not_promised_for_a_relapse_that_is_no_news(tmp_path: Path) -> None:
+    alert = {"alertname": "HostDown", "instance": "a"}
+    extra = "receivers: {chat: {only_changes: true}}"
+    with Nodes(CONFIG, 1, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.post(alert | {"instance": "b"})
+        fire(nodes, alert, 600)
+        nodes.pass_s(1500)
+        nodes.post(alert)
+        nodes.post(alert | {"instance": "c"})
+        assert text(nodes).endswith("lists only what has changed in its group.")
+
+
+def test_a_peer_does_not_record_a_resolution_that_a_message_has_left_out(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(OTHER)
+        fire(nodes, PAGE, 100)
+        nodes.pass_s(300)
+        nodes.receivers["pager"].mode = "fails"
+        fire(nodes, PAGE, 100)
+        nodes.post(THIRD)
+        nodes.pass_s(700)
+        nodes.receivers["pager"].mode = "well"
+        nodes.pass_s(320)
+        last = nodes.notified[-1]
+        nodes.crash(last.node)
+        nodes.pass_s(60)
+        (entry,) = nodes.get("history?event=notified&limit=1", 1 - last.node)["entries"]
+        assert entry["resolved"] == len(last.resolved) == 0
+
+
+def test_a_replaced_node_does_not_date_an_old_alert_by_the_start_of_its_record(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(3600)
+    nodes.replace(0)
+    nodes.post(PAGE, began_s=3601)
+    nodes.pass_s(600)
+    nodes.post(PAGE, began_s=4201, ends_in_s=0)
+    nodes.pass_s(4000)
+    assert "Earlier notifications may be missing here: the history begins only at 09:00:3" in text(nodes)
+    assert "It arrived" not in text(nodes)
