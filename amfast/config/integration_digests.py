@@ -5,9 +5,11 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import fields, is_dataclass
 from typing import Final
 
+from amfast.config.files import read_secret
 from amfast.config.kinds import Secret
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
@@ -25,9 +27,18 @@ def settings_digest(config: IntegrationConfig) -> str:
 def service_digest(config: IntegrationConfig) -> str:
     """Is the same for the integrations of one kind that reach the same host."""
     addresses = [
-        _plain(getattr(config, key, None) or getattr(config, f"{key}_file", "")) for key in _ADDRESS_KEYS
+        _plain(getattr(config, key, None) or _address_in(getattr(config, f"{key}_file", "")))
+        for key in _ADDRESS_KEYS
     ]
     return _digest([config.kind, *(_HOST.findall(str(address))[:1] or address for address in addresses)])
+
+
+def _address_in(path: str) -> str:
+    """The URL in a file, or else the name of the file. Only the host of a URL gets into a digest."""
+    with suppress(OSError, UnicodeDecodeError):
+        if path and _HOST.search(url := read_secret(path)):
+            return url
+    return path
 
 
 def _plain(value: object) -> object:

@@ -62,6 +62,11 @@ class Answers:
             self._nflog.sign_as(self._members.name)
             self.logged = PeerNotifications(self._nflog, self._recording, self._members.unsigned_writer)
 
+    async def note_restored(self) -> None:
+        """See :meth:`amfast.history.history.History.note_restored`."""
+        if self._history is not None:
+            await self._history.note_restored()
+
     def begin(self, coordinator: Coordinator) -> Iterator[None]:
         """Return the steps that have waited for the first configuration."""
         return iter(()) if self.logged is None else self.logged.begin(coordinator)

@@ -220,21 +220,25 @@ class App:
         self.health = self._build_health(self._coordinator)
         self._site = self._build_site(self._coordinator, url)
         await self._coordinator.apply(config, restored.timers)
+        await self._answers.note_restored()
         self.health.serve()
         self._slices.do(self._answers.begin(self._coordinator))
         if self._shared is not None:
             self._shared.begin(self._tasks, self._coordinator, self._folder, joined_us)
         await self.on_call.begin(self._tasks, self._settled)
-        await self._server.start()
-        for address in self._server.addresses:
-            log.info("Listening on", extra={"attrs": {"address": address}})
-            message = "TLS is enabled." if self._server.has_tls else "TLS is disabled."
-            log.info(message, extra={"attrs": {"http2": False, "address": address}})
+        await self._serve()
         self._is_up = True
         self._upkeep.begin(self._tasks, options, self._coordinator, self._web_settings)
         watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
         await watchers.begin(self._tasks, lambda: self._settled() is None)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
+
+    async def _serve(self) -> None:
+        await self._server.start()
+        for address in self._server.addresses:
+            log.info("Listening on", extra={"attrs": {"address": address}})
+            message = "TLS is enabled." if self._server.has_tls else "TLS is disabled."
+            log.info(message, extra={"attrs": {"http2": False, "address": address}})
 
     def _replicate(self, peer: Peer) -> None:
         """Have the notification log and the silences gossiped."""

@@ -78,7 +78,7 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[Past, Sequence[Mention]
             if first is not None and mention.at_ns < (first.at_ns or 0):
                 past.errors_before_page.setdefault(_integration(mention), _error(mention))
     past.lacks_start = not any(mention.kind == "fired" for mention in firings[-1])
-    past.incident_began_ns = _incident_began_ns(events)
+    past.incident_began_ns = _incident_began_ns(events[: sum(map(len, firings))])
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
     for mention in mentions:
         if mention.kind in MUTED_GROUPS and (past.since_ns or 0) <= mention.at_ns < (

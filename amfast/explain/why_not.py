@@ -22,7 +22,7 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
         return f"{earlier}, and the last time {reason}" if reason else earlier
     if was_no_news(about, past, group, integration) and name not in past.errors:
         return f"{NO_NEWS}; besides, {reason}" if reason else NO_NEWS
-    if reason or integration.send_resolved:
+    if integration.send_resolved or (reason and not _is_only_a_late_mute(past, group, name)):
         return reason
     # Once the log has forgotten it, that is the usual way left in which a long firing can go without a message.
     was_paged = any(
@@ -30,7 +30,16 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     )
     is_long = _length_ns(about) > group.group_interval_ns + group.group_wait_ns
     is_all_known = bool(past.routes) and not (integration.doubt or past.was_muted_otherwise)
-    return f"most likely, {NO_NEWS}" if was_paged and is_long and is_all_known else ""
+    if was_paged and is_long and is_all_known:
+        return f"most likely, {NO_NEWS}" + (f"; besides, {reason}" if reason else "")
+    return reason
+
+
+def _is_only_a_late_mute(past: Past, group: Group, name: tuple[str, str]) -> bool:
+    """Whether an alert was muted only after flushes that could have notified it."""
+    due_ns = past.arrived_ns + max(group.group_wait_ns, group.min_age_ns) + group.group_interval_ns
+    starts_ns = [mute.began_ns or mute.found_ns for mute in past.mutes.values()]
+    return name not in past.errors and min(starts_ns, default=0) > due_ns
 
 
 def was_no_news(about: Explanation, past: Past, group: Group, integration: Integration) -> bool:
@@ -77,14 +86,15 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
 
 
 def _mutes_of(past: Past) -> list[str]:
-    """The mutes of the last firing. One that was over before the alert says so, as it is only a part of the reason."""
+    """The mutes of the last firing. One that has covered only a part of it has its times."""
     ends_ns = {words: mute.ends_ns or 0 for (words, _), mute in past.every_mute.items() if mute.is_end_known}
-    return [
-        f"{words} until {moment(ends_ns[words])}"
-        if 0 < ends_ns.get(words, 0) < (past.ends_at_ns or 0)
-        else words
-        for words in past.mutes
-    ]
+    mutes = []
+    for words, mute in past.mutes.items():
+        began_ns, ended_ns = mute.began_ns or 0, ends_ns.get(words, 0)
+        since = f" from {moment(began_ns)}" if began_ns > past.arrived_ns + ARRIVAL_NS else ""
+        until = f" until {moment(ended_ns)}" if 0 < ended_ns < (past.ends_at_ns or 0) else ""
+        mutes.append(words + since + until)
+    return mutes
 
 
 def _with_mutes(reason: str, mutes: Sequence[str]) -> str:

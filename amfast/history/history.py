@@ -140,6 +140,12 @@ class History:
         self._recording.annotations_sent = self._annotations_sent
         self._stored_ns = self._looked_ns = self._now_ns()
 
+    async def note_restored(self) -> None:
+        """Scan the alerts from disk before the node takes others. A resolution would else find none that has fired."""
+        async with self._looking:
+            self._finder = self._finder or self._find()
+            self._found += (await self._changes(self._finder))[0]
+
     def keep(self, event: Delivered | RareEvent) -> None:
         """Queue an event for the database. It is lost if too many are waiting."""
         if len(self._notified) >= WAITING_MAX or len(self._waiting) >= WAITING_MAX:

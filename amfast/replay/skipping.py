@@ -67,6 +67,8 @@ class Skipping:
             change_ns = await pipeline.next_change_ns(flush._replace(repeat_interval_ns=FAR_NS), alerts)
         if self._changed_us >= flush.began_us:
             return  # An alert has changed during the flush, which may not have seen it.
+        if change_ns is None and not self.has_repeats:
+            group.timer.forget_asked()  # It would look for the end of a mute, and none ends any more.
         # The flush before the change is made as well if the two times differ only by rounding.
         until_us = NEVER_US if change_ns is None else self._to_monotonic_us(change_ns) - 2
         if group.due_us is not None and until_us > group.due_us:

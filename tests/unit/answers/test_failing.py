@@ -396,3 +396,13 @@ def test_settings_that_are_tried_and_taken_back_do_not_end_a_failure():
         nodes.reload()
         nodes.pass_s(10)
         assert failing(nodes, 0) == failing(nodes, 1) == [0]
+
+
+def test_urls_in_several_files_are_one_service_if_they_have_one_host(tmp_path):
+    for name, host in (("db", "chat"), ("web", "chat"), ("ops", "other")):
+        (tmp_path / name).write_text(f"https://{host}.example/{name}\n")
+    hooks = ", ".join(f"{{api_url_file: '{tmp_path / name}'}}" for name in ("db", "web", "ops", "missing"))
+    config = loads(f"route: {{receiver: a}}\nreceivers: [{{name: a, slack_configs: [{hooks}]}}]", "")
+    db, web, ops, missing = map(service_digest, config.receivers[0].integrations)
+    assert db == web
+    assert len({db, ops, missing}) == 3

@@ -156,3 +156,29 @@ def test_a_replaced_node_does_not_date_an_old_alert_by_the_start_of_its_record(n
     nodes.pass_s(4000)
     assert "Earlier notifications may be missing here: the history begins only at 09:00:3" in text(nodes)
     assert "It arrived" not in text(nodes)
+
+
+def test_a_silence_that_came_an_hour_later_is_not_the_reason_of_a_missed_relapse(nodes: Nodes) -> None:
+    alert = {"alertname": "HostDown", "instance": "a"}
+    nodes.post(alert | {"instance": "b"}, ends_in_s=9000)
+    fire(nodes, alert, 600)
+    nodes.pass_s(1500)
+    nodes.silence("instance=a", from_s=3600, for_s=3600)
+    fire(nodes, alert, 4200)
+    nodes.pass_s(40_000)
+    assert "most likely, without send_resolved" in text(nodes)
+    assert "besides, it was silenced by ops@example.org (node drain) from 09:35:3" in text(nodes)
+
+
+def test_a_resolution_right_after_a_start_is_recorded(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(600)
+    nodes.crash(0)
+    nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].start)
+    nodes.pass_s(0.3)
+    nodes.post(PAGE, began_s=600, ends_in_s=0)
+    nodes.pass_s(60)
+    assert [entry["event"] for entry in nodes.get("history?event=fired&event=ended")["entries"]] == [
+        "ended",
+        "fired",
+    ]

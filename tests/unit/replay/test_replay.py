@@ -282,3 +282,20 @@ def test_a_replay_takes_an_acknowledgement_from_the_history_for_one(tmp_path: Pa
     replayed = would_take(CONFIG, of_node(entries, None, (), START_NS, START_NS + 1400 * NS))
     assert any(at_s > 800 for *_, at_s in notifications), "the alert pages again at the deadline"
     assert [one[:3] for one in replayed] == [one[:3] for one in notifications]
+
+
+def test_the_days_after_a_replay_have_no_flushes_for_a_page_that_stays_inhibited(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    text = """
+    route: {receiver: pager, group_by: [alertname], routes: [{continue: true}, {receiver: lead}]}
+    receivers:
+    - {name: pager, webhook_configs: [{url: 'http://a/'}]}
+    - {name: lead, webhook_configs: [{url: 'http://b/'}]}
+    inhibit_rules: [{source_matchers: [alertname=Rack], target_matchers: [alertname=Host]}]
+    """
+    config, ticks, tick = loads(text, "x", extra="receivers: {lead: {min_age: 1m}}"), [], GroupTimer.tick
+    monkeypatch.setattr(GroupTimer, "tick", lambda timer: (ticks.append(timer), tick(timer)))
+    changes = fires(1, alertname="Rack"), fires(2, alertname="Host")
+    compare(config, config, Past(BEGIN_NS, BEGIN_NS + 60 * NS, changes))
+    assert 0 < len(ticks) < 500
