@@ -363,6 +363,12 @@ class Sharing:
         )
         yield single(f"{name}_enabled", "gauge", "Whether this node shares alerts.", float(self._is_offered))
         yield single(
+            f"{name}_differing_peers",
+            "gauge",
+            "Members whose firing alerts stay different from this node's, although it gets alerts from them.",
+            float(len(self.differing())),
+        )
+        yield single(
             f"{name}_remembered",
             "gauge",
             "Removed alerts whose resolution is remembered, so that no old copy revives them.",

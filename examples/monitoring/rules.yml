@@ -28,6 +28,24 @@ groups:
       description: >-
         The service takes no more, so alerts are notified late. amfast-tool cluster names the receiver if firing alerts
         wait. Route this alert to another service, or it waits too.
+  - alert: AmfastAlertsNotShared
+    expr: >-
+      min by (job, instance) (amfast_shared_alerts_peer{job="alertmanager"}) == 0
+      and on (job, instance) amfast_shared_alerts_enabled == 1
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $labels.instance }} gets no alerts from a member of its cluster'
+      description: >-
+        An alert that reaches only that member is lost with it. amfast-tool cluster says why. A Go Alertmanager never
+        shares, so leave this rule out while one is a member.
+  - alert: AmfastAlertsDiffer
+    expr: max by (job) (amfast_shared_alerts_differing_peers{job="alertmanager"}) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: The firing alerts of the nodes stay different, although they share them
+      description: amfast-tool cluster names the nodes. A limit per alertname, or an alert that is too large, can cause this.
   - alert: AmfastFileDamaged
     expr: >-
       max by (job, instance) ({__name__=~"amfast_(alerts|nflog|silences)_damaged_files_total", job="alertmanager"}) > 0

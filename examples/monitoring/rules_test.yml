@@ -122,6 +122,23 @@ tests:
     - labels: 'ALERTS{alertname="AmfastIntegrationFailing", alertstate="firing", index="0", integration="webhook", job="alertmanager", receiver="pager", severity="critical"}'
       value: 1
 
+- name: nodes that should share alerts and do not are reported, but none that has sharing off
+  interval: 1m
+  input_series:
+  - {series: 'amfast_shared_alerts_peer{job="alertmanager", instance="a", peer="b"}', values: '0x40'}
+  - {series: 'amfast_shared_alerts_peer{job="alertmanager", instance="b", peer="a"}', values: '0x40'}
+  - {series: 'amfast_shared_alerts_enabled{job="alertmanager", instance="a"}', values: '1x40'}
+  - {series: 'amfast_shared_alerts_enabled{job="alertmanager", instance="b"}', values: '0x40'}
+  - {series: 'amfast_shared_alerts_differing_peers{job="alertmanager", instance="a"}', values: '1x40'}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 35m
+    exp_samples:
+    - labels: 'ALERTS{alertname="AmfastAlertsNotShared", alertstate="firing", instance="a", job="alertmanager", severity="warning"}'
+      value: 1
+    - labels: 'ALERTS{alertname="AmfastAlertsDiffer", alertstate="firing", job="alertmanager", severity="warning"}'
+      value: 1
+
 - name: notifications fail, alerts are invalid or too many, and the node restarts
   interval: 1m
   input_series:
