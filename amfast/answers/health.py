@@ -112,7 +112,7 @@ class Health:
             version=__version__,
             config_hash=self._in_force.config.hash_of_both,
             reload_failed=self._in_force.has_failed_reload,
-            is_settled=peer is None or peer.is_settled,
+            is_settled=(peer is None or peer.is_settled) and not self._in_force.delay_left_us,
             peer_wait_ms=round(self._peer_wait_s() * 1000),
             members=("",) if peer is None else tuple(name for name, _ in peer.members()),
             absent=tuple(

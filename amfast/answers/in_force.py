@@ -29,6 +29,9 @@ class InForce(Protocol):
     @property
     def has_failed_reload(self) -> bool: ...
 
+    @property
+    def delay_left_us(self) -> int: ...
+
     def integrations(self, receiver: str, /) -> Sequence[Known]: ...
 
     @property

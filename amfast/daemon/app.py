@@ -51,7 +51,8 @@ from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Measured, single
 from amfast.model.silence import Silence
-from amfast.model.timestamp import Time
+from amfast.model.span import Span
+from amfast.model.timestamp import NS, Time
 from amfast.model.version import API_VERSION
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
@@ -336,6 +337,7 @@ class App:
     ) -> tuple[int, Sequence[object]]:
         """See :class:`amfast.web.ports.Explain`."""
         history = self._answers.history if with_history else None
+        started_ns = self._clock.now_ns() - (self._clock.monotonic_us() - self._started_us) * 1000
         its_parts = explainer.Parts(
             clock=self._clock,
             store=self._store,
@@ -351,6 +353,7 @@ class App:
             history=None if history is None else history.answer,
             has_history=self._answers.history is not None,
             loaded_ns=0 if self._coordinator is None else self._coordinator.loaded_ns,
+            delay=Span(started_ns, started_ns + int(self._options.dispatch_start_delay_s * NS)),
         )
         return await explainer.answer(its_parts, matchers, limit, at_ns)
 

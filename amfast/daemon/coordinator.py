@@ -170,6 +170,11 @@ class Coordinator:
         """Whether the last reload has failed, so that an earlier configuration is in force."""
         return not self._succeeded
 
+    @property
+    def delay_left_us(self) -> int:
+        """For how long ``--dispatch.start-delay`` still holds back all flushes."""
+        return max(self._parts.not_before_us - self._parts.clock.monotonic_us(), 0)
+
     def integrations(self, receiver: str) -> Sequence[Known]:
         """The integrations of a receiver in their order, with the state of sending through them."""
         return () if self._in_force is None else self._in_force.known[receiver]

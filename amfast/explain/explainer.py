@@ -37,6 +37,7 @@ from amfast.model.group_name import id_of
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key, make_labels
 from amfast.model.silence import Silence
+from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
@@ -86,6 +87,8 @@ class Parts:
     """This is true without ``history`` if another member asks, which reads the history itself."""
     loaded_ns: int
     """When the configuration in force was read."""
+    delay: Span
+    """The time of ``--dispatch.start-delay``."""
 
 
 async def explain(
@@ -243,6 +246,7 @@ class _Explainer:
             inhibited=await self._inhibited(labels),
             groups=tuple(groups),
             turn=self._turn(),
+            delay=self._parts.delay,
         )
 
     def _needs_history(self, about: _About, alert: StoredAlert | None, groups: Sequence[ex.Group]) -> bool:
@@ -631,7 +635,8 @@ def _would_be_recorded(about: _About, resolution: ex.LastNotification) -> bool:
     if about.evidence is None or about.past is None or about.past.ends_at_ns is None:
         return False
     sent_ns = resolution.at_ns or 0
-    return about.is_over and not about.evidence.doubt(sent_ns, sent_ns)
+    coverage, is_read = about.evidence.coverage, not about.evidence.is_too_short(sent_ns)
+    return about.is_over and is_read and coverage is not None and coverage.covers(sent_ns, sent_ns + NS)
 
 
 def _last_arrival_ns(about: _About) -> int:

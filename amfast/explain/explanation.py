@@ -6,12 +6,13 @@ Times are nanoseconds since 1970, or None.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from amfast.matching.matcher import Matcher
 from amfast.model.coverage import Coverage
 from amfast.model.labels import Labels
 from amfast.model.members import shown_name
+from amfast.model.span import Span
 
 State = Literal["firing", "resolved", "absent"]
 """``absent`` means that there is no such alert, or none any more."""
@@ -210,6 +211,9 @@ class Group:
     """Its key in the notification log, which the groups of twin routes share."""
 
 
+_NO_DELAY: Final = Span(0, 0)
+
+
 class PastRoute(NamedTuple):
     """A route as it was when it took an alert."""
 
@@ -375,6 +379,8 @@ class Explanation:
     """Why the history may lack a notification of an alert that is over; empty if it cannot."""
     was_reloaded: bool = False
     """Whether the configuration was read after an alert that is over began, so that another may have held then."""
+    delay: Span = _NO_DELAY
+    """The time of ``--dispatch.start-delay``."""
     is_other_time: bool = False
     """Whether this is about an alert that would begin to fire at ``now_ns``, which lies ahead."""
 

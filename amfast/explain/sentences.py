@@ -60,6 +60,10 @@ def _all(about: Explanation) -> Iterator[str]:
         yield from late_pages(about)
     yield from _failures(about)
     yield from _incident(about)
+    since_ns, until_ns = about.firing_ns or (about.now_ns, about.now_ns)
+    delay = about.delay
+    if about.now_ns < delay.until_ns or delay.since_ns <= since_ns < until_ns < delay.until_ns:
+        yield f"By --dispatch.start-delay, this node sends nothing before {moment(delay.until_ns)}."
     is_due = any(one.next for group in about.groups for one in group.integrations)
     if about.turn is not None and is_due:
         yield from _turn(about, about.turn)

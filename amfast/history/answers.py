@@ -66,7 +66,7 @@ def answering(
             nodes = [node for node in nodes if all(node != one.node for one in error.unasked)]
     more: dict[str, object] = {"next": following and str(following)}
     period = Span(question.since_ns, question.until_ns)
-    more["coverage"] = coverage_of(extents.values(), unasked, period, now_ns).as_json()
+    more["coverage"] = coverage_of(extents, unasked, period, now_ns).as_json()
     if nodes[0]:
         more["cluster"] = coverage(nodes[0], nodes, unasked)
     return b'{"entries":[%b],%b\n' % (b",".join(entries), encode(more)[1:].encode("utf-8", "replace"))

@@ -52,10 +52,10 @@ class ClusterHistory:
         asked = {node: question._replace(catching_up=times_of_catching_up(node, extents)) for node in extents}
         replies = await self._ask({node: request_for(lookup) for node, lookup in asked.items()})
         counts = _read(replies, partial(counts_in, question), unasked)
-        counted = [
-            extents[node].without_before(since_ns if since_ns > question.since_ns else 0)
+        counted = {
+            node: extents[node].without_before(since_ns if since_ns > question.since_ns else 0)
             for node, (since_ns, *_) in counts.items()
-        ]
+        }
         period = Span(question.since_ns, question.until_ns)
         more = {"coverage": coverage_of(counted, unasked, period, now_ns).as_json()}
         if self._name:

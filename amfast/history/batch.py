@@ -34,9 +34,11 @@ class Changes(NamedTuple):
     ended: bytes
     ended_at: bytes
     may_be_known: bool = False
-    """The history may know from before a restart that these alerts fire."""
+    """The history may know from before a failure of the disk that these alerts fire."""
     reported_at: bytes = b""
     """This has when each resolved alert was last reported."""
+    is_restored: bool = False
+    """Whether these are the alerts that the process has read from disk."""
 
 
 Notifications = list[tuple[int, Delivered]]

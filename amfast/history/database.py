@@ -17,14 +17,14 @@ from amfast.history.extent import Extent, Progress
 from amfast.history.extent_table import read_extent, store_extent
 from amfast.history.files import Files, Room
 from amfast.history.known_mutes import cause_of, known_mutes
-from amfast.history.packing import hash_bytes, number_bytes, numbers
+from amfast.history.last_process import LastProcess, last_firings, with_begun
+from amfast.history.packing import hash_bytes, numbers
 from amfast.history.pruning import Pruner
 from amfast.history.reading import AlertsRow, EntriesRow, Reader, RowName
-from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, changes, ends_by_cause, group_json, lines
+from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, ends_by_cause, group_json
 from amfast.history.schema import (
     APPLICATION,
     FROM_VERSION_2,
-    OVER,
     STORE_ALERTS,
     STORE_ENTRIES,
     TABLES,
@@ -90,10 +90,11 @@ class Database:
         self._block: Block | None = None
         """The last row, to which later entries are added."""
         self._alerts: AlertsBlock | None = None
+        self._last_process: LastProcess | None = None
         self._known: dict[int, int] | None = None
         """This has since when each alert fires.
 
-        It is kept while alerts from before the start are being posted again.
+        It is kept while a scan reports all firing alerts again.
         """
         self.oldest_ns = 0
         """No row can be pruned before this time has left the retention."""
@@ -167,6 +168,8 @@ class Database:
                 if progress is not None:
                     self._note(progress._replace(until_ns=progress.since_ns, is_last=False))
                 self._add_batch(batch, mutes)
+                if progress is not None and self._last_process is not None:
+                    self._last_process.forget_if_old(progress.until_ns)
                 if progress is not None and self._too_large:
                     self._note(progress._replace(since_ns=progress.until_ns, lost_because=_TOO_LARGE))
                 elif progress is not None:
@@ -190,7 +193,8 @@ class Database:
             elif isinstance(item, Row):
                 self._add(item, mutes)
             else:
-                found = self._without_known(item)
+                self._last_process = self._last_process or LastProcess(self._reader, item.at_ns)
+                found = self._without_known(self._last_process.without_repeated(item))
                 self._add_changes(found)
                 for alert in numbers(found.began) if mutes else ():
                     mutes.pop(alert, None)
@@ -347,18 +351,11 @@ class Database:
         if not found.may_be_known:
             self._known = None
             return found
-        known = self._known = firing(self._reader) if self._known is None else self._known
+        known = self._known = last_firings(self._reader)[0] if self._known is None else self._known
         hashes, since = numbers(found.began), numbers(found.since)
         left = [at for at, alert in enumerate(hashes) if known.get(alert) != since[at]]
         known.update(zip(hashes, since, strict=True))
-        if len(left) == len(hashes):
-            return found
-        details = lines(found.details)
-        return found._replace(
-            began=number_bytes(hashes[at] for at in left),
-            since=number_bytes(since[at] for at in left),
-            details=b"".join([details[at] + b"\n" for at in left]),
-        )
+        return with_begun(found, left)
 
     def _give_back(self) -> None:
         """Return the free pages to the disk. That moves other pages, so it is done in steps that fit the journal."""
@@ -367,23 +364,3 @@ class Database:
             self.connection.executescript(
                 f"PRAGMA incremental_vacuum({pages})"
             )  # `execute` would free only one page.
-
-
-def firing(reader: Reader) -> dict[int, int]:
-    """Return which alerts fire and since when, as far as the history knows. It knows none whose labels are gone."""
-    known: dict[int, int] = {}
-    for alerts in reader.alerts_rows():
-        for alert, since_ns in zip(
-            reversed(alerts.hashes()), reversed(numbers(alerts.packed_since)), strict=True
-        ):
-            known.setdefault(alert, since_ns)
-    over = {alert for alert, since_ns in known.items() if since_ns == OVER}
-    for row in reader.entries_rows():
-        for has_begun, hashes, _ in changes(row.changes):
-            if has_begun:
-                over.difference_update(hashes)
-            else:
-                over.update(hashes)
-    for alert in over:
-        known.pop(alert, None)
-    return known

@@ -8,18 +8,20 @@ last one ended: a node that wrote at 10:00:00, was killed, and records again fro
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from amfast.history.query import LAST_NS
 from amfast.model.coverage import NOT_RUNNING, Coverage, Gap
 from amfast.model.members import Unasked
 from amfast.model.span import Span
+from amfast.model.timestamp import NS
 
 NOT_WRITTEN: Final = "the node was killed, or could not write before it stopped"
 GAPS_MAX: Final = 100
 """Beyond this many gaps the oldest two become one."""
 _REASON_MAX: Final = 100
+_STARTED_TOGETHER_NS: Final = 60 * NS
 
 
 class Progress(NamedTuple):
@@ -101,9 +103,10 @@ def _time(number: int) -> int:
 
 
 def coverage_of(
-    extents: Collection[Extent], unasked: Iterable[Unasked], period: Span, now_ns: int
+    by_node: Mapping[str, Extent], unasked: Iterable[Unasked], period: Span, now_ns: int
 ) -> Coverage:
     """Return what the histories of some nodes together cover of a period. Nothing is missing of the future."""
+    extents = by_node.values()
     spans = sorted(span for extent in extents for span in extent.spans())
     since_ns = reached_ns = spans[0].since_ns if spans else now_ns
     until_ns, gaps = min(period.until_ns, now_ns), []
@@ -114,4 +117,10 @@ def coverage_of(
             gaps.append(Gap(begin_ns, end_ns, "; ".join(sorted(filter(None, reasons)))))
         reached_ns = max(reached_ns, span.until_ns)
     nodes = tuple(sorted(member.node for member in unasked if not member.is_retired))
-    return Coverage(since_ns, tuple(gaps), nodes, since_ns <= period.since_ns and not gaps and not nodes)
+    is_complete = since_ns <= period.since_ns and not gaps and not nodes
+    newcomers = [
+        (node, extent.since_ns)
+        for node, extent in sorted(by_node.items())
+        if max(since_ns + _STARTED_TOGETHER_NS, period.since_ns) < extent.since_ns < LAST_NS
+    ]
+    return Coverage(since_ns, tuple(gaps), nodes, is_complete, tuple(newcomers))

@@ -116,8 +116,9 @@ class History:
         self._finder: Finder | None = None
         self._looked_ns = clock.now_ns()
         """The last complete scan of the alerts ended at this time."""
-        self._may_be_known = True
+        self._may_be_known = False
         """The database may already have some of the alerts that are found to begin firing."""
+        self._is_first_scan = True
         self._kept = self._lost = self._lost_before = self._set_aside = self._size = 0
         self._handed_over = 0
         """This many bytes of labels and annotations were written since memory was last given back."""
@@ -428,14 +429,15 @@ class History:
                 size += len(details)
                 at_ns = max(first_ns, self._looked_ns)
                 ended_at, reported_at = times[: len(ended)], times[len(ended) :]
-                found.append(
-                    Changes(at_ns, details, began, since, ended, ended_at, self._may_be_known, reported_at)
+                changes = Changes(
+                    at_ns, details, began, since, ended, ended_at, self._may_be_known, reported_at
                 )
+                found.append(changes._replace(is_restored=self._is_first_scan))
             if not is_all:
                 await self._clock.pause()
         if is_all:
             self._looked_ns = self._now_ns()
-            self._may_be_known = False
+            self._may_be_known = self._is_first_scan = False
         return found, is_all
 
     def _begin_anew(self, finder: Finder) -> None:

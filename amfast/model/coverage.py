@@ -30,6 +30,8 @@ class Coverage:
     unasked: tuple[str, ...] = ()
     is_complete: bool = False
     """Whether the whole asked period is covered and every member was asked."""
+    newcomers: tuple[tuple[str, int], ...] = ()
+    """The members whose own record begins later, each with that time. Failed attempts of a predecessor are missing."""
 
     @classmethod
     def from_json(cls, member: Any) -> Coverage | None:  # noqa: ANN401 - JSON
@@ -38,7 +40,8 @@ class Coverage:
             return None
         gaps = [Gap(_ns(gap["from"]), _ns(gap["to"]), str(gap["reason"])) for gap in member["gaps"]]
         unasked = tuple(map(str, member["unasked"]))
-        return cls(_ns(member["since"]), tuple(gaps), unasked, bool(member["complete"]))
+        newcomers = tuple((str(node), _ns(since)) for node, since in member.get("newcomers", {}).items())
+        return cls(_ns(member["since"]), tuple(gaps), unasked, bool(member["complete"]), newcomers)
 
     def as_json(self) -> dict[str, object]:
         gaps = [
@@ -46,7 +49,9 @@ class Coverage:
             for gap in self.gaps
         ]
         since = format_ms(Time(self.since_ns))
-        return {"since": since, "gaps": gaps, "unasked": list(self.unasked), "complete": self.is_complete}
+        shown = {"since": since, "gaps": gaps, "unasked": list(self.unasked), "complete": self.is_complete}
+        newcomers = {node: format_ms(Time(since_ns)) for node, since_ns in self.newcomers}
+        return {**shown, "newcomers": newcomers} if newcomers else {**shown}
 
     def gaps_within(self, since_ns: int, until_ns: int) -> list[Gap]:
         """Return the gaps that touch a time."""
@@ -70,7 +75,15 @@ class Coverage:
                 gaps.append(gap)
         unasked = tuple(sorted({*self.unasked, *other.unasked}))
         is_complete = self.is_complete and other.is_complete
-        return Coverage(max(self.since_ns, other.since_ns), tuple(gaps), unasked, is_complete)
+        newcomers = tuple(dict(self.newcomers + other.newcomers).items())
+        return Coverage(max(self.since_ns, other.since_ns), tuple(gaps), unasked, is_complete, newcomers)
+
+    def newcomer_after(self, since_ns: int) -> str:
+        """Say which member lacks the attempts of a predecessor from a time on; empty if none does."""
+        for node, began_ns in self.newcomers:
+            if since_ns < began_ns:
+                return f"{node} has a record only from {_shown(began_ns)}, and lacks the attempts of any predecessor"
+        return ""
 
     def sentence(self) -> str:
         """Say for people what the history has, and what it lacks."""
@@ -82,6 +95,8 @@ class Coverage:
             clauses.append(f"it has a gap {latest}" if len(self.gaps) == 1 else several)
         if self.unasked:
             clauses.append(f"{', '.join(self.unasked)} could not be asked")
+        if newcomer := self.newcomer_after(0):
+            clauses.append(newcomer)
         return f"{'; '.join(clauses)}."
 
 

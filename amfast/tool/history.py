@@ -97,7 +97,8 @@ def run(options: Options, call: Call) -> None:
         call.write("The nodes that could be asked remember nothing of that kind.\n")
     elif is_cut:
         call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
-    if (stated := coverage.of_history) and not stated.is_complete and (stated.gaps or not is_cut):
+    stated = coverage.of_history
+    if stated and (stated.newcomers or not stated.is_complete) and (stated.gaps or not is_cut):
         call.write(f"{formats.printable(stated.sentence())}\n")
     if (
         not count

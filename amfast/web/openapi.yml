@@ -868,6 +868,10 @@ components:
           type: array
           items: {type: object, required: [from, to, reason], properties: {from: *time, to: *time, reason: *string}}
         unasked: {type: array, items: *string}
+        newcomers:
+          type: object
+          description: By name, when the record of a member begins that lacks the failed attempts of any predecessor.
+          additionalProperties: *time
         complete: {type: boolean, description: Whether the whole period is covered and every member was asked.}
     HistoryCounts:
       type: object

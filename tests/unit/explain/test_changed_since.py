@@ -182,3 +182,62 @@ def test_a_resolution_right_after_a_start_is_recorded(nodes: Nodes) -> None:
         "ended",
         "fired",
     ]
+
+
+def changes(nodes: Nodes) -> list[str]:
+    return [entry["event"] for entry in nodes.get("history?event=fired&event=ended")["entries"]]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("is_repeated", [False, True])
+def test_an_alert_that_resolved_just_before_a_kill_does_not_fire_again_in_the_history(
+    tmp_path: Path, count: int, is_repeated: bool
+) -> None:
+    with Nodes(CONFIG, count, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE, ends_in_s=600)
+        nodes.until(470)
+        nodes.post(PAGE, ends_in_s=0, began_s=440)
+        nodes.pass_s(8)
+        nodes.crash(0)
+        nodes.start(0)
+        nodes.until(530)
+        if is_repeated:
+            nodes.post(PAGE, ends_in_s=-60, began_s=500)
+        nodes.pass_s(800)
+        assert changes(nodes) == ["ended", "fired"]
+
+
+def test_an_alert_that_began_just_before_a_kill_fires_once_in_the_history(nodes: Nodes) -> None:
+    nodes.until(130)
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(15)
+    nodes.crash(0)
+    nodes.start(0)
+    nodes.until(190)
+    nodes.post(PAGE, began_s=60)
+    nodes.pass_s(60)
+    assert changes(nodes) == ["fired"]
+
+
+def test_a_page_is_not_denied_that_a_replaced_node_may_have_sent_without_an_answer(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "swallows"
+        fire(nodes, PAGE, 40)
+        nodes.pass_s(1800)
+        nodes.replace(0)
+        nodes.pass_s(300)
+        assert (
+            "is not known whether anybody was notified that it fired: node0 has a record only from"
+            in text(nodes)
+        )
+        assert list(nodes.get("history?event=failed&since=1h", 1)["coverage"]["newcomers"]) == ["node0"]
+        assert "newcomers" not in nodes.get("history?event=failed&since=1m", 1)["coverage"]
+
+
+def test_a_node_in_its_start_delay_is_not_well_and_says_when_it_will_send() -> None:
+    with Nodes(CONFIG, 1, "chat pager lead", start_delay_s=600) as nodes:
+        assert [finding["kind"] for finding in nodes.get("cluster")["unknown"]] == ["settling"]
+        assert "this node sends nothing before 08:10:00Z" in text(nodes)
+        nodes.pass_s(600)
+        assert nodes.get("cluster")["health"] == "ok"
+        assert "start-delay" not in text(nodes)

@@ -397,7 +397,10 @@ def test_a_node_that_knows_nothing_from_before_waits_for_what_may_inhibit():
 def test_nothing_is_notified_before_the_start_delay_is_over():
     with started(start_delay_s=200) as nodes:
         nodes.post(HOST_A)
-        assert explained(nodes) == ["Nobody has been notified yet: the group waits until 08:03:20Z."]
+        assert explained(nodes) == [
+            "Nobody has been notified yet: the group waits until 08:03:20Z.",
+            "By --dispatch.start-delay, this node sends nothing before 08:03:20Z.",
+        ]
 
 
 def test_nobody_is_notified_before_the_cluster_has_settled():

@@ -144,7 +144,7 @@ def test_what_is_pruned_is_not_covered(flag: str, tmp_path: Path) -> None:
 
 def test_an_older_peer_takes_the_question_for_one_that_it_knows_and_covers_nothing() -> None:
     assert lookups.request_for(lookups.Measure()).startswith(b'["Locate",0,""')
-    assert coverage_of([extent_in(b"null")], [], Span(0, 9), 9) == Coverage(9)
+    assert coverage_of({"a": extent_in(b"null")}, [], Span(0, 9), 9) == Coverage(9)
 
 
 def test_the_oldest_of_too_many_gaps_become_one() -> None:
@@ -166,5 +166,5 @@ def test_pages_together_cover_what_each_does_and_say_so_in_a_sentence() -> None:
 
 def test_a_member_that_has_left_for_good_takes_nothing_from_the_coverage():
     left, lost = Unasked("a", "it left", is_retired=True), Unasked("b", "it is lost", is_lost=True)
-    assert coverage_of([Extent(0, 10)], [left], Span(0, 10), 10).is_complete
-    assert coverage_of([Extent(0, 10)], [left, lost], Span(0, 10), 10).unasked == ("b",)
+    assert coverage_of({"c": Extent(0, 10)}, [left], Span(0, 10), 10).is_complete
+    assert coverage_of({"c": Extent(0, 10)}, [left, lost], Span(0, 10), 10).unasked == ("b",)
