@@ -39,6 +39,7 @@ from amfast.notify.failing import Failing, IntegrationName, failing, follow_conf
 from amfast.notify.failure_log import renew_outage
 from amfast.notify.fallback import FallbackSettings
 from amfast.notify.nflog import NotificationLog
+from amfast.notify.outgoing import Outgoing
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import Stage
 from amfast.notify.traced import TracedPipeline
@@ -49,7 +50,7 @@ from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import RunInThread, in_steps
+from amfast.runtime.slices import RunInThread, batches, in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.runtime.work_queue import WorkQueue
 from amfast.template import data as seen
@@ -206,6 +207,14 @@ class Coordinator:
         """Keep the entries of the failing integrations from expiring."""
         for name in self.failing():
             renew_outage(self.nflog, (b"", *name), self._parts.clock.now_ns())
+
+    async def log_hanging(self) -> None:
+        """Put the failures of attempts that hang into the notification log, so that they outlast a kill."""
+        for some in batches(list(self._parts.context.outbox.sending.values())):
+            for sending in [sending for by_group in some for sending in by_group.values()]:
+                if isinstance(sending, Outgoing):
+                    sending.note_if_hanging(is_down=False)
+            await self._parts.clock.pause()
 
     async def reload(self) -> None:
         """Read the configuration again and put it in force. Raises AmfastError; then the old one stays.

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from amfast.explain.explanation import Attempt
 from amfast.explain.sentences import attempt_elsewhere
+from amfast.explain.wording import UNANSWERED
 from amfast.matching.matcher import Matcher
 from amfast.model.timestamp import parse_rfc3339
 
@@ -42,9 +43,8 @@ def merged(
     for node, view in sorted(others.items()):
         for theirs in view.alerts:
             if (alert := known.get(theirs["fingerprint"])) is not None:
-                alert["sentences"] = list(
-                    dict.fromkeys([*alert["sentences"], *_differences(alert, node, theirs)])
-                )
+                differences = list(_differences(alert, node, theirs))
+                alert["sentences"] = list(dict.fromkeys([*alert["sentences"], *differences]))
             elif has_all and theirs["state"] == "resolved" and theirs["fingerprint"] in remembered:
                 # This node has read the history of the whole cluster, and the other has not.
                 total += 1
@@ -75,15 +75,27 @@ def _differences(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: 
     for key, one in _integrations(theirs):
         if (attempt := one["attempt"]) is None:
             continue
+        its_name = f"{key[0]}/{one['name']}[{one['index']}]"
         if key in integrations:
             integrations[key].setdefault("otherAttempts", []).append(attempt | {"node": node})
+            if attempt["underWay"] and alert["state"] == "firing":
+                _doubt(alert, integrations[key], its_name)
         began_ns, next_ns = (
             text and parse_rfc3339(text).ns for text in (attempt["startedAt"], attempt["next"])
         )
-        its_name = f"{key[0]}/{one['name']}[{one['index']}]"
         yield attempt_elsewhere(
             node, its_name, Attempt(began_ns, attempt["underWay"], attempt["error"], next_ns)
         )
+
+
+def _doubt(alert: Any, integration: Any, name: str) -> None:  # noqa: ANN401 - JSON
+    """Take back that an integration has not been notified, as another node waits for its answer."""
+    if integration["lastTold"] or integration["attempt"] or integration.get("notKnown"):
+        return
+    denial = integration["sentence"]
+    integration["notKnown"] = UNANSWERED
+    integration["sentence"] = f"It is not known whether {name} has been notified: {UNANSWERED}."
+    alert["sentences"] = [integration["sentence"] if text == denial else text for text in alert["sentences"]]
 
 
 def _integrations(alert: Any) -> Iterator[tuple[tuple[str, ...], Any]]:  # noqa: ANN401 - JSON

@@ -143,10 +143,13 @@ class Outgoing:
         is_retried = self._error is not None and self._report.is_failing and not self._is_final(self._error)
         return self._failed_us if is_retried else 0
 
-    def note_if_hanging(self) -> None:
-        """Begin the integration's outage now if the attempt hangs. That is otherwise done when it is given up."""
+    def note_if_hanging(self, *, is_down: bool = True) -> None:
+        """Begin the integration's outage now if the attempt hangs. That is otherwise done when it is given up.
+
+        Unless it ``is_down``, the time of a fallback does not begin.
+        """
         if self._report.is_unanswered and self.failed_attempt_us == self._report.attempt.began_us:
-            self._report.note_overdue(self.due, "no answer", is_down=True)
+            self._report.note_overdue(self.due, "no answer", is_down=is_down)
 
     def failure(self, patience_us: int) -> Failure | None:
         """Why the notification is not delivered; None if a peer has delivered it, or it is too early to say.

@@ -406,3 +406,15 @@ def test_urls_in_several_files_are_one_service_if_they_have_one_host(tmp_path):
     db, web, ops, missing = map(service_digest, config.receivers[0].integrations)
     assert db == web
     assert len({db, ops, missing}) == 3
+
+
+def test_a_pager_that_hangs_is_still_failing_after_a_kill():
+    with Nodes(CONFIG.replace("30s", "5m")) as nodes:
+        nodes.receivers["page"].mode = "hangs"
+        nodes.post(ALERT, ends_in_s=25)
+        nodes.pass_s(40)
+        nodes.crash(0)
+        nodes.pass_s(600)
+        nodes.start(0)
+        nodes.pass_s(30)
+        assert failing(nodes) == [0]

@@ -241,3 +241,12 @@ def test_a_node_in_its_start_delay_is_not_well_and_says_when_it_will_send() -> N
         nodes.pass_s(600)
         assert nodes.get("cluster")["health"] == "ok"
         assert "start-delay" not in text(nodes)
+
+
+def test_a_later_node_does_not_deny_a_page_for_whose_answer_the_first_one_waits() -> None:
+    with Nodes(CONFIG, 3, "chat pager lead") as nodes:
+        nodes.receivers["pager"].mode = "hangs"
+        nodes.post(PAGE)
+        nodes.pass_s(42)
+        sentences = nodes.get("explain?filter=instance=a", 2)["alerts"][0]["sentences"]
+        assert sentences[0].startswith("It is not known whether pager/webhook[0] has been notified")
