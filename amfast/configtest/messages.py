@@ -86,7 +86,7 @@ class Messages:
     ) -> Answer:
         """Keep the texts of a request, and accept it. Raises HttpError if the real client could not make it."""
         _check_request(url, headers, config)
-        if lacking := self._config and _lacking_addressee(self._config, body):
+        if lacking := self._config and _lacking_addressee(self._config, url, body):
             raise HttpError(f"{lacking} renders to nothing, which the service refuses", retry=False)
         if method != "GET":
             self._texts += _texts_of((body or b"").decode("utf-8", "replace") or urlsplit(url).query)
@@ -122,8 +122,10 @@ def _check_request(url: str, headers: Mapping[str, str], config: HttpConfig) -> 
     heads.joined(values or [""])
 
 
-def _lacking_addressee(config: IntegrationConfig, body: bytes | None) -> str:
+def _lacking_addressee(config: IntegrationConfig, url: str, body: bytes | None) -> str:
     """The key that a service needs and that a node would send empty; empty if there is none."""
+    if config.kind == "victorops":
+        return "routing_key" if url.endswith("/") else ""
     try:
         message = json.loads(body or b"")
     except (ValueError, RecursionError):

@@ -464,10 +464,13 @@ class _Explainer:
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
+            if about.is_over and _may_have_moved(name, past, delivery.attempts.changed_ns):
+                doubt = doubt or "a reload has added or moved this integration since"
         return ex.Integration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,
             only_changes=delivery.only_changes,
+            changed_ns=delivery.attempts.changed_ns,
             failure=failure_of(route.options.receiver, delivery, pipeline),
             kind=integration.kind,
             index=integration.index,
@@ -628,6 +631,14 @@ class _About(NamedTuple):
     evidence: Evidence | None = None
     doubt: str = "the history was not asked"
     """Why the history may lack a notification of it; empty if it cannot."""
+
+
+def _may_have_moved(name: tuple[str, str], past: ex.Past, changed_ns: int) -> bool:
+    """Whether an integration may have been notified under the index of another one of its receiver."""
+    return any(
+        receiver == name[0] and (page.at_ns or 0) < changed_ns
+        for (receiver, _), page in past.notified.items()
+    )
 
 
 def _would_be_recorded(about: _About, resolution: ex.LastNotification) -> bool:

@@ -146,6 +146,8 @@ class Integration:
     """If no notification of the firing is recorded, why there may have been one; empty if there cannot."""
     only_changes: bool = False
     """Whether its messages about other alerts do not list this one."""
+    changed_ns: int = 0
+    """When a reload has given its kind and index to these settings; 0 if none has since the start."""
     failure: tuple[int, str] | None = None
     """Since when it is failing for any group, and with which error; None if it is not."""
 

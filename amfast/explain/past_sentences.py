@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final, NamedTuple
 
 from amfast.explain.evidence import hole_in
@@ -124,8 +125,15 @@ def _expired(about: Explanation) -> str:
 
 def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str]:
     """The notification of an integration, and what else it has got or missed since the alert's start."""
-    whom = "/".join(name)
-    yield f"{whom} was notified{notified_at(past.notified[name], ' that it fired')}."
+    whom, page = "/".join(name), past.notified[name]
+    changes_ns = (
+        integration.changed_ns
+        for group in about.groups
+        for integration in group.integrations
+        if (group.receiver, integration.name) == name
+    )
+    page = replace(page, is_of_other_settings=(page.at_ns or 0) < max(changes_ns, default=0))
+    yield f"{whom} was notified{notified_at(page, ' that it fired')}."
     yield from _first_page(past, name, past.notified[name])
     if error := past.errors_earlier.get(name):
         yield f"{whom} had failed earlier in its incident ({error})."

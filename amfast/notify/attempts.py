@@ -170,6 +170,6 @@ def note_changes(known: Sequence[Known], before: Sequence[Known], now_ns: int) -
     for kind in {config.kind for config, _ in known}:
         earlier = [config for config, _ in before if config.kind == kind]
         present = [(config, attempts) for config, attempts in known if config.kind == kind]
-        for (config, attempts), earlier_config in zip(present, earlier, strict=False):
-            if config != earlier_config:
+        for index, (config, attempts) in enumerate(present):
+            if earlier and [config] != earlier[index : index + 1]:
                 attempts.changed_ns = now_ns

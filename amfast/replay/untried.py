@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
-from itertools import islice
+from itertools import chain, islice
 from typing import Final, NamedTuple
 
 from amfast.config.types import Config
@@ -59,6 +59,13 @@ class _Tree:
             timings[route.options.receiver].append(self.timings[route])
         return timings
 
+    def groups_by_receiver(self, labels: Labels) -> dict[str, frozenset[object]]:
+        """The groups that an alert joins."""
+        groups: dict[str, frozenset[object]] = defaultdict(frozenset)
+        for route in self._root.match(labels):
+            groups[route.options.receiver] |= {(route, route.group_values(labels))}
+        return groups
+
 
 def untried(old: Config, new: Config) -> dict[str, str]:
     """By the name of a receiver, why some alert may be notified otherwise, in words."""
@@ -72,18 +79,53 @@ def untried(old: Config, new: Config) -> dict[str, str]:
     # An earlier route may take the plain samples, and leave only alerts that have the labels of a third one too.
     further = [*of_all, *dict.fromkeys(_refused(of_all))]
     pairs = (first + second for first in of_changed for second in further if not _exclude(first, second))
-    intricate = list(islice(_samples(pairs, of_all), SAMPLES_MAX - len(plain)))
-    for labels in reversed(dict.fromkeys(plain + intricate)):  # The plainest example wins.
-        reasons.update(_differences(dict(labels), before, after))
+    refused = {matcher.name: matcher for (matcher,) in _refused(reversed(of_all))}
+    past_all = (first + _of_other_labels(refused.values(), first) for first in of_changed)
+    intricate = list(islice(_samples(chain(past_all, pairs), of_all), SAMPLES_MAX - len(plain)))
+    tried = [dict(labels) for labels in dict.fromkeys(plain + intricate)]
+    reasons = dict(_regrouped(tried, before, after)) | reasons
+    for labels in reversed(tried):  # The plainest example wins.
+        reasons.update(_differences(labels, before, after))
     return reasons
 
 
+def _of_other_labels(matchers: Iterable[Matcher], given: _Matchers) -> _Matchers:
+    names = {matcher.name for matcher in given}
+    return tuple(matcher for matcher in matchers if matcher.name not in names)
+
+
+def _regrouped(alerts: Iterable[Labels], before: _Tree, after: _Tree) -> Iterator[tuple[str, str]]:
+    """The receivers at which two alerts share a group with only one tree. Each route has groups of its own."""
+    first_in: dict[tuple[str, frozenset[object]], tuple[Labels, frozenset[object]]] = {}
+    found: set[str] = set()
+    for labels in alerts:
+        old, new = before.groups_by_receiver(labels), after.groups_by_receiver(labels)
+        for receiver in (old.keys() & new.keys()) - found:
+            for own, other, how in ((new, old, "now"), (old, new, "no longer")):
+                first, its_other = first_in.setdefault((receiver, own[receiver]), (labels, other[receiver]))
+                if its_other != other[receiver]:
+                    found.add(receiver)
+                    yield (
+                        receiver,
+                        f"alerts such as {_shown(first)} and {_shown(labels)} would {how} share a group",
+                    )
+
+
+def _shown(labels: Labels) -> str:
+    return format_matchers([Matcher(MatchType.EQUAL, *label) for label in labels.items()])
+
+
 def _refused(matcher_lists: Iterable[_Matchers]) -> Iterator[_Matchers]:
-    """The opposite of each negative matcher, which an alert has to fulfil to get past its route."""
-    for matcher in (matcher for matchers in matcher_lists for matcher in matchers if matcher.negative):
-        yield (
-            Matcher(MatchType.REGEXP if matcher.pattern else MatchType.EQUAL, matcher.name, matcher.value),
-        )
+    """The opposite of each matcher that is negative or asks for a missing label. It gets an alert past that route."""
+    for matcher in chain.from_iterable(matcher_lists):
+        if matcher.negative:
+            yield (
+                Matcher(
+                    MatchType.REGEXP if matcher.pattern else MatchType.EQUAL, matcher.name, matcher.value
+                ),
+            )
+        elif matcher.matches("") and not matcher.matches("x"):
+            yield (Matcher(MatchType.NOT_EQUAL, matcher.name, ""),)
 
 
 def _samples(
@@ -123,7 +165,7 @@ def _differences(labels: Labels, before: _Tree, after: _Tree) -> Iterator[tuple[
             old[receiver].count(taken) != new[receiver].count(taken)
             for taken in old[receiver] + new[receiver]
         ):
-            alert = format_matchers([Matcher(MatchType.EQUAL, *label) for label in labels.items()])
+            alert = _shown(labels)
             if old[receiver] and new[receiver]:
                 yield receiver, f"an alert such as {alert} would be grouped, timed or muted otherwise"
             else:

@@ -64,7 +64,12 @@ class Options:
         "With --present, compare ${NAME} in secrets by its value where that is set. No variable has to be set.",
     )
     present: str = flag("present", "file", None, "The one to compare it with; that of the node by default.")
-    present_extra: str = flag("present.extra", "file", None, "The amfast.yml that belongs to --present.")
+    present_extra: str = flag(
+        "present.extra",
+        "file",
+        None,
+        "The amfast.yml that belongs to --present; without --events, that of the node by default.",
+    )
     events: str = flag(
         "events",
         "file",
@@ -174,16 +179,21 @@ def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
     """The present configuration and the one to try, which keeps the present ``amfast.yml`` unless it has its own."""
     if options.present:
         extra = options.config_extra or options.present_extra
-        new = _load(options.config_file, extra, None, options, call)
-        return _load(options.present, options.present_extra, None, options, call), new
+        its_extra = None if options.present_extra or options.events else _extra_of_node(call)
+        if its_extra and options.config_extra:
+            # What the node prints of that file lacks its secrets, so all of them would seem to change.
+            call.warning(
+                "the node has an amfast.yml, whose secrets can only be compared with --present.extra"
+            )
+        new = _load(options.config_file, extra, its_extra, options, call)
+        return _load(options.present, options.present_extra, its_extra, options, call), new
     if options.present_extra:
         raise AmfastError("--present.extra needs --present: without it, both files are those of the node")
-    from amfast.replay.printed import extra_as_in_a_file, read_printed  # noqa: PLC0415 - slow to load
+    from amfast.replay.printed import read_printed  # noqa: PLC0415 - slow to load
 
     with formats.expected():
-        shown = call.api.status["config"]
-        text, its_extra = str(shown["original"]), shown.get("extra")
-    its_extra = its_extra and extra_as_in_a_file(its_extra)
+        text = str(call.api.status["config"]["original"])
+    its_extra = _extra_of_node(call)
     new = _load(options.config_file, options.config_extra, its_extra, options, call)
     if options.config_extra and _has_read("amfast_config_hash", new.hash_of_both, call):
         return new, new
@@ -191,6 +201,14 @@ def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
         return _load(options.config_file, "", its_extra, options, call), new
     empty_lists = _digests(call).get("emptyLists", "")
     return read_printed(text, its_extra, call.words.mode, empty_lists), new
+
+
+def _extra_of_node(call: Call) -> str | None:
+    from amfast.replay.printed import extra_as_in_a_file  # noqa: PLC0415 - slow to load
+
+    with formats.expected():
+        printed = call.api.status["config"].get("extra")
+    return extra_as_in_a_file(printed) if printed else None
 
 
 def _means_the_same(new: Config, printed: str, call: Call) -> bool:

@@ -113,6 +113,10 @@ def test_a_replay_keeps_the_nodes_second_file_unless_it_is_given_another(
     present = (f"--present={folder / 'alertmanager.yml'}", f"--present.extra={tmp_path / 'empty.yml'}")
     status, out, _ = tool(capsysbinary, *replay, *present, f"--config.extra={folder / 'more' / 'amfast.yml'}")
     assert (status, out.count("1 alert would also be notified")) == (2, 3)
+    status, out, error = tool(capsysbinary, *replay, present[0], f"--config.extra={tmp_path / 'empty.yml'}")
+    assert (status, out.count("1 alert would no longer be notified")) == (2, 3)
+    assert "--present.extra" in error
+    assert tool(capsysbinary, *replay, present[0])[0] == 0
 
 
 def test_check_config_says_what_alertmanager_would_not_do(

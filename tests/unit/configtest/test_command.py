@@ -632,6 +632,7 @@ def test_an_alert_that_is_over_is_explained_as_it_was_just_before_its_end(run: R
     ("kind", "keys"),
     [
         ("slack", "app_token: t, channel: '{{ .CommonLabels.team }}'"),
+        ("victorops", "routing_key: '{{ .CommonLabels.team }}', api_key: k"),
         ("webex", "room_id: '{{ .CommonLabels.team }}', http_config: {authorization: {credentials: t}}"),
         (
             "jira",

@@ -250,3 +250,14 @@ def test_a_later_node_does_not_deny_a_page_for_whose_answer_the_first_one_waits(
         nodes.pass_s(42)
         sentences = nodes.get("explain?filter=instance=a", 2)["alerts"][0]["sentences"]
         assert sentences[0].startswith("It is not known whether pager/webhook[0] has been notified")
+
+
+def test_an_integration_that_has_moved_is_not_denied_the_page_of_an_alert_that_is_over(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(4000)
+    nodes.config = CONFIG.replace(
+        '[{url: "http://pager/"}]', '[{url: "http://lead/"}, {url: "http://pager/"}]'
+    )
+    nodes.reload()
+    assert "that it fired (a reload has changed or moved this integration since" in text(nodes)
+    assert "It is not known whether pager/webhook[1] was notified" in text(nodes)

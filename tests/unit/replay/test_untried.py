@@ -14,9 +14,9 @@ PAGER = "{matchers: [severity=page], receiver: pager}"
 WEEKEND = "time_intervals: [{name: weekend, time_intervals: [{weekdays: [saturday]}]}]"
 
 
-def config(*routes, more=""):
+def config(*routes, more="", group_by=""):
     text = f"""
-route: {{receiver: chat, routes: [{", ".join(routes)}]}}
+route: {{receiver: chat, group_by: [{group_by}], routes: [{", ".join(routes)}]}}
 receivers: [{{name: chat}}, {{name: pager}}, {{name: mail}}]
 {more}"""
     return loads(text, "alertmanager.yml")
@@ -39,7 +39,7 @@ def to_pager(*matchers):
         ((DB, "{matchers: [severity=info]}", PAGER), "", False),
         ((DB, PAGER, "{matchers: [team=web]}"), "", False),
         ((DB, PAGER), "inhibit_rules: [{target_matchers: [severity=info]}]", False),
-        ((DB, to_pager("severity=page", "env=dev"), to_pager("severity=page", "env!=dev")), "", False),
+        ((DB, to_pager("severity=page", "env=dev"), to_pager("severity=page", "env!=dev")), "", True),
     ],
 )
 def test_the_pager_is_in_doubt_only_by_what_can_change_its_alerts(routes, more, is_in_doubt):
@@ -83,4 +83,22 @@ def test_the_samples_find_a_difference_whenever_any_alert_has_one(seed):
         moved = new.pop(draw.randrange(len(new)))
         for added in draw.choice(([], [moved], [moved], [route()], [moved, route()])):
             new.insert(draw.randint(0, len(new)), added)
-        assert bool(untried(config(*old), config(*new))) == (receivers(old) != receivers(new)), (old, new)
+        # With a group for each alert, it does not matter which route of a receiver takes it.
+        doubts = untried(config(*old, group_by="..."), config(*new, group_by="..."))
+        assert bool(doubts) == (receivers(old) != receivers(new)), (old, new)
+
+
+@pytest.mark.parametrize("group_by", ["alertname", "env"])
+def test_routes_that_are_merged_put_their_alerts_into_one_group(group_by):
+    def route(matcher):
+        return to_pager(matcher).replace("}", f", group_by: [{group_by}]}}")
+
+    doubts = untried(config(route("env=prod"), route("env=test")), config(route("env=~prod|test")))
+    assert doubts.get("pager", "").endswith("would now share a group") == (group_by == "alertname")
+    assert bool(doubts) == (group_by == "alertname")
+
+
+def test_a_typing_error_is_found_behind_routes_for_missing_labels():
+    unowned = [f"{{matchers: ['{name}=\"\"'], receiver: mail}}" for name in ("team", "service", "env")]
+    old, new = (config(*unowned, to_pager(f"severity={name}")) for name in ("critical", "critcal"))
+    assert "pager" in untried(old, new)
