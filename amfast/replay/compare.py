@@ -8,11 +8,13 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, Literal, NamedTuple
 
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.config.types import Config
+from amfast.dispatch.route import Route, build_routes
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.dedup import REPEAT
-from amfast.replay.node import Node, Record, RecordedNotification, longest_wait_ns
+from amfast.replay.node import Node, Record, RecordedNotification, longest_wait_ns, named
 from amfast.replay.past import Past
 
 Kind = Literal["less", "more", "later", "earlier"]
@@ -60,12 +62,15 @@ class Difference:
     """The alerts that are repeated soon, with the reload or without it, but not at the same time in both cases."""
     shifted: int = 0
     """How many notifications would have come at another time, or with other alerts."""
+    regrouped: Sequence[Case] = ()
+    """The notified alerts that are muted, and that the reload would take out of the group whose resolution is owed."""
 
     @property
     def is_one(self) -> bool:
         """Whether anything changes."""
         return (
             bool(self.cases or self.caused or self.unresolved or self.moved or self.shifted)
+            or bool(self.regrouped)
             or len(set(self.notifications)) > 1
         )
 
@@ -97,10 +102,44 @@ def compare(
                 node.run_until(near_ns + AHEAD_NS)
         runs.append(_by_whom(node.record))
     nobody = _Notified(Record(), [])
-    return [
+    differences = [
         _difference(whom, *(run.get(whom, nobody) for run in runs), end_ns=past.end_ns, near_ns=near_ns)
         for whom in sorted({whom for run in runs for whom in run})
     ]
+    resolving = {whom for receiver in old.receivers for whom, _, its in named(receiver) if its.send_resolved}
+    root, last_changes = (
+        build_routes(new.route),
+        {alert_hash(dict(change.labels)): change for change in past.changes},
+    )
+    firing = {its_hash for its_hash, change in last_changes.items() if change.ends_ns is None}
+    for difference in differences:
+        if difference.whom in resolving:
+            # An alert that is not muted is notified again under its new key, which is reported as such.
+            paged = runs[2].get(difference.whom, nobody).between(past.end_ns, near_ns)
+            quiet = firing.difference(*(notification.firing for notification in paged))
+            before = runs[0].get(difference.whom, nobody)
+            difference.regrouped = _regrouped(difference.whom, before, quiet, root, past.end_ns)
+    return differences
+
+
+def _regrouped(whom: str, before: _Notified, alerts: set[int], root: Route, end_ns: int) -> list[Case]:
+    """Those of some firing alerts whose last message had a group key that the new routes do not give them."""
+    last_keys = {
+        its_hash: notification.group
+        for notification in before.between(0, end_ns)
+        for its_hash in alerts.intersection(notification.firing)
+    }
+    cases = []
+    for its_hash, key in last_keys.items():
+        firing = before.firing(its_hash, end_ns)
+        case = before.case(firing, before.first_ns(firing), None)
+        routes = [
+            route for route in root.match(case.labels) if route.options.receiver == whom.rpartition("/")[0]
+        ]
+        keys = tuple(route.group_key(route.group_labels(route.group_values(case.labels))) for route in routes)
+        if keys and case.before_ns is not None and not key.startswith(keys):
+            cases.append(case)
+    return sorted(cases, key=_order)
 
 
 class _Notified:

@@ -139,6 +139,10 @@ def _lines(difference: Difference, end_ns: int) -> Iterator[str]:
     if difference.unresolved:
         yield f"  the reload would drop the resolution of {_many(len(difference.unresolved), 'alert')}"
         yield from _by_name(difference.unresolved)
+    if difference.regrouped:
+        count = _many(len(difference.regrouped), "muted alert")
+        yield f"  the reload would give {count} another group key, so that no resolution closes what was opened"
+        yield from _by_name(difference.regrouped)
     if difference.moved:
         yield f"  the reload would move the next repeat of {_many(len(difference.moved), 'alert')}"
         yield from _by_name(difference.moved)
@@ -220,6 +224,7 @@ def _as_json(finding: Finding) -> object:
                 for caused in difference.caused
             ],
             "dropsResolutions": _cases(difference.unresolved),
+            "changesGroupKeys": _cases(difference.regrouped),
             "movesRepeats": _cases(difference.moved),
         },
     }

@@ -678,3 +678,13 @@ def test_a_replay_of_the_whole_retention_lacks_nothing(
     coverage = {"since": at(begins_s), "gaps": [], "unasked": [], "complete": False}
     _, out = tool(OTHER_ROUTE, until(0), change(200, "Other"), until(86400), coverage=coverage)
     assert ("missing from this replay" in out) == is_missing
+
+
+def test_a_new_group_key_for_a_paged_alert_that_is_silenced_is_a_change(tool: Replay) -> None:
+    old, new = (
+        CONFIG.replace("routes: []", f"routes: [{{matchers: ['{matcher}']}}]")
+        for matcher in ("alertname=Disk", "alertname=~Disk")
+    )
+    entries = change(0, "Disk", instance="a"), silence('{alertname="Disk"}', 300, 90_000), until(600)
+    status, out = tool(new, *entries, old=old)
+    assert (status, "would give 1 muted alert another group key" in out) == (2, True), out
