@@ -351,9 +351,9 @@ class Coordinator:
         dispatcher.begin()
         before, self._in_force = self._in_force, new
         for receiver_name, integrations in new.known.items():
-            follow_configuration(self.nflog, receiver_name, integrations)
-            if before is not None:
-                note_changes(integrations, before.known.get(receiver_name, ()), parts.clock.now_ns())
+            earlier = () if before is None else before.known.get(receiver_name, ())
+            follow_configuration(self.nflog, receiver_name, integrations, earlier)
+            note_changes(integrations, earlier, parts.clock.now_ns())
         parts.context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers

@@ -173,14 +173,17 @@ def named_integrations(
         counts[config.kind] += 1
 
 
-def follow_configuration(nflog: NotificationLog, receiver: str, known: Sequence[Known]) -> None:
+def follow_configuration(
+    nflog: NotificationLog, receiver: str, known: Sequence[Known], before: Sequence[Known]
+) -> None:
     """Set the outages of the integrations that have changed aside. One that has only moved takes its outage along.
 
     They are not ended, because other nodes may keep the old settings, and this one may go back to them.
     """
     configs = {(b"", *name): config for name, config, _ in named_integrations(receiver, known)}
-    # The last one may have moved up, because one before it was removed.
+    # After a restart the earlier list is not known, but the last one may have moved up by a place.
     keys = configs.keys() | {(*key[:3], key[3] + 1) for key in configs}
+    keys |= {(b"", *name) for name, _, _ in named_integrations(receiver, before)}
     outages = {key: outage for key in sorted(keys) if (outage := logged_outage(nflog, key))}
     settings = {key: settings_digest(config) for key, config in configs.items()} if outages else {}
     staying = {key for key, outage in outages.items() if outage.settings in ("", settings.get(key))}

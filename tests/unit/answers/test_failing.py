@@ -418,3 +418,12 @@ def test_a_pager_that_hangs_is_still_failing_after_a_kill():
         nodes.start(0)
         nodes.pass_s(30)
         assert failing(nodes) == [0]
+
+
+def test_a_failure_follows_its_integration_when_two_before_it_are_removed():
+    others = "{url: 'http://other/1'}, {url: 'http://other/2'}, "
+    with Nodes(CONFIG.replace(PAGE, others + PAGE), 1, "page other") as nodes:
+        lose_a_page(nodes)
+        nodes.config = CONFIG
+        nodes.reload()
+        assert failing(nodes) == [0]
