@@ -131,7 +131,9 @@ def _lacking_addressee(config: IntegrationConfig, url: str, body: bytes | None) 
     except (ValueError, RecursionError):
         return ""
     has_token = getattr(config, "app_token", None) or getattr(config, "app_token_file", None)
-    if config.kind == "slack" and has_token and not message.get("channel"):
+    # The hook of an app has its own channel, but a token may post to any.
+    has_token = has_token or getattr(getattr(config, "http_config", None), "authorization", None)
+    if config.kind == "slack" and has_token and not str(message.get("channel") or "").strip("#@ "):
         return "channel"
     if config.kind == "webex" and not message.get("roomId"):
         return "room_id"

@@ -16,7 +16,6 @@ from amfast.daemon.config_file import ConfigFile
 from amfast.daemon.coordinator import Coordinator
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
-from amfast.notify.attempts import UNANSWERED_US
 from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
@@ -58,7 +57,7 @@ class Maintenance:
         tasks.every(IDLE_INTERVAL_S, self._store.collect_idle)
         tasks.keep(partial(self._reload_when_asked, coordinator))
         tasks.every(options.data_maintenance_interval_s, coordinator.renew_outages)
-        tasks.every(UNANSWERED_US / 1e6, coordinator.log_hanging)
+        tasks.every(WATCH_INTERVAL_S, coordinator.log_hanging)
         tasks.every(WATCH_INTERVAL_S, self.watch_clock)
         tasks.every(WATCH_INTERVAL_S, self._collect_young)
         if options.config_auto_reload:

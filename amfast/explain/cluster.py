@@ -69,7 +69,7 @@ def merged(
 
 def _differences(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     """Yield sentences on what another node knows of an alert, and add its attempts to the integrations."""
-    if theirs["state"] != alert["state"]:
+    if (theirs["state"] == "firing") != (alert["state"] == "firing"):
         yield f"At {node} it {'still fires' if theirs['state'] == 'firing' else 'has ended'}."
     integrations = dict(_integrations(alert))
     for key, one in _integrations(theirs):

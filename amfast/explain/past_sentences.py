@@ -59,6 +59,18 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         yield f"It had fired already at {moment(past.incident_began_ns or 0)}, within the same incident."
     if past.previous is not None and not past.was_notified:
         yield _previous_incident(past.previous)
+    yield from _later_gap(about, past)
+
+
+def _later_gap(about: Explanation, past: Past) -> Iterator[str]:
+    """The firing is the last one only as far as there is a record since."""
+    if about.state != "absent" or about.coverage is None or past.ends_at_ns is None:
+        return
+    gaps = [gap for gap in about.coverage.gaps if gap.until_ns > past.ends_at_ns]
+    if gaps:
+        gap = max(gaps, key=lambda gap: gap.until_ns - gap.since_ns)
+        period = f"from {moment(gap.since_ns)} to {moment(gap.until_ns)} ({gap.reason})"
+        yield f"A later firing may be missing: the history has no record {period}."
 
 
 def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
-from itertools import chain, islice
+from itertools import chain, islice, product
 from typing import Final, NamedTuple
 
 from amfast.config.types import Config
@@ -23,6 +23,7 @@ from amfast.replay.routing import inhibitions, timing
 
 SAMPLES_MAX: Final = 50_000
 """Routing this many takes a few seconds. The routes that are left then count as not known."""
+_COMBINATIONS_MAX: Final = 256
 _Matchers = tuple[Matcher, ...]
 
 
@@ -80,13 +81,25 @@ def untried(old: Config, new: Config) -> dict[str, str]:
     further = [*of_all, *dict.fromkeys(_refused(of_all))]
     pairs = (first + second for first in of_changed for second in further if not _exclude(first, second))
     refused = {matcher.name: matcher for (matcher,) in _refused(reversed(of_all))}
-    past_all = (first + _of_other_labels(refused.values(), first) for first in of_changed)
+    past_all = [first + _of_other_labels(refused.values(), first) for first in of_changed]
     intricate = list(islice(_samples(chain(past_all, pairs), of_all), SAMPLES_MAX - len(plain)))
-    tried = [dict(labels) for labels in dict.fromkeys(plain + intricate)]
+    combined = list(islice(chain.from_iterable(map(_combinations, of_changed + past_all)), SAMPLES_MAX))
+    tried = [dict(labels) for labels in dict.fromkeys(plain + combined + intricate)]
     reasons = dict(_regrouped(tried, before, after)) | reasons
     for labels in reversed(tried):  # The plainest example wins.
         reasons.update(_differences(labels, before, after))
     return reasons
+
+
+def _combinations(matchers: _Matchers) -> Iterator[tuple[tuple[str, str], ...]]:
+    """An alert for each choice from lists such as ``env=~"test|prod"``. Other routes may leave only one of them."""
+    choices = [
+        [Matcher(MatchType.EQUAL, matcher.name, value) for value in values]
+        for matcher in matchers
+        if matcher.type is MatchType.REGEXP and (values := literals_of(matcher.value))
+    ]
+    for chosen in islice(product(*choices), _COMBINATIONS_MAX):
+        yield from (tuple(labels.items()) for labels in islice(samples(matchers + chosen, ()), 1))
 
 
 def _of_other_labels(matchers: Iterable[Matcher], given: _Matchers) -> _Matchers:

@@ -108,16 +108,18 @@ def run(options: Options, call: Call) -> None:
     ):
         call.write("The history goes further back: --since=30d asks for more.\n")
     if not count:
-        _warn_of_typing_errors(options, call)
+        _help_with_nothing(options, call)
 
 
-def _warn_of_typing_errors(options: Options, call: Call) -> None:
+def _help_with_nothing(options: Options, call: Call) -> None:
+    """Say what else than a quiet time may have left the answer empty."""
     from amfast.tool.uncovered import why_no_alert, why_no_receiver  # noqa: PLC0415 - slow to load
 
     reasons = why_no_receiver(options.receiver, call)
     if options.group and not re.fullmatch("[0-9a-f]{16}", options.group):
         reasons.append("Warning: --group takes the ID of a group. To ask by labels, give them as matchers.")
     if options.matchers:
+        call.write("Matchers find no notifications of an alert that has never fired at amfast.\n")
         reasons += why_no_alert(call.words.matchers(options.matchers), call, needs_near=True)
     call.warn(formats.lines(reasons))
 

@@ -412,7 +412,7 @@ def test_a_pager_that_hangs_is_still_failing_after_a_kill():
     with Nodes(CONFIG.replace("30s", "5m")) as nodes:
         nodes.receivers["page"].mode = "hangs"
         nodes.post(ALERT, ends_in_s=25)
-        nodes.pass_s(40)
+        nodes.pass_s(14)
         nodes.crash(0)
         nodes.pass_s(600)
         nodes.start(0)

@@ -628,10 +628,17 @@ def test_an_alert_that_is_over_is_explained_as_it_was_just_before_its_end(run: R
     assert "history" not in out
 
 
+OWN_TOKEN = (
+    "api_url: 'https://slack.com/api/chat.postMessage', http_config: {authorization: {credentials: t}}"
+)
+
+
 @pytest.mark.parametrize(
     ("kind", "keys"),
     [
         ("slack", "app_token: t, channel: '{{ .CommonLabels.team }}'"),
+        ("slack", "app_token: t, channel: '#{{ .CommonLabels.team }}'"),
+        ("slack", f"channel: '{{{{ .CommonLabels.team }}}}', {OWN_TOKEN}"),
         ("victorops", "routing_key: '{{ .CommonLabels.team }}', api_key: k"),
         ("webex", "room_id: '{{ .CommonLabels.team }}', http_config: {authorization: {credentials: t}}"),
         (

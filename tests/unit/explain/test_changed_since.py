@@ -261,3 +261,14 @@ def test_an_integration_that_has_moved_is_not_denied_the_page_of_an_alert_that_i
     nodes.reload()
     assert "that it fired (a reload has changed or moved this integration since" in text(nodes)
     assert "It is not known whether pager/webhook[1] was notified" in text(nodes)
+
+
+def test_a_firing_is_the_last_one_only_as_far_as_there_is_a_record(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(4000)
+    assert "A later firing" not in text(nodes)
+    nodes.crash(0)
+    nodes.pass_s(1200)
+    nodes.start(0)
+    nodes.pass_s(60)
+    assert "A later firing may be missing: the history has no record from 09:1" in text(nodes)

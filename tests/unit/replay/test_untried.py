@@ -102,3 +102,9 @@ def test_a_typing_error_is_found_behind_routes_for_missing_labels():
     unowned = [f"{{matchers: ['{name}=\"\"'], receiver: mail}}" for name in ("team", "service", "env")]
     old, new = (config(*unowned, to_pager(f"severity={name}")) for name in ("critical", "critcal"))
     assert "pager" in untried(old, new)
+
+
+def test_a_route_with_two_lists_is_tried_with_the_one_pair_that_earlier_routes_leave_to_it():
+    earlier = "{matchers: [env=test]}", "{matchers: [severity=warning]}"
+    last = to_pager("env=~test|prod", "severity=~warning|critical")
+    assert 'env="prod",severity="critical"' in untried(config(*earlier, last), config(*earlier))["pager"]
