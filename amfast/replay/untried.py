@@ -74,6 +74,7 @@ def untried(old: Config, new: Config) -> dict[str, str]:
     paths, changed = before.paths + after.paths, list(_changed(before, after))
     of_all, of_changed = ([*dict.fromkeys(path.matchers for path in some)] for some in (paths, changed))
     reasons = dict(_inhibited_otherwise(old, new, paths)) | dict(_beyond_samples(changed, before, after))
+    reasons = dict(_overlapping(changed, paths)) | reasons
     plain = list(islice(_samples(of_changed, of_all), SAMPLES_MAX))
     if len(plain) == SAMPLES_MAX:
         reasons |= {path.route.options.receiver: "too many routes differ to try all" for path in paths}
@@ -84,11 +85,37 @@ def untried(old: Config, new: Config) -> dict[str, str]:
     past_all = [first + _of_other_labels(refused.values(), first) for first in of_changed]
     intricate = list(islice(_samples(chain(past_all, pairs), of_all), SAMPLES_MAX - len(plain)))
     combined = list(islice(chain.from_iterable(map(_combinations, of_changed + past_all)), SAMPLES_MAX))
-    tried = [dict(labels) for labels in dict.fromkeys(plain + combined + intricate)]
+    partners = list(
+        islice(chain(_partners(changed, paths), _neighbours(plain + combined, of_all)), SAMPLES_MAX)
+    )
+    tried = [dict(labels) for labels in dict.fromkeys(plain + combined + intricate + partners)]
     reasons = dict(_regrouped(tried, before, after)) | reasons
     for labels in reversed(tried):  # The plainest example wins.
         reasons.update(_differences(labels, before, after))
     return reasons
+
+
+def _partners(changed: Sequence[_Path], paths: Sequence[_Path]) -> Iterator[tuple[tuple[str, str], ...]]:
+    """Alerts of all routes to the same receivers, with which those of a changed route may share a group."""
+    receivers = {path.route.options.receiver for path in changed}
+    for matchers in dict.fromkeys(
+        path.matchers for path in paths if path.route.options.receiver in receivers
+    ):
+        yield from _combinations(matchers)
+
+
+def _neighbours(
+    alerts: Sequence[tuple[tuple[str, str], ...]], matcher_lists: Sequence[_Matchers]
+) -> Iterator[tuple[tuple[str, str], ...]]:
+    """The alerts with another value for one of their labels, which may take another route into the same group."""
+    values: dict[str, dict[str, None]] = defaultdict(lambda: {"": None})
+    for labels in samples((), matcher_lists):
+        for name, value in labels.items():
+            values[name][value] = None
+    for alert in dict.fromkeys(alerts):
+        for name, _ in alert:
+            for value in filter(None, values[name]) if name == "alertname" else values[name]:
+                yield tuple(label for label in (dict(alert) | {name: value}).items() if label[1])
 
 
 def _combinations(matchers: _Matchers) -> Iterator[tuple[tuple[str, str], ...]]:
@@ -199,6 +226,18 @@ def _beyond_samples(changed: Sequence[_Path], before: _Tree, after: _Tree) -> It
             if (own_patterns or patterns) and not _exclude(change.matchers, path.matchers):
                 pattern = min(own_patterns or patterns, key=str)
                 yield path.route.options.receiver, f"not all that {pattern} matches can be tried"
+
+
+def _overlapping(changed: Sequence[_Path], paths: Sequence[_Path]) -> Iterator[tuple[str, str]]:
+    """The receivers of two routes with different expressions for one label, as no sample may fit both."""
+    with_patterns = [(path, patterns) for path in paths if (patterns := path.patterns)]
+    for change in changed:
+        for own in change.patterns:
+            for path, patterns in with_patterns:
+                others = [other for other in patterns if other.name == own.name and other != own]
+                if others and own not in patterns and not _exclude(change.matchers, path.matchers):
+                    reason = f"a value may match both {own} and {min(others, key=str)}"
+                    yield from ((route.options.receiver, reason) for route in (change.route, path.route))
 
 
 def _inhibited_otherwise(old: Config, new: Config, paths: Sequence[_Path]) -> Iterator[tuple[str, str]]:

@@ -77,7 +77,7 @@ def _report(verdict: Verdict) -> Iterator[str]:
             yield from map(_setting, finding.settings)
             yield from _lines(difference, past.end_ns)
     changes = [finding.difference for finding in verdict.findings if finding.outcome is Outcome.CHANGES]
-    if verdict.outcome is Outcome.CHANGES and (estimates := list(_estimates(verdict, changes))):
+    if verdict.outcome is not Outcome.UNCHANGED and (estimates := list(_estimates(verdict, changes))):
         yield from ("", *estimates)
     if verdict.general:
         yield from ("", "For all receivers:", *map(_setting, verdict.general))

@@ -108,3 +108,13 @@ def test_a_route_with_two_lists_is_tried_with_the_one_pair_that_earlier_routes_l
     earlier = "{matchers: [env=test]}", "{matchers: [severity=warning]}"
     last = to_pager("env=~test|prod", "severity=~warning|critical")
     assert 'env="prod",severity="critical"' in untried(config(*earlier, last), config(*earlier))["pager"]
+
+
+def test_routes_whose_expressions_may_overlap_are_in_doubt_when_they_are_swapped():
+    routes = to_pager("namespace=~.*-prod"), "{matchers: ['namespace=~shop-.*'], receiver: mail}"
+    assert untried(config(*routes), config(*reversed(routes))).keys() == {"pager", "mail"}
+
+
+def test_a_route_that_is_merged_into_its_parent_puts_its_alerts_into_the_groups_of_that():
+    old = config(PAGER.replace("}", ", routes: [{matchers: [team=db]}]}"))
+    assert untried(old, config(PAGER))["pager"].endswith("would now share a group")
