@@ -20,6 +20,7 @@ from amfast.config.nodes import Scalar
 from amfast.config.schema import Block, JsonSchema, Kind, Place, Shape, Walk, key, read_block, shape_of
 from amfast.config.types import Config
 from amfast.matching.matcher import Matcher, MatcherMode, format_matchers
+from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.errors import ConfigError
 from amfast.model.labels import Labels
@@ -400,7 +401,9 @@ def _why_never_met(expectation: Expectation, test: Test, config: Config) -> str:
     last_ns = test.duration_ns if expectation.by_ns is None else expectation.by_ns
     if last_ns is not None and last_ns < min(times_ns):
         return f"{such} {verb} before {format_duration(min(times_ns))}"
-    return ""
+    end_ns = max(NEVER_NS if alert.to_ns is None else alert.to_ns for alert in alerts)
+    is_too_late = expectation.status == "firing" and end_ns < expectation.after_ns
+    return f"{such} fires after {format_duration(end_ns)}" if is_too_late else ""
 
 
 def _may_mean_own_alert(matchers: Sequence[Matcher], test: Test, config: Config) -> bool:

@@ -534,6 +534,7 @@ def test_a_test_that_needs_more_than_a_service_promises_passes_with_a_warning(ru
             "none that fulfils the matchers ends",
         ),
         ("alerts: []", "by: 1m", "it has none"),
+        ("alerts: [{labels: {a: b}, to: 5m}]", "after: 1h, by: 5h", "none fires after 5m"),
     ],
 )
 def test_an_expectation_that_no_alert_can_meet_is_an_error(
