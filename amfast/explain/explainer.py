@@ -230,7 +230,7 @@ class _Explainer:
             is_other_time=self._at_ns is not None,
             past=about.past,
             ended_by=self._ended_by(about, alert),
-            is_resolved_by_sender=alert is not None and _is_resolved_by_sender(alert),
+            is_resolved_by_sender=alert is not None and _is_resolved_late(alert, about.past),
             coverage=evidence.coverage,
             doubt=about.doubt,
             no_history=evidence.lack if evidence.has_failed or alert is None else "",
@@ -655,6 +655,12 @@ def _last_arrival_ns(about: _About) -> int:
     return max(0 if about.firing_ns is None else about.firing_ns[0], (about.past or ex.Past()).arrived_ns)
 
 
+def _is_resolved_late(alert: StoredAlert, past: ex.Past | None) -> bool:
+    """Whether a resolution was reported after the recorded end. What a peer hands to a returning node is older."""
+    _, _, _, _, (reported_ns, _), _, _ = alert.fields()
+    return _is_resolved_by_sender(alert) and past is not None and (past.ends_at_ns or NEVER_NS) < reported_ns
+
+
 def _is_resolved_by_sender(alert: StoredAlert) -> bool:
     _, _, _, _, (reported_ns, _), _, _ = alert.fields()
     return alert.ends_at_ns <= reported_ns
@@ -673,7 +679,8 @@ def _end_ns(alert: StoredAlert | None, past: ex.Past | None) -> int | None:
         return None
     recorded_ns = None if past is None else past.ends_at_ns
     is_earlier = recorded_ns is not None and alert.starts_at_ns < recorded_ns < alert.ends_at_ns - NS
-    return recorded_ns if is_earlier else alert.ends_at_ns
+    has_missed_repeats = alert.is_restored and (recorded_ns or 0) > alert.ends_at_ns
+    return recorded_ns if is_earlier or has_missed_repeats else alert.ends_at_ns
 
 
 def _name_of(key: LogKey) -> tuple[str, str]:

@@ -158,8 +158,8 @@ def _note(past: Past, mention: Mention) -> None:
         past.routes = tuple(map(_route, alert.get("routes", ()))) or past.routes
         _note_start(past, mention)
     elif mention.kind == "ended":
-        if past.ends_at_ns is None:
-            past.ends_at_ns, past.ended_by = _ns(alert["endsAt"]), alert.get("endedBy")
+        # The end that was recorded first is noted last, and counts. A later one is from a node that was away.
+        past.ends_at_ns, past.ended_by = _ns(alert["endsAt"]), alert.get("endedBy")
     elif alert["state"] != "firing":
         _note_resolution(past, mention)
     elif mention.kind == "failed":

@@ -272,3 +272,18 @@ def test_a_firing_is_the_last_one_only_as_far_as_there_is_a_record(nodes: Nodes)
     nodes.start(0)
     nodes.pass_s(60)
     assert "A later firing may be missing: the history has no record from 09:1" in text(nodes)
+
+
+def test_a_node_that_has_missed_a_resolution_does_not_make_an_expiry_of_it(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE, ends_in_s=700)
+        nodes.until(630)
+        nodes.crash(0)
+        nodes.until(690)
+        nodes.post(PAGE, ends_in_s=0, began_s=660, only=1)
+        nodes.until(1700)
+        nodes.restart(1)
+        nodes.until(1800)
+        nodes.start(0)
+        nodes.pass_s(4000)
+        assert "to 08:11:30Z, when its sender resolved it" in text(nodes)
