@@ -15,7 +15,7 @@ from tests.support.sink import PostSink
 from tests.support.waiting import wait_until
 
 CONFIG = """
-route: {receiver: team, group_wait: 0s, routes: []}
+route: {receiver: team, group_by: [alertname], group_wait: 0s, routes: []}
 receivers: [{name: team, webhook_configs: [{url: 'URL'}]}]
 """
 
