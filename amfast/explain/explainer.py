@@ -230,7 +230,7 @@ class _Explainer:
             is_other_time=self._at_ns is not None,
             past=about.past,
             ended_by=self._ended_by(about, alert),
-            is_resolved_by_sender=alert is not None and _is_resolved_late(alert, about.past),
+            is_resolved_late=alert is not None and _is_resolved_late(alert, about.past),
             coverage=evidence.coverage,
             doubt=about.doubt,
             no_history=evidence.lack if evidence.has_failed or alert is None else "",

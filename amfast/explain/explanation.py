@@ -371,8 +371,8 @@ class Explanation:
     """This is set if the labels are those of the question, and not of an alert."""
     ended_by: EndedBy | None = None
     """What has ended an alert that is over; None if that is not known."""
-    is_resolved_by_sender: bool = False
-    """Whether the last report of the stored alert was its resolution, which may have followed an expiry."""
+    is_resolved_late: bool = False
+    """Whether the sender's resolution has come after the recorded end, as after an expiry."""
     coverage: Coverage | None = None
     """Of which times the history has a record; None if it was not read."""
     no_history: str = ""

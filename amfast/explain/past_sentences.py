@@ -123,7 +123,7 @@ def _previous_incident(past: Past) -> str:
 
 
 def _expired(about: Explanation) -> str:
-    if about.is_resolved_by_sender:
+    if about.is_resolved_late:
         return "It expired because nobody repeated it. Its sender has resolved it since."
     ends_ns = about.ends_at_ns or (about.past or Past()).ends_at_ns or 0
     gaps = about.coverage.gaps_within(ends_ns - QUIET_S * NS, ends_ns) if about.coverage else ()

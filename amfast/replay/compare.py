@@ -118,11 +118,13 @@ def compare(
             paged = runs[2].get(difference.whom, nobody).between(past.end_ns, near_ns)
             quiet = firing.difference(*(notification.firing for notification in paged))
             before = runs[0].get(difference.whom, nobody)
-            difference.regrouped = _regrouped(difference.whom, before, quiet, root, past.end_ns)
+            difference.regrouped = _with_other_group_key(difference.whom, before, quiet, root, past.end_ns)
     return differences
 
 
-def _regrouped(whom: str, before: _Notified, alerts: set[int], root: Route, end_ns: int) -> list[Case]:
+def _with_other_group_key(
+    whom: str, before: _Notified, alerts: set[int], root: Route, end_ns: int
+) -> list[Case]:
     """Those of some firing alerts whose last message had a group key that the new routes do not give them."""
     last_keys = {
         its_hash: notification.group

@@ -22,7 +22,7 @@ from amfast.model.labels import Labels
 from amfast.replay.routing import inhibitions, timing
 
 SAMPLES_MAX: Final = 50_000
-"""Routing this many takes a few seconds. The routes that are left then count as not known."""
+"""Each of three searches routes at most this many, in a few seconds. If the first needs more, all is in doubt."""
 _COMBINATIONS_MAX: Final = 256
 _Matchers = tuple[Matcher, ...]
 

@@ -44,7 +44,8 @@ def test_a_silence_that_the_node_has_forgotten_has_no_end(nodes: Nodes) -> None:
     assert "(node drain) from 08:00:30Z." in text(nodes)
 
 
-def test_a_resolution_that_a_message_has_left_out_is_not_said_to_be_notified(nodes: Nodes) -> None:
+def relapse_within_an_outage(nodes: Nodes) -> None:
+    """The message after the outage leaves the alert out, as the pager has its earlier resolution."""
     nodes.post(OTHER)
     fire(nodes, PAGE, 100)
     nodes.pass_s(300)
@@ -54,6 +55,10 @@ def test_a_resolution_that_a_message_has_left_out_is_not_said_to_be_notified(nod
     nodes.pass_s(700)
     nodes.receivers["pager"].mode = "well"
     nodes.pass_s(320)
+
+
+def test_a_resolution_that_a_message_has_left_out_is_not_said_to_be_notified(nodes: Nodes) -> None:
+    relapse_within_an_outage(nodes)
     assert "; pager/webhook[0] was notified at" not in text(nodes)
 
 
@@ -130,15 +135,7 @@ def test_a_message_of_changes_is_not_promised_for_a_relapse_that_is_no_news(tmp_
 
 def test_a_peer_does_not_record_a_resolution_that_a_message_has_left_out(tmp_path: Path) -> None:
     with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
-        nodes.post(OTHER)
-        fire(nodes, PAGE, 100)
-        nodes.pass_s(300)
-        nodes.receivers["pager"].mode = "fails"
-        fire(nodes, PAGE, 100)
-        nodes.post(THIRD)
-        nodes.pass_s(700)
-        nodes.receivers["pager"].mode = "well"
-        nodes.pass_s(320)
+        relapse_within_an_outage(nodes)
         last = nodes.notified[-1]
         nodes.crash(last.node)
         nodes.pass_s(60)
