@@ -19,7 +19,7 @@ from amfast._ext.sharing.records cimport (
     COLLECTED, NUMBER_BYTES_MAX, PENDING, RECORD_BYTES_MAX, RELATIVE, Cursor, Record, cursor_of, put_number, put_record,
     read_number, read_record,
 )
-from amfast._ext.sharing.reports cimport NEVER, WANTED, Copy, Entry, Reports, us_between, us_later
+from amfast._ext.sharing.reports cimport NEVER, WANTED, Copy, Entry, Reports, total_us, us_between, us_later
 
 from amfast._ext.sharing.records import MessageError
 
@@ -203,6 +203,8 @@ cdef class Copies:
         entry.shortened_us = max(entry.shortened_us, copy.shortened_us)
         entry.shortenings = max(entry.shortenings, copy.shortenings)
         entry.keep_h = max(entry.keep_h, copy.keep_h)
+        if entry.row == NOTHING:
+            entry.ended_us = max(entry.ended_us, total_us(&copy.report.ends))
         return 0
 
     cdef int _take(self, Entry* entry, Record* record, Copy* copy) except -1:

@@ -26,6 +26,7 @@ cdef struct Entry:
     int64_t reported_us  # of the report that gave the alert its end; NEVER if that was read from disk
     int64_t shortened_us  # of the last report that resolved the alert or moved its end back, or NEVER
     int64_t saved_us  # the wall time of such a report that was read from disk, or 0; peers are not sent this
+    int64_t ended_us  # the wall time at which an alert without a row has ended, or 0 if that is not known
     int64_t due_us  # when ``sweep`` has to look at the entry
     uint32_t row  # NOTHING after the alert was removed
     uint32_t content  # a hash of the annotations and the URL; 0 until it is needed
@@ -47,6 +48,10 @@ cdef struct Copy:
 
 cdef inline int64_t us_between(Instant* earlier, Instant* later) noexcept nogil:
     return (later.s - earlier.s) * 1000000 + (<int64_t>later.ns - <int64_t>earlier.ns) // 1000
+
+
+cdef inline int64_t total_us(Instant* time) noexcept nogil:
+    return time.s * 1000000 + time.ns // 1000
 
 
 cdef inline Instant us_later(Instant* time, int64_t us) noexcept nogil:

@@ -127,13 +127,14 @@ cdef class Reports(Watcher):
         cdef Entry* entry = &self.entries[number]
         entry.reported_us, entry.shortened_us = copy.reported_us, copy.shortened_us
         entry.shortenings, entry.keep_h = copy.shortenings, copy.keep_h
+        entry.ended_us = total_us(&copy.report.ends)
         return self.keep_or_remove(number)
 
     cdef int64_t shortened_of(self, Entry* entry) noexcept:
         """Return when an alert was last shortened. If that was before the start, only the wall clock can tell."""
         if entry.shortened_us != NEVER or not entry.saved_us:
             return entry.shortened_us
-        return self.now_us - max(self.now.s * 1000000 + self.now.ns // 1000 - entry.saved_us, 1)
+        return self.now_us - max(total_us(&self.now) - entry.saved_us, 1)
 
     cdef int keep_or_remove(self, uint32_t number) except -1:
         """Keep an entry without a row for as long as some node may have a copy from before the alert was shortened."""
@@ -252,7 +253,7 @@ cdef class Reports(Watcher):
         entry = &self.entries[number]
         if entry.flags & FIRING:
             self.digest ^= entry.key
-        entry.row, entry.flags = NOTHING, USED
+        entry.row, entry.flags, entry.ended_us = NOTHING, USED, total_us(&self.table.rows[row].ends)
         self.remembered += 1
         return self.keep_or_remove(number)
 
@@ -311,10 +312,12 @@ cdef class Reports(Watcher):
         return entry.content
 
     cdef Instant end_of(self, Entry* entry) noexcept:
-        """Return the end of an alert. For one that was removed, the time of its last report stands in."""
-        if entry.row == NOTHING:
-            return us_later(&self.now, min(max(entry.reported_us, self.shortened_of(entry)) - self.now_us, 0))
-        return self.table.rows[entry.row].ends
+        """Return the end of an alert. If only its resolution was read from disk, the time of that stands in."""
+        if entry.row != NOTHING:
+            return self.table.rows[entry.row].ends
+        if entry.ended_us > 0:
+            return us_later(&self.now, min(entry.ended_us - total_us(&self.now), 0))
+        return us_later(&self.now, min(max(entry.reported_us, self.shortened_of(entry)) - self.now_us, 0))
 
     cdef void describe(self, Entry* entry, Record* record) noexcept:
         cdef Row* row
