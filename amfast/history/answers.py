@@ -14,10 +14,11 @@ from typing import Any, Final, NamedTuple, TypeVar
 from amfast.history import lookups
 from amfast.history.descriptions import Describe
 from amfast.history.extent import Extent, coverage_of, extent_in
+from amfast.history.own_views import Trace, own_views
 from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
 from amfast.history.selection import WEIGHT_MAX, Selected
 from amfast.history.sent_annotations import SENT, as_sent
-from amfast.history.sightings import Sightings, is_seen_by_many, wanted_for
+from amfast.history.sightings import Sightings, Wanted, is_seen_by_many, wanted_for
 from amfast.model.entry_kinds import CHANGES, NOTIFICATIONS, TRAITS
 from amfast.model.json_text import encode
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Unasked, coverage
@@ -57,7 +58,7 @@ def answering(
     unasked = list(unasked)
     while True:
         try:
-            page = _Page(question, nodes, is_alone=len(nodes) + len(unasked) == 1)
+            page = _Page(question, nodes, now_ns, is_alone=len(nodes) + len(unasked) == 1)
             entries, following = yield from page.made()
             extents = yield from page.extents()
             break
@@ -73,7 +74,9 @@ def answering(
 
 
 class _Page:
-    def __init__(self, question: HistoryQuery, nodes: Sequence[str], *, is_alone: bool) -> None:
+    def __init__(self, question: HistoryQuery, nodes: Sequence[str], now_ns: int, *, is_alone: bool) -> None:
+        self._now_ns = now_ns
+        self._extents: dict[str, Extent] | None = None
         self._is_alone = is_alone
         self._question = question
         self._nodes = nodes
@@ -117,7 +120,9 @@ class _Page:
 
     def extents(self) -> Asking[dict[str, Extent]]:
         """Return of which times each node has a record."""
-        return self._ask(dict.fromkeys(self._nodes, lookups.Measure()), extent_in)
+        if self._extents is None:
+            self._extents = yield from self._ask(dict.fromkeys(self._nodes, lookups.Measure()), extent_in)
+        return self._extents
 
     def _ask(self, asked: Mapping[str, lookups.Lookup], read: Callable[[bytes], T]) -> Asking[dict[str, T]]:
         replies = yield {node: lookups.request_for(lookup) for node, lookup in asked.items()}
@@ -165,11 +170,28 @@ class _Page:
             yield from self._ask(dict.fromkeys(self._nodes, wanted), lookups.sightings_in)
         ).items():
             sightings.add(node, found)
+        yield from self._overrule(sightings, lines, wanted)
         left = (
             (node, sightings.first_seen(node, entry) if is_seen_by_many(entry.kind, entry.members) else entry)
             for node, entry in lines
         )
         return [_Line(node, entry) for node, entry in left if entry is not None]
+
+    def _overrule(self, sightings: Sightings, lines: list[_Line], wanted: Wanted) -> Asking[None]:
+        """Leave out what is only the view of a node that was away. Mostly all nodes agree, and none is asked."""
+        extents = yield from self.extents()
+        disputed = {
+            alert
+            for node, entry in lines
+            if entry.kind in CHANGES
+            for alert in sightings.disputed(node, entry, extents)
+        }
+        if disputed:
+            since = dict(zip(wanted.alerts, wanted.since_ns, strict=True))
+            asked = Trace(list(disputed), [since[alert] for alert in disputed])
+            courses = yield from self._ask(dict.fromkeys(self._nodes, asked), lookups.courses_in)
+            for node, alert, change in own_views(courses, extents, self._now_ns):
+                sightings.overrule(node, alert, change)
 
     def _fitting(self, lines: list[_Line]) -> list[_Line]:
         alerts = 0

@@ -9,19 +9,21 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from amfast.history.chosen_alerts import ChosenAlerts
-from amfast.history.extent import Extent
+from amfast.history.extent import GAPS_MAX, Extent
 from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import Reader
-from amfast.history.rows import Entry
+from amfast.history.rows import Entry, members_of
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, TRAITS
 from amfast.model.span import Span
-from amfast.model.timestamp import Time, format_ms
+from amfast.model.timestamp import NS, Time, format_ms
 
 WORK_MAX: Final = 200_000
 """A node stops after this many entries, the newest first, and says how far back it has counted."""
 NOISIEST: Final = 20
 _ALERTS_A_WORK: Final = 10
+_MISSED_AFTER_NS: Final = 5 * NS
+"""A member is not found to be lost any sooner."""
 _NAME_CHARS_MAX: Final = 200
 _NAME: Final = re.compile(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
 _ANNOTATIONS: Final = b'},"annotations":{'
@@ -53,15 +55,23 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
     wanted = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
     since_ns = max(question.since_ns, keep_from_ns, min(_first_ns(reader), read_extent(reader).since_ns))
     tally, work = _Tally(question, _names(reader), _members(reader, question.groups)), 0
+    reunions, with_old_starts = _Reunions(), []
     for row in reader.between(since_ns, question.until_ns):
         if work > WORK_MAX:
             since_ns = row.until_ns + 1
             break
-        for entry in row.entries():
+        for entry in reversed(row.entries()):
+            reunions.note(entry)
             work += 1 + len(entry.alerts) // _ALERTS_A_WORK
             is_asked = entry.kind in _SERIES and since_ns <= entry.at_ns < question.until_ns
             if is_asked and (news := _news(entry, question.catching_up)):
-                tally.add(news, wanted)
+                if news.kind == "fired" and min(news.others) < news.at_ns - _MISSED_AFTER_NS:
+                    with_old_starts.append(news)
+                else:
+                    tally.add(news, wanted)
+    for entry in with_old_starts:
+        if news := _begun_since(entry, reunions.parted_ns(entry.at_ns)):
+            tally.add(news, wanted)
     return Counts(since_ns, tally.series, tally.noisiest(), tally.groups)
 
 
@@ -74,10 +84,36 @@ def _news(entry: Entry, catching_up: Sequence[Span]) -> Entry | None:
         return entry
     if entry.kind in OF_FLUSHES:
         return None
-    alerts = [
-        alert for alert, start_ns in zip(entry.alerts, entry.others, strict=True) if start_ns >= came_ns
-    ]
-    return entry._replace(alerts=alerts) if alerts else None
+    return _begun_since(entry, came_ns)
+
+
+def _begun_since(fired: Entry, since_ns: int) -> Entry | None:
+    """Return an entry without the alerts that have an earlier start, or None if nothing remains."""
+    places = [place for place, start_ns in enumerate(fired.others) if not since_ns or start_ns >= since_ns]
+    alerts, starts_ns = [fired.alerts[at] for at in places], [fired.others[at] for at in places]
+    return fired._replace(alerts=alerts, others=starts_ns) if places else None
+
+
+class _Reunions:
+    """Finds when a lost member came back. A node that was cut off then gets back the alerts that expired there."""
+
+    def __init__(self) -> None:
+        self._joined_ns: dict[str, int] = {}
+        self._partings: list[Span] = []
+
+    def note(self, entry: Entry) -> None:
+        """Take the entries, the newest first."""
+        if entry.kind == "joined":
+            self._joined_ns[members_of(entry)["member"]] = entry.at_ns
+        elif entry.kind == "lost":
+            joined_ns = self._joined_ns.pop(members_of(entry)["member"], 0)
+            if joined_ns and len(self._partings) < GAPS_MAX:
+                self._partings.append(Span(entry.at_ns, joined_ns))
+
+    def parted_ns(self, at_ns: int) -> int:
+        """Return when a member was lost that came back at about a time, or else 0."""
+        near = (span for span in self._partings if abs(span.until_ns - at_ns) <= TRAITS["joined"].apart_ns)
+        return max((span.since_ns for span in near if span.since_ns < at_ns), default=0)
 
 
 def times_of_catching_up(node: str, extents: Mapping[str, Extent]) -> list[Span]:

@@ -71,6 +71,12 @@ class Extent(NamedTuple):
                 yield Span(since_ns, gap.since_ns)
             since_ns = max(since_ns, gap.until_ns)
 
+    def covers(self, since_ns: int, until_ns: int) -> bool:
+        """Return whether there is a record of all the time between two times."""
+        if not self.since_ns <= since_ns <= until_ns <= self.until_ns:
+            return False
+        return not any(gap.since_ns < until_ns and since_ns < gap.until_ns for gap in self.gaps)
+
     def reason_at(self, at_ns: int) -> str:
         """Return why there is no record of a time, or an empty text if the history had not begun then."""
         if at_ns < self.since_ns:

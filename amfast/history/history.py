@@ -74,6 +74,9 @@ MENDED_MAX: Final = 3
 """A look-up has damage mended at most this often before it fails."""
 END_S: Final = 5.0
 """A stop waits at most this long for the disk."""
+PAUSE_S: Final = 20.0
+"""A process that has not run for this long, as in a frozen machine, has a gap in its record."""
+_PAUSED: Final = "the node was paused"
 _DISK_FAILED: Final = "the disk did not take it"
 _TOO_MANY: Final = "more happened than could be written"
 _SLOW: Final = "the disk is slow, or others ask for much"
@@ -221,9 +224,16 @@ class History:
                     self._handed_over = 0
                     await self._run(self._store.rest)
             await self._keep_to_room(self._run)
-            await self._clock.sleep(AGAIN_S if self._is_failing else LOOK_S)
+            await self._sleep(AGAIN_S if self._is_failing else LOOK_S)
             if self._is_failing:
                 self._begin_anew(self._finder)  # The database lacks the alerts that began during the failure.
+
+    async def _sleep(self, seconds: float) -> None:
+        """Sleep, and leave a gap if that has taken much longer."""
+        began_us = self._clock.monotonic_us()
+        await self._clock.sleep(seconds)
+        if self._clock.monotonic_us() - began_us > (seconds + PAUSE_S) * 1e6:
+            self._lose(0, _PAUSED)
 
     async def _keep_to_room(self, run: RunInThread) -> None:
         """Have the files made smaller if others have filled the disk, or ``--history.size`` was lowered."""

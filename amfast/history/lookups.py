@@ -16,6 +16,7 @@ from amfast.history.counting import count
 from amfast.history.descriptions import Describe, describe
 from amfast.history.extent import GAPS_MAX, Progress
 from amfast.history.extent_table import read_extent
+from amfast.history.own_views import Change, Courses, Trace, courses_of, trace
 from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
 from amfast.history.reading import Reader
 from amfast.history.rows import members_of
@@ -50,9 +51,11 @@ class Measure(NamedTuple):
     progress: Progress | None = None
 
 
-Lookup = Select | Locate | Wanted | Describe | Counting | Measure
+Lookup = Select | Locate | Wanted | Trace | Describe | Counting | Measure
 _MEASURE: Final = [0, "", "Measure"]
 """An older node takes these fields for the search of an entry that it lacks, and answers null instead of failing."""
+_TRACE: Final = [0, "", "Trace"]
+"""The same holds for a request that begins with these fields."""
 
 
 def request_for(lookup: Lookup) -> bytes:
@@ -61,6 +64,8 @@ def request_for(lookup: Lookup) -> bytes:
         return _json(["Counting", specs_of(lookup.matchers), *lookup[1:]])
     if isinstance(lookup, Measure):
         return _json(["Locate", *_MEASURE])
+    if isinstance(lookup, Trace):
+        return _json(["Locate", *_TRACE, *lookup])
     if not isinstance(lookup, Select):
         return _json([type(lookup).__name__, *lookup])
     asked = lookup.question
@@ -74,7 +79,7 @@ def lookup_in(request: bytes) -> Lookup:
     """Read a request."""
     name, *fields = json.loads(request)
     if name == "Locate":
-        return Measure() if fields == _MEASURE else Locate(_numbers(fields[:1])[0], _texts(fields[1:])[0])
+        return _named_locate(fields)
     if name == "Describe":
         times = _numbers(fields[2]) if fields[2:] else []
         if times and len(times) != len(fields[0]):
@@ -110,6 +115,14 @@ def lookup_in(request: bytes) -> Lookup:
     return Select(question, _texts([node])[0], bool(is_compared))
 
 
+def _named_locate(fields: list[Any]) -> Lookup:
+    if fields[:3] == _TRACE:
+        if len(fields[3]) != len(fields[4]):
+            raise ValueError("each alert has one time")
+        return Trace(_numbers(fields[3]), list(map(int, fields[4])))
+    return Measure() if fields == _MEASURE else Locate(_numbers(fields[:1])[0], _texts(fields[1:])[0])
+
+
 def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
     """Answer a look-up with nothing from before ``keep_from_ns``. Raises TooMuch, and what the reader raises."""
     if isinstance(lookup, Select):
@@ -125,9 +138,13 @@ def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
     if isinstance(lookup, Locate):
         entry = reader.entry(lookup.number)
         return _json(entry and position_of(entry, members_of(entry), lookup.node))
-    if isinstance(lookup, Wanted):
-        return _json(list(find(reader, lookup, keep_from_ns)))
-    return _json(describe(reader, lookup))
+    if isinstance(lookup, Describe):
+        return _json(describe(reader, lookup))
+    return _json(
+        trace(reader, lookup, keep_from_ns)
+        if isinstance(lookup, Trace)
+        else list(find(reader, lookup, keep_from_ns))
+    )
 
 
 # Reading replies
@@ -167,6 +184,16 @@ def sightings_in(reply: bytes) -> list[Sighting]:
     if any(len(one.alerts) != len(one.onsets) for one in found):
         raise ValueError("each alert has one onset")
     return found
+
+
+def courses_in(reply: bytes) -> Courses:
+    """Read the reply to :class:`Trace`."""
+    return courses_of(
+        [
+            (int(alert), Change(int(at_ns), int(onset_ns), bool(is_start), bool(is_by_sender)))
+            for alert, (at_ns, onset_ns, is_start, is_by_sender) in json.loads(reply) or ()
+        ]
+    )
 
 
 def details_in(asked: Describe, reply: bytes) -> tuple[dict[tuple[int, int], str], Mapping[str, Any], bool]:

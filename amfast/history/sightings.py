@@ -11,6 +11,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
+from amfast.history.extent import Extent
+from amfast.history.own_views import SAME_MOMENT_NS, Change
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import members_of
@@ -121,6 +123,8 @@ class Sightings:
     def __init__(self) -> None:
         self._records: dict[str, dict[str, dict[int, list[Record]]]] = {}
         """The records are in order, and filed by node, topic and alert."""
+        self._overruled: set[tuple[str, str, int, Record]] = set()
+        """These records are left out, each with its node, topic and alert."""
 
     def add(self, node: str, sightings: Iterable[Sighting]) -> None:
         """Take all records of a node."""
@@ -133,6 +137,28 @@ class Sightings:
             for records in by_alert.values():
                 records.sort()
 
+    def disputed(self, node: str, one: Selected, extents: Mapping[str, Extent]) -> Iterator[int]:
+        """Yield the alerts of a start or an end that another node, which had a record then, has not seen alike."""
+        topic, at_ns, alerts, onsets = sighting_of(one)
+        for name, topics in self._records.items():
+            if name == node or not extents[name].covers(at_ns, at_ns):
+                continue
+            by_alert = topics.get(topic, {})
+            for alert, onset_ns in zip(alerts, onsets, strict=True):
+                partner = _nearest(by_alert.get(alert) or [(0, 0)], (onset_ns, at_ns))
+                # A start that a node records again has its old onset, so the times of the records are compared.
+                apart_ns = partner[1] - at_ns if topic == "fired" else partner[0] - onset_ns
+                if abs(apart_ns) > SAME_MOMENT_NS:
+                    yield alert
+
+    def overrule(self, node: str, alert: int, change: Change) -> None:
+        """Leave out a record, so that it is neither shown nor taken for the earlier one of another."""
+        topic, record = "fired" if change.is_start else "ended", (change.onset_ns, change.at_ns)
+        self._overruled.add((node, topic, alert, record))
+        records = self._records[node].get(topic, {}).get(alert, [])
+        if (place := bisect_left(records, record)) < len(records) and records[place] == record:
+            del records[place]
+
     def first_seen(self, node: str, one: Selected) -> Selected | None:
         """Return an entry of a node without what another node has recorded before, or None if nothing remains."""
         topic, at_ns, alerts, onsets = sighting_of(one)
@@ -141,6 +167,8 @@ class Sightings:
         left = []
         for place, (alert, onset_ns) in enumerate(zip(alerts, onsets, strict=True)):
             record = onset_ns, at_ns
+            if self._overruled and (node, topic, alert, record) in self._overruled:
+                continue
             if one.kind == "ended" and self._has_same_end(node, alert, record):
                 continue
             for name, by_alert in others:

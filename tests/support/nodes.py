@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Coroutine, Mapping
+from collections.abc import Callable, Coroutine, Mapping
 from pathlib import Path
 from random import Random
 from typing import Any, Final, Self, TypeVar
@@ -53,7 +53,7 @@ class Nodes:
         self.loop = VirtualLoop()
         self.notified: list[Notification] = []
         digest = Digest()
-        network = Network(self.loop, 1, Link())
+        network = self._network = Network(self.loop, 1, Link())
         self.receivers = {name: self._receiver(name) for name in receivers.split()}
         self._failures: list[str] = []
         context = SimContext(
@@ -91,6 +91,22 @@ class Nodes:
     def start(self, index: int) -> None:
         """Start a node that was killed."""
         self.loop.at(self.loop.now_us, self.nodes[index].start)
+        self.pass_s(1)
+
+    def cut_off(self, index: int) -> Callable[[], None]:
+        """Stop all gossip between a node and the others. Returns a function that ends this."""
+        others = [node.index for node in self.nodes if node.index != index]
+        mends = self._network.cut([index], others), self._network.cut(others, [index])
+
+        def heal() -> None:
+            for mend in mends:
+                mend()
+
+        return heal
+
+    def freeze_s(self, seconds: float) -> None:
+        """Let time pass in which no node runs."""
+        self.loop._jumping.select(seconds)
         self.pass_s(1)
 
     def _receiver(self, name: str) -> Receiver:

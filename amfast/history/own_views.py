@@ -1,0 +1,149 @@
+"""Finds the starts and ends of alerts that are only one node's view, because that node was away.
+
+A node that is stopped, frozen or cut off misses the repeats of an alert. Say that am-0 is cut off from 03:00 to 03:10.
+Its copy expires at 03:04 and begins again at 03:10, while am-1 has the alert firing all the time. Or am-0 is down for
+the night, and ends at 08:00 an alert whose end am-1 has recorded at 03:30. The answers leave these three out.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from amfast.history.extent import Extent
+from amfast.history.query import LAST_NS
+from amfast.history.reading import Reader
+from amfast.history.rows import changes, members_of
+from amfast.model.entry_kinds import CHANGES
+from amfast.model.timestamp import NS
+
+SAME_MOMENT_NS: Final = 2 * NS
+"""Nodes that have the same reports of an alert record its start and its end less than this apart."""
+CHANGES_MAX: Final = 100_000
+"""A node reports at most this many changes for one page, the latest ones."""
+
+
+class Change(NamedTuple):
+    """One node's record of an alert's start or end."""
+
+    at_ns: int
+    onset_ns: int
+    """The alert's ``startsAt`` or ``endsAt``."""
+    is_start: bool
+    is_by_sender: bool
+
+
+Courses = Mapping[int, Sequence[Change]]
+"""The changes of each alert at one node, the earliest first."""
+
+
+class Trace(NamedTuple):
+    """Asks for the changes of some alerts, each from its last start before a time."""
+
+    alerts: list[int]
+    since_ns: list[int]
+
+
+def trace(reader: Reader, asked: Trace, keep_from_ns: int) -> list[tuple[int, Change]]:
+    """Return this node's changes with the hashes of their alerts."""
+    since = dict(zip(asked.alerts, asked.since_ns, strict=True))
+    found: list[tuple[int, Change]] = []
+    for row in reader.between(keep_from_ns, LAST_NS):
+        if not since or len(found) >= CHANGES_MAX:
+            break
+        if all(since.keys().isdisjoint(alerts) for _, alerts, _ in changes(row.changes)):
+            continue
+        for entry in reversed(row.entries()):
+            if entry.kind not in CHANGES or entry.at_ns < keep_from_ns:
+                continue
+            is_start, is_by_sender = entry.kind == "fired", members_of(entry).get("endedBy") == "sender"
+            for alert, onset_ns in zip(entry.alerts, entry.others, strict=True):
+                if alert in since:
+                    found.append((alert, Change(entry.at_ns, onset_ns, is_start, is_by_sender)))
+                    if is_start and entry.at_ns < since[alert]:
+                        del since[alert]
+    return found[:CHANGES_MAX]
+
+
+def courses_of(found: Sequence[tuple[int, Change]]) -> Courses:
+    """Sort what :func:`trace` has returned."""
+    courses: dict[int, list[Change]] = defaultdict(list)
+    for alert, change in reversed(found):
+        courses[alert].append(change)
+    return {alert: sorted(course, key=_time) for alert, course in courses.items()}
+
+
+class _View(NamedTuple):
+    """What one node has recorded of one alert, and of which times it has a record at all."""
+
+    course: Sequence[Change]
+    extent: Extent
+
+    def place_before(self, at_ns: int) -> int:
+        """The place of the last change that was recorded before a time, or -1."""
+        return bisect_left(self.course, at_ns, key=_time) - 1
+
+    def fired_throughout(self, since_ns: int, until_ns: int) -> bool:
+        """Whether the node ran at the first time, and had the alert firing from then until after the second."""
+        if not self.extent.covers(since_ns, since_ns + SAME_MOMENT_NS):
+            return False
+        place = self.place_before(since_ns)
+        if place < 0 or not self.course[place].is_start:
+            return False
+        following = (self.course[later] for later in range(place + 1, len(self.course)))
+        end = next((change for change in following if not change.is_start), None)
+        return end is None or end.onset_ns > until_ns + SAME_MOMENT_NS
+
+
+def own_views(
+    courses: Mapping[str, Courses], extents: Mapping[str, Extent], now_ns: int
+) -> Iterator[tuple[str, int, Change]]:
+    """Yield each change that the record of another node overrules, with its node and its alert."""
+    for alert in set().union(*courses.values()):
+        views = {node: _View(its[alert], extents[node]) for node, its in courses.items() if alert in its}
+        early = {node: set(_early(view, _others(views, node), now_ns)) for node, view in views.items()}
+        left = {
+            node: view._replace(course=[change for change in view.course if change not in early[node]])
+            for node, view in views.items()
+        }
+        for node, view in left.items():
+            for change in (*early[node], *_late(view, _others(left, node))):
+                yield node, alert, change
+
+
+def _early(own: _View, others: Sequence[_View], now_ns: int) -> Iterator[Change]:
+    """Yield each expiry that another node has outlasted, and the start with which this one has caught up."""
+    for place, end in enumerate(own.course):
+        if end.is_start or end.is_by_sender or end.onset_ns + SAME_MOMENT_NS > now_ns:
+            continue
+        if any(other.fired_throughout(end.onset_ns, end.onset_ns) for other in others):
+            yield end
+            for start in own.course[place + 1 : place + 2]:
+                if start.is_start and any(one.fired_throughout(end.onset_ns, start.at_ns) for one in others):
+                    yield start
+
+
+def _late(own: _View, others: Sequence[_View]) -> Iterator[Change]:
+    """Yield each end of a firing that another node has ended while this one had no record."""
+    for start, end in zip(own.course, own.course[1:], strict=False):
+        if end.is_start or not start.is_start:
+            continue
+        for other in others:
+            place = other.place_before(end.at_ns - SAME_MOMENT_NS)
+            if place < 0 or (theirs := other.course[place]).is_start or theirs.at_ns <= start.at_ns:
+                continue
+            if other.extent.covers(end.at_ns, end.at_ns) and not own.extent.covers(
+                theirs.at_ns, theirs.at_ns
+            ):
+                yield end
+                break
+
+
+def _others(views: Mapping[str, _View], node: str) -> list[_View]:
+    return [view for name, view in views.items() if name != node]
+
+
+def _time(change: Change) -> int:
+    return change.at_ns
