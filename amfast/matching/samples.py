@@ -9,7 +9,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.regex import literals_of
 from amfast.model.labels import Labels
 
-_ANY_VALUE: Final = "Example"
+ANY_VALUE: Final = "Example"
 
 
 def samples(asked: Sequence[Matcher], others: Sequence[Sequence[Matcher]]) -> Iterator[Labels]:
@@ -24,7 +24,7 @@ def samples(asked: Sequence[Matcher], others: Sequence[Sequence[Matcher]]) -> It
     plainest = {name: its[0] for name, its in values.items()}
     changes = [{name: value} for name, its in values.items() for value in its]
     changes += [
-        {one.name: value for one in matchers for value in _spelled_out(one)[:1] if value in values[one.name]}
+        {one.name: value for one in matchers for value in spelled_out(one)[:1] if value in values[one.name]}
         for matchers in others
     ]
     for pairs in dict.fromkeys(tuple(change.items() - plainest.items()) for change in changes):
@@ -33,13 +33,13 @@ def samples(asked: Sequence[Matcher], others: Sequence[Sequence[Matcher]]) -> It
 
 def _values_by_name(asked: Sequence[Matcher], others: Sequence[Sequence[Matcher]]) -> dict[str, list[str]]:
     """For each label, the values worth trying that the ``asked`` matchers allow. Every alert has a name."""
-    values = {"alertname": [_ANY_VALUE]}
+    values = {"alertname": [ANY_VALUE]}
     for matcher in (*asked, *(matcher for matchers in others for matcher in matchers)):
-        values.setdefault(matcher.name, [""]).extend(_spelled_out(matcher))
+        values.setdefault(matcher.name, [""]).extend(spelled_out(matcher))
     return {
         name: [
             value
-            for value in dict.fromkeys((*its, _ANY_VALUE))
+            for value in dict.fromkeys((*its, ANY_VALUE))
             if all(matcher.matches(value) for matcher in asked if matcher.name == name)
             and (value or name != "alertname")
         ]
@@ -47,8 +47,8 @@ def _values_by_name(asked: Sequence[Matcher], others: Sequence[Sequence[Matcher]
     }
 
 
-def _spelled_out(matcher: Matcher) -> tuple[str, ...]:
+def spelled_out(matcher: Matcher) -> tuple[str, ...]:
     """The values that a matcher names. For a pattern such as ``prod-.*`` that is one with a word for the wildcard."""
     if matcher.type in (MatchType.EQUAL, MatchType.NOT_EQUAL):
         return (matcher.value,)
-    return literals_of(matcher.value.replace(".*", _ANY_VALUE).replace(".+", _ANY_VALUE)) or ()
+    return literals_of(matcher.value.replace(".*", ANY_VALUE).replace(".+", ANY_VALUE)) or ()

@@ -21,7 +21,7 @@ from amfast.tool.coverage import Coverage
 from amfast.tool.typed_times import Side
 
 if TYPE_CHECKING:
-    from amfast.config.types import Config
+    from amfast.config.types import Config, Receiver
     from amfast.replay.past import Past
     from amfast.replay.verdict import Verdict
     from amfast.tool.replay_templates import Comparison
@@ -108,9 +108,8 @@ def _verdict(options: Options, call: Call) -> Verdict:
     except UnreadableError as error:
         _templates(options, call)
         return without_present(_past(options, call), str(error))
-    flaws, are_templates_changed, caveat = _templates(options, call)
-    names = [receiver.name for config in (old, new) for receiver in config.receivers]
-    is_chosen = _chosen(options.receivers, names)
+    flaws, are_templates_changed, caveat = _templates(options, call, old)
+    is_chosen = _chosen(options.receivers, [*old.receivers, *new.receivers])
     past = _past(options, call)
     with _progress() as shown:
         differences = compare(old, new, past, shown)
@@ -144,14 +143,14 @@ def _failing(call: Call) -> list[str]:
     return []
 
 
-def _templates(options: Options, call: Call) -> Comparison:
+def _templates(options: Options, call: Call, present: Config | None = None) -> Comparison:
     """Check the new templates, and compare their files with the present ones. Raises AmfastError."""
     from amfast.tool.replay_templates import compare_templates, read_templates  # noqa: PLC0415 - slow to load
 
     def ask_node() -> str | None:
         return None if options.present and options.events else _digests(call).get("templates")
 
-    new = read_templates(options.config_file, options.config_extra, call.words.mode)
+    new = read_templates(options.config_file, options.config_extra, call.words.mode, present)
     return compare_templates(new, options.present, call.words.mode, ask_node)
 
 
@@ -270,10 +269,11 @@ def _past(options: Options, call: Call) -> Past:
         return sources.of_history(entries, history.snapshot(since, call), coverage.of_history)
 
 
-def _chosen(text: str, names: Sequence[str]) -> Callable[[str], bool]:
+def _chosen(text: str, receivers: Sequence[Receiver]) -> Callable[[str], bool]:
     """A function that says whether ``--receivers`` asks for an integration. Raises AmfastError if it asks for none."""
     from amfast.matching.regex import Pattern, PatternError  # noqa: PLC0415 - slow to load
 
+    names = [receiver.name for receiver in receivers]
     try:
         chosen = set(filter(Pattern(text).matches, names) if text else names)
     except PatternError as error:
@@ -285,6 +285,7 @@ def _chosen(text: str, names: Sequence[str]) -> Callable[[str], bool]:
             f"--receivers: {text!r} matches the whole name of no receiver; there are, for example, "
             f"{', '.join(map(repr, near[:_NAMES_SHOWN]))}"
         )
+    chosen |= {receiver.extra.fallback for receiver in receivers if receiver.name in chosen}
     return lambda whom: whom.rpartition("/")[0] in chosen
 
 

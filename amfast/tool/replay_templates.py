@@ -6,12 +6,14 @@ The tool often runs where only the configuration file is, so a file that is not 
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from os.path import realpath
 from typing import NamedTuple
 
 from amfast.config.files import read_bytes
 from amfast.config.load import loads, read_extra_bytes
+from amfast.config.types import Config
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
 from amfast.receivers.template_warnings import typos
@@ -26,6 +28,8 @@ class Templates(NamedTuple):
     files: list[str]
     flaws: list[str]
     """Why texts of the configuration can never be rendered."""
+    new_flaws: list[str]
+    """Those of them whose texts the present configuration does not have."""
     absent: list[str]
     """The absolute patterns that match no file. They are meant for the node's machine, and this may be another."""
 
@@ -38,7 +42,7 @@ class Comparison(NamedTuple):
     caveat: str = ""
 
 
-def read_templates(path: str, extra_path: str, mode: MatcherMode) -> Templates:
+def read_templates(path: str, extra_path: str, mode: MatcherMode, present: Config | None = None) -> Templates:
     """Raises AmfastError if a template file would fail a reload."""
     data = read_bytes(path, "the configuration file")
     extra = read_extra_bytes(extra_path) if extra_path else None
@@ -47,7 +51,13 @@ def read_templates(path: str, extra_path: str, mode: MatcherMode) -> Templates:
     templates = load_templates(config.templates, lambda: gotime.Time(0))
     files = [realpath(file) for glob in config.templates for file in globs.expand(glob)]
     absent = [glob for glob in read("").templates if glob.startswith("/") and not globs.expand(glob)]
-    return Templates(templates.digest, files, list(typos(config, templates)), absent)
+    known = set() if present is None else {one.text for one in present.placed_templates}
+    added = replace(
+        config, placed_templates=tuple(one for one in config.placed_templates if one.text not in known)
+    )
+    return Templates(
+        templates.digest, files, list(typos(config, templates)), list(typos(added, templates)), absent
+    )
 
 
 def compare_templates(
@@ -67,10 +77,10 @@ def compare_templates(
         if present.files and present.files != new.files:
             digest = present.digest
         elif not new.files:
-            return Comparison(new.flaws)
+            return Comparison(new.new_flaws)
     if (digest := digest or ask_node()) is None:
         caveat = "The template files are not compared, as those of the present configuration are not known"
-        return Comparison(new.flaws, caveat=caveat if new.files else "")
+        return Comparison(new.flaws, caveat=caveat) if new.files else Comparison(new.new_flaws)
     if digest != new.digest and (new.absent or not new.files):
         return Comparison([f"no template file is found for {', '.join(new.absent) or 'it'} on this machine"])
-    return Comparison(new.flaws, is_changed=digest != new.digest)
+    return Comparison(new.new_flaws) if digest == new.digest else Comparison(new.flaws, is_changed=True)

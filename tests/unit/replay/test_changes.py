@@ -253,6 +253,19 @@ def test_receivers_that_match_nothing_are_refused(tool: Replay) -> None:
     )
 
 
+def test_a_chosen_receiver_includes_its_fallback(tool: Replay) -> None:
+    Path("amfast.yml").write_text("receivers: {team: {fallback: mail}}")
+    flags = "--receivers=team", "--present.extra=amfast.yml"
+    assert tool(CONFIG.replace("a@x", "c@x"), change(0, "A"), until(9), flags=flags[:1])[0] == 0
+    assert tool(CONFIG.replace("a@x", "c@x"), change(0, "A"), until(9), flags=flags)[0] == 2
+
+
+def test_a_flaw_of_a_template_counts_only_if_it_is_new(tool: Replay) -> None:
+    flawed = CONFIG.replace("to: a@x.example,", "to: a@x.example, text: '{{ template \"gone\" . }}',")
+    assert tool(f"# A comment\n{flawed}", change(0, "A"), until(9), old=flawed)[0] == 0
+    assert tool(flawed, change(0, "A"), until(9), flags=("--receivers=team",))[0] == 3
+
+
 def test_every_alertname_is_counted(tool: Replay) -> None:
     entries = [change(n, "Disk", instance=str(n)) for n in range(5)] + [change(9, "Rare\nline"), until(999)]
     _, out = tool(CONFIG.replace("receiver: team", "receiver: mail"), *entries, flags=("--receivers=team",))

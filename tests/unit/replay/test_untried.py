@@ -118,3 +118,57 @@ def test_routes_whose_expressions_may_overlap_are_in_doubt_when_they_are_swapped
 def test_a_route_that_is_merged_into_its_parent_puts_its_alerts_into_the_groups_of_that():
     old = config(PAGER.replace("}", ", routes: [{matchers: [team=db]}]}"))
     assert untried(old, config(PAGER))["pager"].endswith("would now share a group")
+
+
+@pytest.mark.parametrize("pattern", ["prod(uction)?", "(?i)prod", "prod[0-9]"])
+def test_a_typing_error_is_in_doubt_behind_a_route_that_leaves_only_what_an_expression_matches(pattern):
+    first = f"{{matchers: ['env!~\"{pattern}\"'], receiver: mail}}"
+    old, new = (config(first, to_pager(f"team={team}")) for team in ("web", "wbe"))
+    assert untried(old, new).keys() == {"pager", "chat"}
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_no_change_of_receivers_or_groups_is_missed_in_nested_routes_with_expressions(seed):
+    draw = Random(seed)
+    names, values = ("team", "env", "severity"), ("", "a", "b", "c", "a1", "b1")
+    tests = ("=a", "=b", "!=a", "=~a|b", "!~a|c", "=~a.*", "!~[ab]1?", "=~.+", '=""')
+    alerts = [dict(zip(names, chosen, strict=True)) for chosen in product(values, repeat=3)]
+
+    def route(depth=0):
+        matchers = [name + draw.choice(tests) for name in draw.sample(names, draw.randint(1, 2))]
+        below = ", ".join(route(1) for _ in range(0 if depth else draw.choice((0, 0, 2))))
+        receiver, goes_on = draw.choice(("chat", "pager", "mail")), str(draw.random() < 0.3).lower()
+        return f"{{matchers: {matchers}, receiver: {receiver}, continue: {goes_on}, routes: [{below}]}}"
+
+    def groups(routes, receiver):
+        root, found = build_routes(config(*routes, group_by="env").route), {}
+        for place, labels in enumerate(alerts):
+            for taker in root.match(labels):
+                if taker.options.receiver == receiver:
+                    found.setdefault((taker, taker.group_values(labels)), []).append(place)
+        return sorted(found.values())
+
+    for _ in range(5):
+        old = [route() for _ in range(draw.randint(2, 5))]
+        new = old.copy()
+        moved = new.pop(draw.randrange(len(new)))
+        for added in draw.choice(([], [moved], [moved], [route()])):
+            new.insert(draw.randint(0, len(new)), added)
+        changed = {name for name in ("chat", "pager", "mail") if groups(old, name) != groups(new, name)}
+        assert changed <= untried(config(*old, group_by="env"), config(*new, group_by="env")).keys(), (
+            old,
+            new,
+        )
+
+
+def test_a_thousand_teams_are_compared():
+    teams = [to_pager(f"team=t{number}", f"service=s{number % 50}") for number in range(1000)]
+    assert untried(config(*teams), config(*reversed(teams))) == {}
+    assert 'team="t999"' in untried(config(*teams), config(*teams[:-1]))["pager"]
+
+
+def test_routes_with_too_many_labels_are_all_in_doubt():
+    routes = [to_pager(f"label{number}=a") for number in range(401)]
+    assert set(untried(config(*routes), config(*routes[1:])).values()) == {
+        "the routes are too intricate to compare"
+    }
