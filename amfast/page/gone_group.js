@@ -14,17 +14,26 @@ import { formatTime, short, utc } from "./times.js";
 /** @typedef {import("./api.js").Group} Group */
 /** @typedef {import("./api.js").Texts} Texts */
 /** @typedef {import("./matchers.js").Matcher} Matcher */
+/** @typedef {{ at: string, by: "sender" | "expiry" | "unknown" }} End when the last alert ended, and how they did */
 /**
  * @typedef {object} Fate
  * @property {Texts} labels that the alerts had in common
  * @property {Group[]} moved the groups that have the alerts now
  * @property {Group[]} alike groups with the same labels, if there are none of those
- * @property {string} [resolvedAt]
+ * @property {End} [end]
  * @property {string} [unread] why the history could not be asked
  */
 
 const ASKED = { limit: 20, alerts: 100 };
 const LONG = 500;
+const ENDS = {
+  sender: { title: "Resolved at ", why: "its source resolved it" },
+  expiry: {
+    title: "Expired at ",
+    why: "not every alert was resolved by its source. It stopped sending, so the problem may go on",
+  },
+  unknown: { title: "Ended at ", why: "its source resolved it, or stopped sending it" },
+};
 
 /**
  * @param {string} id of the group; empty if it is not known
@@ -54,7 +63,7 @@ export async function fateOf(id, named, last) {
   }
   const [moved, story] = await Promise.all([groupsWith(narrow, id), past({ event: ["fired", "ended"] }, narrow)]);
   const alike = moved.length === 0 && broad?.length ? await groupsWith(broad, id) : [];
-  return { labels, moved, alike, resolvedAt: resolutionIn(story), unread };
+  return { labels, moved, alike, end: endIn(story), unread };
 }
 
 /** @param {Texts} labels of which long ones are left out, to keep the request short */
@@ -72,17 +81,21 @@ async function groupsWith(matchers, id) {
 
 /**
  * When the last alert ended, if every alert that fired has ended since. Where an entry lists only some of its alerts,
- * the numbers decide.
+ * the numbers decide. One alert whose last end is an expiry makes that of all one.
  *
  * @param {Entry[]} entries the newest first
+ * @returns {End | undefined}
  */
-function resolutionIn(entries) {
-  const ended = new Set();
+function endIn(entries) {
+  const [ended, causes] = [new Set(), new Set()];
   let [count, isCut] = [0, false];
-  for (const { event, alerts, total } of entries) {
+  for (const { event, alerts, total, endedBy } of entries) {
     isCut ||= alerts.length < total;
     if (event === "ended") {
       count += total;
+      if (alerts.length < total || alerts.some(({ fingerprint }) => !ended.has(fingerprint))) {
+        causes.add(endedBy);
+      }
       for (const { fingerprint } of alerts) {
         ended.add(fingerprint);
       }
@@ -93,29 +106,32 @@ function resolutionIn(entries) {
       }
     }
   }
-  return entries.find(({ event }) => event === "ended")?.at;
+  const at = entries.find(({ event }) => event === "ended")?.at;
+  const by = causes.has("expiry") ? "expiry" : causes.has(undefined) ? "unknown" : "sender";
+  return at ? { at, by } : undefined;
 }
 
 /** @param {Fate} fate */
-export function describe({ labels, moved, alike, resolvedAt, unread }) {
+export function describe({ labels, moved, alike, end, unread }) {
   const list = (/** @type {Group[]} */ groups) => h("ul", { class: "groups" }, rowsOf(groups).map(row));
   if (moved.length > 0) {
     const text = "The group of this link is gone, as after a change of the routes. Its alerts are in these groups now.";
     return h("div", {}, h("h1", {}, "Still firing"), h("p", {}, text), list(moved));
   }
-  const at = resolvedAt && new Date(resolvedAt);
+  const at = end && new Date(end.at);
+  const { title, why } = ENDS[end?.by ?? "unknown"];
   return h(
     "div",
     {},
     at
-      ? h("h1", {}, "Resolved at ", h("time", { datetime: resolvedAt, title: utc(at) }, formatTime(at)))
+      ? h("h1", {}, title, h("time", { datetime: end.at, title: utc(at) }, formatTime(at)))
       : h("h1", {}, "Not known to be resolved"),
     labelList(labels, []),
     h(
       "p",
       {},
       at
-        ? `The last alert ended ${short(Date.now() - at.getTime())} ago: its source resolved it, or stopped sending it. `
+        ? `The last alert ended ${short(Date.now() - at.getTime())} ago: ${why}. `
         : "This node has no such alerts, and no record of their end. Check their source, or another node. ",
       unread && `The history cannot be asked: ${unread}. `,
       h("a", { href: "#/alerts" }, "What is firing now"),

@@ -154,7 +154,7 @@ export async function open(place, address) {
       () => "about",
       () => describe(fate),
     );
-    if (!fate.resolvedAt && !isRetried) {
+    if (!fate.end && !isRetried) {
       isRetried = true;
       setTimeout(() => place.isConnected && askSoon(false).catch(() => {}), RECORDED_MS);
     }

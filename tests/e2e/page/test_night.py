@@ -187,6 +187,16 @@ def test_a_link_follows_its_alerts_to_other_routes(nodes: Installation, visitor:
     assert visitor.errors == []
 
 
+def test_a_group_whose_source_has_stopped_sending_is_not_called_resolved(
+    nodes: Installation, visitor: Visitor
+) -> None:
+    ends_at = (datetime.now(UTC) + timedelta(seconds=4)).isoformat()
+    nodes.post_alerts([alert("silent") | {"endsAt": ends_at}])
+    page = visitor.open(nodes.url + LINK.format("silent"))
+    expect(page.get_by_role("heading", name="Expired at")).to_be_visible(timeout=30_000)
+    expect(page.get_by_text("the problem may go on")).to_be_visible()
+
+
 def test_only_an_end_that_was_seen_is_a_resolution_and_a_group_counts_its_day(
     nodes: Installation, visitor: Visitor
 ) -> None:
