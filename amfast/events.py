@@ -248,5 +248,11 @@ def warning_details(warning: str) -> bytes:
     return f',"warning":{encode(warning)}'.encode("utf-8", "replace")
 
 
+def wait_details(waited_us: int) -> bytes:
+    """The details of a notification that has waited in line for long enough to be noticed."""
+    return b',"waitedSeconds":%d' % (waited_us // 1_000_000) if waited_us >= _NOTICED_WAIT_US else b""
+
+
+_NOTICED_WAIT_US: Final = 10_000_000
 ONLY_CHANGES_DETAILS: Final = b',"onlyChanges":true'
 """The details of a peer's notification that has listed only the alerts that had changed, if it is not known which."""

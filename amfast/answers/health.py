@@ -14,7 +14,6 @@ from amfast.answers.health_findings import conclude
 from amfast.answers.in_force import InForce
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import NOTHING, Form, Question, Unanswered
-from amfast.config.integration_digests import service_digest
 from amfast.model.cluster_health import (
     SHARING_IS_OFF,
     AbsentPeer,
@@ -158,9 +157,11 @@ class Health:
 
     def _failing_integrations(self) -> Iterator[FailingIntegration]:
         for (receiver, kind, index), failure in self._in_force.failing().items():
-            configs = [config for config, _ in self._in_force.integrations(receiver) if config.kind == kind]
             for_ms = max(self._clock.now_ns() - failure.since_ns, 0) // 1_000_000
-            error, service = failure.error[:_ERROR_CHARS_MAX], service_digest(configs[index])
+            error, service = (
+                failure.error[:_ERROR_CHARS_MAX],
+                self._in_force.service_of((receiver, kind, index)),
+            )
             yield FailingIntegration(receiver, f"{kind}[{index}]", error, for_ms, service)
 
 

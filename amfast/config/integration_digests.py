@@ -10,7 +10,7 @@ from dataclasses import fields, is_dataclass
 from typing import Final
 
 from amfast.config.files import read_secret
-from amfast.config.kinds import Secret
+from amfast.config.kinds import JoinedName, Secret
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
 
@@ -22,6 +22,11 @@ _DIGITS: Final = 8
 def settings_digest(config: IntegrationConfig) -> str:
     """Changes with any key. Those at their defaults are left out, so that a version with a new key agrees."""
     return _digest(_plain(config))
+
+
+def name_digest(receiver: str, kind: str) -> str:
+    """Is the same for the integrations of one kind in one receiver."""
+    return _digest([receiver, kind])
 
 
 def service_digest(config: IntegrationConfig) -> str:
@@ -44,6 +49,8 @@ def _address_in(path: str) -> str:
 def _plain(value: object) -> object:
     if isinstance(value, Secret | Url):
         return value.reveal()
+    if isinstance(value, JoinedName):
+        return value.written
     if is_dataclass(value):
         keys = [key for key in fields(value) if key.compare and getattr(value, key.name) != key.default]
         return [(key.name, _plain(getattr(value, key.name))) for key in keys]

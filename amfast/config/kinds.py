@@ -114,11 +114,20 @@ class _File(Text):
         return join(self._folder(place), text_of(place) or "")
 
 
+class JoinedName(str):
+    """A relative file name with its folder in front. A configuration that moves to another folder has not changed."""
+
+    __slots__ = ("written",)
+    written: str
+
+
 def join(folder: str, name: str) -> str:
     """A file name that starts from a folder, without ``..`` and the like. Empty and absolute names stay as they are."""
     if not folder or not name or name.startswith("/"):
         return name
-    return posixpath.normpath(posixpath.join(folder, name))
+    joined = JoinedName(posixpath.normpath(posixpath.join(folder, name)))
+    joined.written = name
+    return joined
 
 
 class Word(Text):

@@ -16,6 +16,7 @@ import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
+from pathlib import Path
 from typing import Final
 
 from amfast.alerts.store import AlertStore
@@ -35,6 +36,7 @@ from amfast.daemon.config_file import ConfigFile, matcher_mode
 from amfast.daemon.coordinator import Coordinator, Parts
 from amfast.daemon.environment import MACHINE, Environment, Http
 from amfast.daemon.external_url import external_url, route_prefix
+from amfast.daemon.integration_changes import IntegrationChanges
 from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.on_call import OnCall
@@ -44,7 +46,6 @@ from amfast.daemon.retest import Retests
 from amfast.daemon.shared_alerts import SharedAlerts
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
-from amfast.history.history import History
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.model.errors import AmfastError
@@ -155,7 +156,7 @@ class App:
         )
         self._site: Site | None = None
         self._config_file = ConfigFile(options, environment.read_config, clock)
-        self._run_in_thread, self._may_block = environment.run, environment.may_block
+        self._environment = environment
         self._coordinator: Coordinator | None = None
         self.health: Health
         """This exists once the node has started."""
@@ -170,15 +171,19 @@ class App:
 
     def _set_callbacks(self) -> None:
         """Connect the parts that have to call ones that were built after them."""
-        if self._history is not None:
-            self._folder.on_taken = partial(_keep, self._history)
         self._store.report_freed(self._forget_alerts)
         self._silences.check = self._check_silence
         if self._shared is not None:
             self._shared.sharing.watch_clock = self._upkeep.watch_clock
         self._slices.on_work = partial(self._tasks.keep, self._slices.run)
-        read_all = partial(self._silences.large.read_all, self._run_in_thread)
+        read_all = partial(self._silences.large.read_all, self._environment.run)
         self._silences.large.on_unread = partial(self._tasks.keep, read_all)
+
+    def _begin_writing(self, changes: IntegrationChanges, tasks: Tasks) -> None:
+        """Run what writes into the data folder, for as long as this node owns that."""
+        tasks.keep(changes.keep_saved)
+        if self._history is not None:
+            tasks.keep(self._history.run)
 
     # Start
 
@@ -222,6 +227,11 @@ class App:
         self._site = self._build_site(self._coordinator, url)
         await self._coordinator.apply(config, restored.timers)
         await self._answers.note_restored()
+        changes = IntegrationChanges(
+            Path(options.storage_path), self._coordinator, self._environment, self._clock
+        )
+        await changes.recall()
+        self._folder.on_taken = partial(self._begin_writing, changes)
         self.health.serve()
         self._slices.do(self._answers.begin(self._coordinator))
         if self._shared is not None:
@@ -418,7 +428,7 @@ class App:
             record=self._apply_recorder,
             log=parts.logger("configuration"),
             not_before_us=self._started_us + int(self._options.dispatch_start_delay_s * 1e6),
-            run=self._run_in_thread,
+            run=self._environment.run,
         )
 
     def _cold_start(self) -> ColdStart:
@@ -439,7 +449,12 @@ class App:
         return build_stages(
             Muters(
                 RecordingInhibitor(
-                    inhibitor, marks, clock, recording, self._muted_by[0], may_block=self._may_block
+                    inhibitor,
+                    marks,
+                    clock,
+                    recording,
+                    self._muted_by[0],
+                    may_block=self._environment.may_block,
                 ),
                 RecordingSilences(
                     self._silences,
@@ -447,7 +462,7 @@ class App:
                     clock,
                     recording,
                     self._muted_by[1],
-                    may_block=self._may_block,
+                    may_block=self._environment.may_block,
                 ),
                 NamedIntervals(config.intervals),
             )
@@ -609,11 +624,6 @@ class App:
         await asyncio.gather(*stopping)
         await self._recorder_http.close()
         await self._http.close()
-
-
-def _keep(history: History, tasks: Tasks) -> None:
-    """Run the history for as long as this node owns the data folder."""
-    tasks.keep(history.run)
 
 
 def _build_info() -> BuildInfo:

@@ -13,6 +13,7 @@ from typing import TypeVar
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.client.http import HttpClient
+from amfast.config.integration_digests import service_digest
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
@@ -131,6 +132,7 @@ class Coordinator:
         """See :meth:`amfast.daemon.config_warnings.SafetyNets.holes`."""
         self.templates_digest = ""
         """See :attr:`amfast.template.rendering.Renderer.digest`."""
+        self.on_applied: Callable[[], None] = lambda: None
 
     @property
     def loaded_ns(self) -> int:
@@ -202,6 +204,13 @@ class Coordinator:
             for name, _, attempts in named_integrations(receiver, integrations)
             if (failure := failing(self.nflog, name, attempts, self._parts.clock))
         }
+
+    def service_of(self, name: IntegrationName) -> str:
+        """See :func:`amfast.config.integration_digests.service_digest`."""
+        receiver, kind, index = name
+        return service_digest(
+            [config for config, _ in self.integrations(receiver) if config.kind == kind][index]
+        )
 
     async def renew_outages(self) -> None:
         """Keep the entries of the failing integrations from expiring."""
@@ -294,6 +303,7 @@ class Coordinator:
         self._warn(new, findings)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
+        self.on_applied()
 
     def _file_matchers(self, config: Config) -> tuple[Route, Destinations, Inhibitor]:
         """Build the routes and the indexes of matchers.
@@ -525,6 +535,12 @@ class Coordinator:
                 "Names in the file of --config.extra that no receiver has. What is set for them has no effect.",
                 float(len(config.unknown_receivers)),
             )
+            yield single(
+                "amfast_config_safety_net_holes",
+                "gauge",
+                "Heartbeats, fallbacks and entries of the file of --config.extra that catch nothing.",
+                float(len(self.holes)),
+            )
             yield single("alertmanager_receivers", "gauge", "Receivers that routes name.", float(len(used)))
             yield single(
                 "alertmanager_integrations",
@@ -538,12 +554,16 @@ class Coordinator:
             yield Family(
                 "amfast_integration_failing_seconds",
                 "gauge",
-                "For how long an integration has been failing. One that is not has no series.",
+                "For how long an integration has been failing. One that is not has no series. "
+                "Those of one kind that reach one host have the same service_hash.",
                 [
-                    ((str(index), kind, receiver), max(now_ns - failure.since_ns, 0) / NS)
+                    (
+                        (str(index), kind, receiver, self.service_of((receiver, kind, index))),
+                        max(now_ns - failure.since_ns, 0) / NS,
+                    )
                     for (receiver, kind, index), failure in self.failing().items()
                 ],
-                ("index", "integration", "receiver"),
+                ("index", "integration", "receiver", "service_hash"),
             )
             yield from self._parts.context.outbox.metrics()
             if dispatcher is not None:

@@ -19,11 +19,14 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.sharing.policy import Policy
 from amfast.sharing.sharing import Sharing
-from amfast.storage.configurations import ConfigurationsFile
 from amfast.storage.disk import MACHINE
 from amfast.storage.folder import DataFolder
+from amfast.storage.lines_file import LinesFile
 from amfast.web.settings import Settings
 
+FILE: Final = "configurations"
+"""This file has the hashes of the configurations under which the node has lately shared alerts."""
+_HASH: Final = rb"[0-9a-f]{12}"
 _US: Final = 1_000_000
 
 
@@ -46,8 +49,8 @@ class SharedAlerts:
         self._clock = clock
         self._log = logger("sharing")
         self._policy = Policy(is_forced=bool(options.cluster_share_alerts))
-        self._file = ConfigurationsFile(
-            Path(options.storage_path), environment.disk or MACHINE, environment.run, self._log
+        self._file = LinesFile(
+            Path(options.storage_path) / FILE, _HASH, environment.disk or MACHINE, environment.run, self._log
         )
         self._is_exposing = False
         self.sharing = Sharing(

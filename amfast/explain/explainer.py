@@ -465,7 +465,7 @@ class _Explainer:
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
             if about.is_over and _may_have_moved(name, past, delivery.attempts.changed_ns):
-                doubt = doubt or "a reload has added or moved this integration since"
+                doubt = doubt or "this integration was added or moved since"
         return ex.Integration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,

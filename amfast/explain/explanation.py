@@ -87,7 +87,9 @@ class LastNotification:
     has_only_changes: bool = False
     """Whether the message has listed only what had changed, and it is not known whether this alert had."""
     is_of_other_settings: bool = False
-    """Whether a reload has changed the integration since. The log goes by its index, as in Alertmanager."""
+    """Whether the integration was changed since. The log goes by its index, as in Alertmanager."""
+    waited_ns: int = 0
+    """How long it has stood in line, if the history says so."""
 
     @property
     def has_listed(self) -> bool:
@@ -147,7 +149,7 @@ class Integration:
     only_changes: bool = False
     """Whether its messages about other alerts do not list this one."""
     changed_ns: int = 0
-    """When a reload has given its kind and index to these settings; 0 if none has since the start."""
+    """When these settings took its kind and index from others; 0 if that is not known to have happened."""
     failure: tuple[int, str] | None = None
     """Since when it is failing for any group, and with which error; None if it is not."""
 

@@ -257,6 +257,7 @@ def _notification(mention: Mention) -> LastNotification:
         is_cut=is_cut,
         warning=mention.entry.get("warning", ""),
         has_only_changes="onlyChanges" in mention.entry,
+        waited_ns=int(mention.entry.get("waitedSeconds", 0)) * NS,
     )
 
 

@@ -11,6 +11,7 @@ from amfast.explain.explanation import Explanation, LastNotification, Past, Past
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, ON_TIME_NS, UNANSWERED, listed, moment, notified_at
 from amfast.model.alert import NEVER_NS
+from amfast.model.duration import format_duration
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
 
@@ -91,7 +92,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
     for name, first in past.notified_first.items():
         if not _was_late(past, name[0], first):
             continue
-        facts = _mutes_found(past, name[0], 0, (first.at_ns or 0) - NS)
+        facts = _delays(past, name[0], first)
         if error := past.errors_before_page.get(name):
             facts.append(f"an attempt failed ({error})")
         if facts:
@@ -116,6 +117,7 @@ def _previous_incident(past: Past) -> str:
     facts = [f"{'/'.join(name)} was notified{notified_at(first)}" for name, first in pages.items()]
     errors = past.errors_earlier | past.errors
     facts += [f"{'/'.join(name)} failed ({error})" for name, error in errors.items() if name not in pages]
+    facts += [UNANSWERED] if past.unanswered - pages.keys() else []
     facts += [] if pages else [f"it was {mute}" for mute in past.mutes_earlier | past.mutes]
     facts = facts or [muted_by(intervals) for _, intervals in past.first_muted.values()][:1]
     until = "" if past.ends_at_ns is None else f", until {moment(past.ends_at_ns)}"
@@ -181,11 +183,19 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
         # The record may begin within the incident, so this is not called the first.
         yield f"{whom} was notified already{notified_at(first)}, before the alert ended and came back."
     notified_ns = first.at_ns or 0
-    if _was_late(past, name[0], first) and (mutes := _mutes_found(past, name[0], 0, notified_ns - NS)):
+    if _was_late(past, name[0], first) and (delays := _delays(past, name[0], first)):
         when = "" if first.at_ns == named.at_ns else " that time"
-        yield f"Before {whom} was notified{when}, {listed(mutes[:LISTED_MAX])}."
+        yield f"Before {whom} was notified{when}, {listed(delays[:LISTED_MAX])}."
     if mutes := _mutes_found(past, name[0], notified_ns, (named.at_ns or 0) - NS):
         yield f"Between these notifications of {whom}, {listed(mutes[:LISTED_MAX])}."
+
+
+def _delays(past: Past, receiver: str, first: LastNotification) -> list[str]:
+    """The mutes before the first notification of an incident, and its wait in line."""
+    delays = _mutes_found(past, receiver, 0, (first.at_ns or 0) - NS)
+    if first.waited_ns:
+        delays.append(f"its group waited in line for {format_duration(first.waited_ns)}")
+    return delays
 
 
 def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> list[str]:

@@ -16,9 +16,7 @@ LISTED_MAX: Final = 5
 NO_NEWS: Final = "without send_resolved, the node still took the alert for notified"
 UNANSWERED: Final = "an attempt without an answer may have arrived"
 _CUT: Final = " in a cut message, which may only have counted this alert"
-_CHANGED: Final = (
-    " (a reload has changed or moved this integration since, so that may have gone to another address)"
-)
+_CHANGED: Final = " (this integration was changed or moved since, so that may have gone to another address)"
 _ONLY_CHANGES: Final = " in a message that listed only what had changed"
 
 

@@ -55,7 +55,8 @@ class AttemptReport:
     def end(self, error: NotifyError | None, outage: Outage | None, *, is_delivered: bool) -> None:
         """Report that an attempt has ended, in whatever way. ``outage`` is one that may have caused a failure."""
         attempt = self.attempt
-        is_own_error = attempt.error and (attempt.outage is None or attempt.is_outdated)
+        has_outlasted = attempt.is_outdated and attempt.outage is not outage
+        is_own_error = attempt.error and (attempt.outage is None or has_outlasted)
         attempt.outage = None if is_own_error else outage
         attempt.is_misdirected = error is not None and error.is_misdirected
         attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)

@@ -67,7 +67,7 @@ class Attempts:
     def __init__(self, config: IntegrationConfig | None = None) -> None:
         self.config = config
         self.changed_ns = 0
-        """When a reload has given the integration's kind and index to these settings; 0 if none has."""
+        """When these settings took the integration's kind and index from others; 0 if they have not."""
         self.flaw = ""
         """What did not work of the last notification that was delivered, such as a recipient who was refused."""
         self._last: Attempt | None = None

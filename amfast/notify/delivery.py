@@ -8,7 +8,7 @@ from typing import Final, Literal, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import MARGIN_US, Acknowledged, Flush
-from amfast.events import Delivered, Notified, warning_details
+from amfast.events import Delivered, Notified, wait_details, warning_details
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
@@ -583,7 +583,7 @@ class Delivery:
         context = self._context
         due_us = sent_us = context.clock.monotonic_us()
         context.counts.of(self.integration.kind, flush.receiver).notifications += 1
-        notification = self._notification(flush, due)
+        notification, waited_us = self._notification(flush, due), 0
         if notification.alerts:
             outgoing = Outgoing(self._channel, context, flush, due, notification)
             if watch is not None:
@@ -591,14 +591,14 @@ class Delivery:
             if not await self._attempt(outgoing, partial(self._refresh, renew)):
                 return None
             flush, due, notification = outgoing.flush, outgoing.due, outgoing.notification
-            sent_us = outgoing.attempt_began_us or context.clock.monotonic_us()
+            sent_us, waited_us = outgoing.attempt_began_us or context.clock.monotonic_us(), outgoing.waited_us
         else:
             # The entry that is about to be replaced shows whether a peer has delivered what failed here.
             self._settle_attempt(flush, due.key)
         data, kept = _receiver_data(due), self._texts_to_log(flush, due, notification)
         at_ns = self._write_log(flush, due, with_texts(data, kept) if data or kept else b"", due_us, sent_us)
         if notification.alerts:
-            self._record(flush, due, notification, at_ns)
+            self._record(flush, due, notification, at_ns, waited_us)
         return due
 
     def _texts_to_log(self, flush: Flush, due: Due, notification: Notification) -> Mapping[str, str]:
@@ -723,7 +723,7 @@ class Delivery:
             hides_firing=corrects_go,
         )
 
-    def _record(self, flush: Flush, due: Due, notification: Notification, at_ns: int) -> None:
+    def _record(self, flush: Flush, due: Due, notification: Notification, at_ns: int, waited_us: int) -> None:
         """Report a delivered notification to the event recorder and the history."""
         group, recording, integration = flush.group_info, self._context.recording, self.integration
         if group is None:
@@ -755,7 +755,7 @@ class Delivery:
             resolved = due.sent_alerts.resolved if integration.send_resolved else tuple(sorted(due.missed))
             attempt = self.attempts.of(flush.group_key)
             whom, attempts = (integration.kind, integration.index), 1 if attempt is None else attempt.number
-            details = recording.annotations_sent(notification.alerts)
+            details = recording.annotations_sent(notification.alerts) + wait_details(waited_us)
             if notification.trouble:
                 details += warning_details(notification.trouble[:WARNING_CHARS_MAX])
             delivered = Delivered(group, *whom, reason, due.firing, resolved, attempts, None, at_ns, details)

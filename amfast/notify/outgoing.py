@@ -104,6 +104,8 @@ class Outgoing:
         self._ended: asyncio.Event | None = None
         """This is made when a later flush waits to take over."""
         self.is_delivered = False
+        self.waited_us = 0
+        """How long the delivered notification has stood in line, unless an attempt of its own has failed."""
 
     @property
     def queue(self) -> DestinationQueue:
@@ -252,6 +254,7 @@ class Outgoing:
                 self.is_delivered = True
                 waited_us = self._ticket.since_us and self._ticket.began_us - self._ticket.since_us
                 self._report.delivered(self.notification, waited_us)
+                self.waited_us = 0 if self._report.is_failing else waited_us
                 return True
             self._failed_us = self._ticket.began_us
             if not error.is_too_many:
@@ -415,7 +418,7 @@ class Outgoing:
         self._recall_partial()
         left_out = self._left_out()
         done |= left_out
-        done_before = len(done)
+        done_before, outage = len(done), queue.outage
         try:
             await outbox.report_attempt(self._destination)
             await self._integration.notify(notification)
@@ -441,7 +444,9 @@ class Outgoing:
                 is_unanswered = failure.is_unanswered
             queue.end(self._ticket, is_counted=is_counted, is_unanswered=is_unanswered)
             is_own_error = failure is not None and (failure.is_partial or self._is_final(failure))
-            self._report.end(failure, None if is_own_error else queue.outage, is_delivered=is_delivered)
+            # An outage that has ended while this attempt was under way may still be the cause of its error.
+            outage = outage if outage.failures else queue.outage
+            self._report.end(failure, None if is_own_error else outage, is_delivered=is_delivered)
         if failure is None:
             queue.on_delivered(self._ticket)
         elif failure.is_partial:

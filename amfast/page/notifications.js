@@ -266,9 +266,10 @@ export function words(entry) {
       const states = [entry.firing && `${entry.firing} firing`, entry.resolved && `${entry.resolved} resolved`];
       const why = entry.fromLog ? "from the notification log" : entry.reason;
       const attempt = entry.attempts ? `, at attempt ${entry.attempts}` : "";
+      const waited = entry.waitedSeconds ? `, after ${entry.waitedSeconds} s in line` : "";
       const listed = entry.onlyChanges ? ", it listed only those that had changed" : "";
       return [
-        `${receiver} was notified: ${states.filter(Boolean).join(", ")} (${why}${attempt}${listed})`,
+        `${receiver} was notified: ${states.filter(Boolean).join(", ")} (${why}${attempt}${waited}${listed})`,
         ...(entry.warning ? [", but not all of it worked: ", h("span", { class: "problem" }, entry.warning)] : []),
       ];
     }

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
+from amfast.model.duration import format_duration
 from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS, TEST_REASON
 from amfast.model.errors import AmfastError
 from amfast.model.json_text import encode_for_html
@@ -89,12 +90,8 @@ def run(options: Options, call: Call) -> None:
             call.write(f"{time.strftime('%H:%M:%S', at)}  {formats.printable(text)}\n")
         count += 1
     is_cut = 0 < count == options.limit
-    if not count and coverage.is_complete:
-        who = "the cluster" if coverage.has_others else "this node"
-        when = "in that time" if options.since != _DAY or options.until else "in the last day"
-        call.write(f"Nothing of that kind has happened {when}, as far as {who} remembers.\n")
-    elif not count:
-        call.write("The nodes that could be asked remember nothing of that kind.\n")
+    if not count:
+        call.write(f"{_nothing(options, coverage)}\n")
     elif is_cut:
         call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
     stated = coverage.of_history
@@ -109,6 +106,17 @@ def run(options: Options, call: Call) -> None:
         call.write("The history goes further back: --since=30d asks for more.\n")
     if not count:
         _help_with_nothing(options, call)
+
+
+def _nothing(options: Options, coverage: Coverage) -> str:
+    """That nothing has happened is said only of a time that the history covers."""
+    if not coverage.is_complete:
+        return "The nodes that could be asked remember nothing of that kind."
+    when = "in that time" if options.since != _DAY or options.until else "in the last day"
+    if coverage.of_history and not coverage.of_history.is_complete:
+        return f"Nothing of that kind is recorded {when}, but the record is not whole."
+    who = "the cluster" if coverage.has_others else "this node"
+    return f"Nothing of that kind has happened {when}, as far as {who} remembers."
 
 
 def _help_with_nothing(options: Options, call: Call) -> None:
@@ -236,6 +244,9 @@ def _notified(entry: Mapping[str, Any]) -> str:
     counts = ", ".join(f"{entry[state]} {state}" for state in ("firing", "resolved") if entry[state])
     notes = [] if entry.get("fromLog") else [entry["reason"]]
     notes += [f"at attempt {entry['attempts']}"] if "attempts" in entry else []
+    notes += (
+        [f"after {format_duration(entry['waitedSeconds'] * NS)} in line"] if "waitedSeconds" in entry else []
+    )
     notes += ["it listed only those that had changed"] if entry.get("onlyChanges") else []
     notes += [f"not all of it worked: {entry['warning']}"] if "warning" in entry else []
     why = f" ({', '.join(notes)})" if notes else ""

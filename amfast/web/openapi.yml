@@ -939,6 +939,7 @@ components:
         fromLog: &fromLog {type: boolean, description: Only the notification log shows this notification.}
         error: *string
         warning: {type: string, description: What did not work of a notification that was delivered.}
+        waitedSeconds: {type: integer, description: "How long the notification has waited in line, from ten seconds on."}
         onlyChanges: {type: boolean, description: The message has listed only those of these alerts that had changed.}
         mayHaveArrived: {type: boolean, description: The attempt has left the node and got no answer.}
         triesAgain: {type: boolean, description: It is false if the node gave up until the next flush.}

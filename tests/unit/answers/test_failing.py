@@ -277,6 +277,14 @@ def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
     assert len({service for _, service in digests()}) == len(digests())
 
 
+def test_a_configuration_that_moves_to_another_folder_keeps_its_digests():
+    def digest(folder, name):
+        text = CONFIG.replace("page/'", f"page/', http_config: {{bearer_token_file: {name}}}")
+        return settings_digest(loads(text, f"{folder}/alertmanager.yml").receivers[0].integrations[0])
+
+    assert digest("/srv/1", "token") == digest("/srv/2", "token") != digest("/srv/1", "other")
+
+
 def test_a_refusal_for_good_outlasts_the_alert_and_a_restart(monkeypatch):
     async def refuse(*_):
         return 401

@@ -80,15 +80,15 @@ def test_an_integration_in_the_place_of_another_is_not_assured_of_its_notificati
     nodes.post(PAGE)
     nodes.pass_s(100)
     nodes.reload()
-    assert "reload" not in text(nodes)
+    assert "changed or moved" not in text(nodes)
     nodes.config = CONFIG.replace(
         '[{url: "http://pager/"}]', '[{url: "http://lead/"}, {url: "http://pager/"}]'
     )
     nodes.reload()
     nodes.pass_s(400)
     first, second = said(nodes, "filter=instance=a")
-    assert "a reload has changed or moved this integration since" in first
-    assert "reload" not in second
+    assert "this integration was changed or moved since" in first
+    assert "changed or moved" not in second
 
 
 def test_a_resolution_that_comes_after_the_expiry_is_named(nodes: Nodes) -> None:
@@ -256,7 +256,7 @@ def test_an_integration_that_has_moved_is_not_denied_the_page_of_an_alert_that_i
         '[{url: "http://pager/"}]', '[{url: "http://lead/"}, {url: "http://pager/"}]'
     )
     nodes.reload()
-    assert "that it fired (a reload has changed or moved this integration since" in text(nodes)
+    assert "that it fired (this integration was changed or moved since" in text(nodes)
     assert "It is not known whether pager/webhook[1] was notified" in text(nodes)
 
 
@@ -284,3 +284,20 @@ def test_a_node_that_has_missed_a_resolution_does_not_make_an_expiry_of_it(tmp_p
         nodes.start(0)
         nodes.pass_s(4000)
         assert "to 08:11:30Z, when its sender resolved it" in text(nodes)
+
+
+@pytest.mark.parametrize("is_reloaded", [True, False])
+def test_a_change_of_an_integration_is_known_after_a_restart(nodes: Nodes, is_reloaded: bool) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    nodes.restart(0)
+    assert "changed or moved" not in text(nodes)
+    nodes.config = CONFIG.replace("http://pager/", "http://lead/")
+    if is_reloaded:
+        nodes.reload()
+    for _ in range(2):
+        nodes.restart(0)
+        assert "this integration was changed or moved since" in text(nodes)
+    nodes.pass_s(5 * 3600)
+    nodes.restart(0)
+    assert not any("changed or moved" in sentence for sentence in said(nodes, "filter=instance=a")[:1])

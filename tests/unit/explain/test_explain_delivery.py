@@ -76,6 +76,18 @@ def test_an_alert_that_has_ended_while_it_waited_in_line_is_explained_by_that(se
         assert why_not in _sentences(nodes)
 
 
+def test_a_page_that_was_late_for_the_pace_says_so(tmp_path):
+    with Nodes(CONFIG, 1, "page log", "receivers: {pager: {pace: 1/1m}}").with_histories(tmp_path) as nodes:
+        nodes.post(*[{**HOST_A, "instance": str(number), "severity": "critical"} for number in range(3)])
+        nodes.pass_s(1)
+        nodes.post(HOST_A)
+        nodes.pass_s(240)
+        assert _sentences(nodes)[-1].endswith("its group waited in line for 2m59s.")
+        nodes.post(HOST_A, ends_in_s=0, began_s=240)
+        nodes.pass_s(3600)
+        assert any("its group waited in line for 2m59s" in sentence for sentence in _sentences(nodes))
+
+
 def _sentences(nodes):
     _total, (alert,) = nodes.explain('instance="a"', step_s=0.01)
     return alert["sentences"]

@@ -180,6 +180,16 @@ def test_a_peer_does_not_claim_to_know_which_of_many_changes_were_listed(tmp_pat
         assert nodes.get("history?event=notified&filter=instance=a")["entries"][0]["onlyChanges"]
 
 
+def test_an_attempt_of_an_earlier_incident_may_have_arrived(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "hangs"
+    fire(nodes, PAGE, 600)
+    nodes.pass_s(3000)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(1000)
+    (earlier,) = [sentence for sentence in said(nodes) if "earlier incident" in sentence]
+    assert earlier.endswith("and an attempt without an answer may have arrived.")
+
+
 def test_a_blip_does_not_hide_an_earlier_page_that_was_lost(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "fails"
     fire(nodes, PAGE, 2400)

@@ -167,6 +167,10 @@ def test_a_history_without_entries_names_the_day_that_it_was_asked_for(
         "Nothing of that kind has happened in the last day, as far as this node remembers.\n"
         "The history goes further back: --since=30d asks for more.\n"
     )
+    coverage["complete"] = False
+    assert run("history")[1].startswith(
+        "Nothing of that kind is recorded in the last day, but the record is not whole."
+    )
 
 
 def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, node: Node) -> None:
