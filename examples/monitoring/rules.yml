@@ -12,13 +12,46 @@ groups:
         What has changed since is only in memory: a restart would lose silences and notify again. The log names the file and
         the error. The node writes everything as soon as the disk takes it.
   - alert: AmfastIntegrationFailing
-    expr: max by (job, receiver, integration, index) (amfast_integration_failing_seconds{job="alertmanager"}) > 120
+    expr: max by (job, integration, service_hash) (amfast_integration_failing_seconds{job="alertmanager"}) > 120
     labels: {severity: critical}
     annotations:
-      summary: 'Notifications to {{ $labels.receiver }} through {{ $labels.integration }} are failing'
+      summary: 'Notifications through {{ $labels.integration }} to one service are failing'
+      receivers: >-
+        {{ range printf "max by (receiver) (amfast_integration_failing_seconds{job=%q, service_hash=%q})" $labels.job $labels.service_hash
+        | query | sortByLabel "receiver" }}{{ .Labels.receiver }} {{ end }}
       description: >-
         This goes on until one is delivered, or the integration's configuration changes. amfast-tool cluster shows the
         error. Route this alert to another service, or it fails too.
+  - alert: AmfastSafetyNetCatchesNothing
+    expr: max by (job) (amfast_config_safety_net_holes{job="alertmanager"}) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: A heartbeat, a fallback or an entry of amfast.yml catches nothing
+      description: amfast-tool cluster says which. A receiver that was renamed in only one of the files can cause this.
+  - alert: AmfastConfigurationsDiffer
+    expr: >-
+      count by (job) (count_values by (job) ("config_hash", amfast_config_hash{job="alertmanager"})) > 1
+      and count by (job) (count_values by (job) ("config_hash", alertmanager_config_hash{job="alertmanager"})) == 1
+    for: 20m
+    labels: {severity: critical}
+    annotations:
+      summary: The nodes of {{ $labels.job }} have different files amfast.yml
+      description: Fallbacks, escalations and heartbeats then depend on which node notifies.
+  - alert: AmfastVersionsDiffer
+    expr: count by (job) (count by (job, version) (alertmanager_build_info{job="alertmanager", version=~".*amfast.*"})) > 1
+    for: 6h
+    labels: {severity: warning}
+    annotations:
+      summary: The nodes of {{ $labels.job }} have different versions of amfast
+      description: An upgrade has not reached all of them. amfast-tool cluster names the nodes.
+  - alert: AmfastHistoryFailing
+    expr: max by (job, instance) (amfast_history_failing{job="alertmanager"}) == 1
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $labels.instance }} cannot write its history'
+      description: It notifies as before, but explain and replay will lack this time. The log has the error.
   - alert: AmfastNotificationsWait
     expr: max by (job, integration) (amfast_notifications_waiting{job="alertmanager"}) > 0
     for: 6m
@@ -105,6 +138,7 @@ groups:
     expr: >-
       sum by (job, instance, integration) (rate(alertmanager_notifications_failed_total{job="alertmanager"}[15m]))
       / sum by (job, instance, integration) (rate(alertmanager_notifications_total{job="alertmanager"}[15m])) > 0.01
+      unless on (job, integration) max_over_time(ALERTS{alertname="AmfastIntegrationFailing"}[20m])
     for: 5m
     labels: {severity: critical}
     annotations:

@@ -107,20 +107,54 @@ tests:
     - labels: 'ALERTS{alertname="AlertmanagerConfigurationsDiffer", alertstate="firing", job="alertmanager", severity="critical"}'
       value: 1
 
-- name: a failing integration is one alert for the whole cluster
+- name: the outage of one service is one alert for the whole cluster
   interval: 1m
   input_series:
-  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="a", receiver="pager", integration="webhook", index="0"}', values: '0+60x10'}
-  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="b", receiver="pager", integration="webhook", index="0"}', values: '0+60x10'}
+  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="a", receiver="db", integration="slack", index="0", service_hash="5e"}', values: '0+60x10'}
+  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="b", receiver="db", integration="slack", index="0", service_hash="5e"}', values: '0+60x10'}
+  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="b", receiver="web", integration="slack", index="0", service_hash="5e"}', values: '0+60x10'}
+  - {series: 'alertmanager_notifications_total{job="alertmanager", instance="a", integration="slack"}', values: '0+5x10'}
+  - {series: 'alertmanager_notifications_failed_total{job="alertmanager", instance="a", integration="slack", reason="other"}', values: '0+5x10'}
   promql_expr_test:
   - expr: ALERTS{alertstate="firing"}
     eval_time: 1m
     exp_samples: []
   - expr: ALERTS{alertstate="firing"}
-    eval_time: 4m
+    eval_time: 9m
     exp_samples:
-    - labels: 'ALERTS{alertname="AmfastIntegrationFailing", alertstate="firing", index="0", integration="webhook", job="alertmanager", receiver="pager", severity="critical"}'
+    - labels: 'ALERTS{alertname="AmfastIntegrationFailing", alertstate="firing", integration="slack", job="alertmanager", service_hash="5e", severity="critical"}'
       value: 1
+  alert_rule_test:
+  - alertname: AmfastIntegrationFailing
+    eval_time: 4m
+    exp_alerts:
+    - exp_labels: {integration: slack, job: alertmanager, service_hash: 5e, severity: critical}
+      exp_annotations:
+        summary: Notifications through slack to one service are failing
+        receivers: 'db web '
+        description: >-
+          This goes on until one is delivered, or the integration's configuration changes. amfast-tool cluster shows the
+          error. Route this alert to another service, or it fails too.
+
+- name: what else fails the health of the cluster has a rule
+  interval: 1m
+  input_series:
+  - {series: 'alertmanager_config_hash{job="alertmanager", instance="a"}', values: '7x400'}
+  - {series: 'alertmanager_config_hash{job="alertmanager", instance="b"}', values: '7x400'}
+  - {series: 'amfast_config_hash{job="alertmanager", instance="a"}', values: '8x400'}
+  - {series: 'amfast_config_hash{job="alertmanager", instance="b"}', values: '9x400'}
+  - {series: 'amfast_config_safety_net_holes{job="alertmanager", instance="a"}', values: '1x400'}
+  - {series: 'amfast_history_failing{job="alertmanager", instance="a"}', values: '1x400'}
+  - {series: 'alertmanager_build_info{job="alertmanager", instance="a", version="0.33.1+amfast.1"}', values: '1x400'}
+  - {series: 'alertmanager_build_info{job="alertmanager", instance="b", version="0.33.1+amfast.2"}', values: '1x400'}
+  promql_expr_test:
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 390m
+    exp_samples:
+    - {labels: '{alertname="AmfastConfigurationsDiffer"}', value: 1}
+    - {labels: '{alertname="AmfastSafetyNetCatchesNothing"}', value: 1}
+    - {labels: '{alertname="AmfastHistoryFailing"}', value: 1}
+    - {labels: '{alertname="AmfastVersionsDiffer"}', value: 1}
 
 - name: nodes that should share alerts and do not are reported, but none that has sharing off
   interval: 1m
