@@ -401,9 +401,11 @@ def _why_never_met(expectation: Expectation, test: Test, config: Config) -> str:
     last_ns = test.duration_ns if expectation.by_ns is None else expectation.by_ns
     if last_ns is not None and last_ns < min(times_ns):
         return f"{such} {verb} before {format_duration(min(times_ns))}"
-    end_ns = max(NEVER_NS if alert.to_ns is None else alert.to_ns for alert in alerts)
+    begun = [alert for alert in alerts if last_ns is None or alert.from_ns <= last_ns]
+    end_ns = max(NEVER_NS if alert.to_ns is None else alert.to_ns for alert in begun)
     is_too_late = expectation.status == "firing" and end_ns < expectation.after_ns
-    return f"{such} fires after {format_duration(end_ns)}" if is_too_late else ""
+    until = f" and by {format_duration(last_ns or 0)}" if len(begun) < len(alerts) else ""
+    return f"{such} fires after {format_duration(end_ns)}{until}" if is_too_late else ""
 
 
 def _may_mean_own_alert(matchers: Sequence[Matcher], test: Test, config: Config) -> bool:

@@ -363,7 +363,8 @@ class Coordinator:
         for receiver_name, integrations in new.known.items():
             earlier = () if before is None else before.known.get(receiver_name, ())
             follow_configuration(self.nflog, receiver_name, integrations, earlier)
-            note_changes(integrations, earlier, parts.clock.now_ns())
+            if before is not None:
+                note_changes(integrations, earlier, parts.clock.now_ns())
         parts.context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers

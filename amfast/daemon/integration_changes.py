@@ -55,12 +55,8 @@ class IntegrationChanges:
         for receiver in self._coordinator.config.receivers if saved else ():
             known = self._coordinator.integrations(receiver.name)
             for (_, kind, index), config, attempts in named_integrations(receiver.name, known):
-                name = name_digest(receiver.name, kind)
-                if (name, 0) in saved:
-                    settings, at_ns = saved.get((name, index), ("", 0))
-                    attempts.changed_ns = (
-                        at_ns if settings == settings_digest(config) else self._clock.now_ns()
-                    )
+                settings, at_ns = saved.get((name_digest(receiver.name, kind), index), ("", 0))
+                attempts.changed_ns = at_ns if settings == settings_digest(config) else self._clock.now_ns()
             yield
 
     def _lines(self) -> Generator[None, None, list[str]]:

@@ -634,10 +634,11 @@ class _About(NamedTuple):
 
 
 def _may_have_moved(name: tuple[str, str], past: ex.Past, changed_ns: int) -> bool:
-    """Whether an integration may have been notified under the index of another one of its receiver."""
+    """Whether an integration may have been notified under the index of another one of its receiver and kind."""
     return any(
-        receiver == name[0] and (page.at_ns or 0) < changed_ns
-        for (receiver, _), page in past.notified.items()
+        (receiver, other.partition("[")[0]) == (name[0], name[1].partition("[")[0])
+        and (page.at_ns or 0) < changed_ns
+        for (receiver, other), page in past.notified.items()
     )
 
 
@@ -680,7 +681,8 @@ def _end_ns(alert: StoredAlert | None, past: ex.Past | None) -> int | None:
     recorded_ns = None if past is None else past.ends_at_ns
     is_earlier = recorded_ns is not None and alert.starts_at_ns < recorded_ns < alert.ends_at_ns - NS
     has_missed_repeats = alert.is_restored and (recorded_ns or 0) > alert.ends_at_ns
-    return recorded_ns if is_earlier or has_missed_repeats else alert.ends_at_ns
+    has_fired_since = past is not None and alert.ends_at_ns + NS < past.arrived_ns <= (recorded_ns or 0)
+    return recorded_ns if is_earlier or has_missed_repeats or has_fired_since else alert.ends_at_ns
 
 
 def _name_of(key: LogKey) -> tuple[str, str]:

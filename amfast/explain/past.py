@@ -47,7 +47,7 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 
 def past_of(mentions: Sequence[Mention]) -> Past:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
-    past, older = _last_incident(mentions)
+    past, older = _last_incident(_with_own_ends(mentions))
     for _ in range(_INCIDENTS_MAX):
         if not older or past.was_notified:
             break
@@ -60,6 +60,22 @@ def past_of(mentions: Sequence[Mention]) -> Past:
             past.previous = previous
             break
     return past
+
+
+def _with_own_ends(mentions: Sequence[Mention]) -> list[Mention]:
+    """Give a firing whose end lies before its arrival the time at which that end was recorded.
+
+    Of two senders, one repeats its resolution of 03:00 while the other still reports the alert. Each repeat ends a
+    firing, and names 03:00.
+    """
+    found, arrived_ns = [], 0
+    for mention in reversed(mentions):
+        arrived_ns = mention.at_ns if mention.kind == "fired" else arrived_ns
+        is_stale = mention.kind == "ended" and _ns(mention.alert["endsAt"]) < arrived_ns - NS
+        found.append(
+            mention._replace(alert=mention.alert | {"endsAt": mention.entry["at"]}) if is_stale else mention
+        )
+    return found[::-1]
 
 
 def _last_incident(mentions: Sequence[Mention]) -> tuple[Past, Sequence[Mention]]:

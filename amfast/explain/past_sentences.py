@@ -83,7 +83,8 @@ def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:
         if late_ns > ARRIVAL_NS and past.was_notified:
             yield f"Earlier notifications may be missing here: {hole}."
     elif late_ns >= QUIET_S * NS:
-        yield f"It arrived, or came back, only at {moment(past.arrived_ns)}."
+        came = "last came back" if _began_earlier(past) else "arrived, or came back, only"
+        yield f"It {came} at {moment(past.arrived_ns)}."
 
 
 def late_pages(about: Explanation) -> Iterator[str]:

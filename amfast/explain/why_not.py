@@ -20,6 +20,8 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
         earlier = f"{integration.name} failed ({past.errors_earlier[name]}) earlier in its incident"
         return f"{earlier}, and the last time {reason}" if reason else earlier
+    if not reason and (former := _of_former_integrations(about, past, group, integration)):
+        return former
     if was_no_news(about, past, group, integration) and name not in past.errors:
         return f"{NO_NEWS}; besides, {reason}" if reason else NO_NEWS
     if integration.send_resolved or (reason and not _is_only_a_late_mute(past, group, name)):
@@ -33,6 +35,20 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     if was_paged and is_long and is_all_known:
         return f"most likely, {NO_NEWS}" + (f"; besides, {reason}" if reason else "")
     return reason
+
+
+def _of_former_integrations(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
+    """That an integration came later than the alert, and how those have failed that the receiver had before."""
+    present = {one.name for one in group.integrations}
+    facts = [
+        f"{name} failed ({error}), which {receiver} no longer has"
+        for (receiver, name), error in (past.errors_earlier | past.errors).items()
+        if receiver == group.receiver and name not in present and (receiver, name) not in past.notified
+    ]
+    is_later = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
+    if not facts and is_later and not was_no_news(about, past, group, integration):
+        return "this integration was added or changed after the alert's end"
+    return listed(facts[:LISTED_MAX]) if facts else ""
 
 
 def _is_only_a_late_mute(past: Past, group: Group, name: tuple[str, str]) -> bool:

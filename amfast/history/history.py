@@ -79,7 +79,7 @@ PAUSE_S: Final = 20.0
 _PAUSED: Final = "the node was paused"
 _DISK_FAILED: Final = "the disk did not take it"
 _TOO_MANY: Final = "more happened than could be written"
-_SLOW: Final = "the disk is slow, or others ask for much"
+_SLOW: Final = "the search takes too long, the disk is slow, or others ask for much"
 
 
 class History:

@@ -166,10 +166,10 @@ def carried_over(integrations: Sequence[IntegrationConfig], before: Sequence[Kno
 
 
 def note_changes(known: Sequence[Known], before: Sequence[Known], now_ns: int) -> None:
-    """Note the integrations of a receiver that have taken the index of one with other settings."""
+    """Note the integrations of a receiver that are new at their index."""
     for kind in {config.kind for config, _ in known}:
         earlier = [config for config, _ in before if config.kind == kind]
         present = [(config, attempts) for config, attempts in known if config.kind == kind]
         for index, (config, attempts) in enumerate(present):
-            if earlier and [config] != earlier[index : index + 1]:
+            if [config] != earlier[index : index + 1]:
                 attempts.changed_ns = now_ns

@@ -521,7 +521,8 @@ export function history(more, wanted = {}) {
 /** @typedef {{ alertname: string, fired: number, alerts: number, notifications: number }} Noise */
 /**
  * @typedef {Record<"fired" | "notified" | "failed" | "muted", number[]>
- *   & { since: string, until: string, knownSince: string, noisiest: Noise[], groups: Record<string, number[]>, cluster?: Coverage }} HistoryCounts
+ *   & { since: string, until: string, knownSince: string, noisiest: Noise[], groups: Record<string, number[]>, cluster?: Coverage,
+ *   coverage?: { gaps: Gap[] } }} HistoryCounts
  */
 
 /**

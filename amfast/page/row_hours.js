@@ -5,6 +5,7 @@
 import * as api from "./api.js";
 import { draw } from "./dom.js";
 import { alertCount } from "./labels.js";
+import { gapsInWords, unrecordedMs } from "./last_day.js";
 import { formatTime } from "./times.js";
 
 const [HOURS, HOUR_MS] = [24, 3_600_000];
@@ -91,7 +92,8 @@ function fill() {
  * @param {number[]} hours
  * @param {api.HistoryCounts} answer
  */
-function bars(hours, { since, knownSince, cluster }) {
+function bars(hours, { since, knownSince, cluster, coverage }) {
+  const unrecorded = unrecordedMs(coverage);
   const unknown = Math.min(Math.floor((Date.parse(knownSince) - Date.parse(since)) / HOUR_MS), HOURS - 1);
   const most = Math.max(...hours);
   const d = hours.map((count, at) => {
@@ -106,9 +108,22 @@ function bars(hours, { since, knownSince, cluster }) {
     draw(
       "title",
       {},
-      `${cluster?.unasked.some(({ retired }) => !retired) ? "At least " : ""}${began} began to fire ${when}. A bar is an hour.`,
+      `${cluster?.unasked.some(({ retired }) => !retired) ? "At least " : ""}${began} began to fire ${when}.${gapsInWords(unrecorded)} A bar is an hour.`,
     ),
-    draw("rect", { class: "known", x: unknown * WIDTH, y: HEIGHT - 1, width: (HOURS - unknown) * WIDTH, height: 1 }),
+    runsOf(unrecorded.map((gapMs, at) => at >= unknown && gapMs === 0)).map(([from, to]) =>
+      draw("rect", { class: "known", x: from * WIDTH, y: HEIGHT - 1, width: (to - from) * WIDTH, height: 1 }),
+    ),
     draw("path", { d: d.join("") }),
+  );
+}
+
+/**
+ * Where each run of known hours begins and ends.
+ *
+ * @param {boolean[]} areKnown
+ */
+function runsOf(areKnown) {
+  return areKnown.flatMap((isKnown, at) =>
+    isKnown && !areKnown[at - 1] ? [[at, [...areKnown, false].indexOf(false, at)]] : [],
   );
 }

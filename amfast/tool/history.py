@@ -6,7 +6,7 @@ import re
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
@@ -74,7 +74,7 @@ class Options:
 
 def run(options: Options, call: Call) -> None:
     """Print what happened. Raises AmfastError."""
-    coverage = Coverage(call)
+    coverage, options = Coverage(call), _with_time_of_day(options, call)
     if call.common.output == "json":
         _export(options, coverage, call)
         return
@@ -106,6 +106,14 @@ def run(options: Options, call: Call) -> None:
         call.write("The history goes further back: --since=30d asks for more.\n")
     if not count:
         _help_with_nothing(options, call)
+
+
+def _with_time_of_day(options: Options, call: Call) -> Options:
+    """A date alone could mean either end of its day. Scripts rely on its beginning."""
+    if not re.fullmatch(r"\d{4}-\d\d-\d\d", options.until):
+        return options
+    call.warning(f"--until={options.until} leaves that day out: add 24:00 to include it")
+    return replace(options, until=f"{options.until} 00:00")
 
 
 def _nothing(options: Options, coverage: Coverage) -> str:

@@ -57,7 +57,10 @@ _RULES: Final = """## Alerts about the node
 _SECTIONS: Final = (
     ("Alerts", ("alertmanager_alerts", "amfast_alerts")),
     ("Groups", ("alertmanager_dispatcher",)),
-    ("Notifications", ("alertmanager_notification", "amfast_notifications", "amfast_destinations")),
+    (
+        "Notifications",
+        ("alertmanager_notification", "amfast_notifications", "amfast_destinations", "amfast_integration"),
+    ),
     ("Connections to receivers", ("net_conntrack",)),
     ("Silences", ("alertmanager_silences", "amfast_silences")),
     ("The notification log", ("alertmanager_nflog", "amfast_nflog")),
@@ -118,6 +121,8 @@ def _tables(families: Iterable[Family]) -> Iterator[str]:
             labels = ", ".join(f"`{label}`" for label in family.labels)
             yield f"| `{family.name}` | {family.kind} | {labels} | {family.help} |".replace("|  |", "| |")
         yield ""
+    if left:
+        raise LookupError(f"these metrics belong to no section: {', '.join(family.name for family in left)}")
 
 
 if __name__ == "__main__":

@@ -197,6 +197,24 @@ def test_a_group_whose_source_has_stopped_sending_is_not_called_resolved(
     expect(page.get_by_text("the problem may go on")).to_be_visible()
 
 
+def test_hours_without_a_record_are_not_drawn_as_quiet_ones(nodes: Installation, visitor: Visitor) -> None:
+    def with_gap(route: Any) -> None:
+        answer, now = route.fetch().json(), datetime.now(UTC)
+        since, until = ((now - timedelta(hours=hours)).isoformat() for hours in (9.5, 4.25))
+        answer["coverage"]["gaps"] = [{"from": since, "to": until, "reason": "the node was not running"}]
+        route.fulfill(json=answer | ({"knownSince": answer["since"]} if "knownSince" in answer else {}))
+
+    nodes.post_alerts([alert("gappy")])
+    page = visitor.open(nodes.url + LINK.format("gappy"))
+    page.route(re.compile(r"/history[/?]"), with_gap)
+    page.reload()
+    expect(page.locator(".day")).to_contain_text("The history has no record of 5h")
+    page.set_viewport_size({"width": 1440, "height": 860})
+    page.goto(nodes.url)
+    expect(page.locator(".row", has_text="gappy").locator(".hours .known")).to_have_count(2)
+    page.unroute_all(behavior="ignoreErrors")
+
+
 def test_only_an_end_that_was_seen_is_a_resolution_and_a_group_counts_its_day(
     nodes: Installation, visitor: Visitor
 ) -> None:

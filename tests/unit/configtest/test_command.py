@@ -535,6 +535,11 @@ def test_a_test_that_needs_more_than_a_service_promises_passes_with_a_warning(ru
         ),
         ("alerts: []", "by: 1m", "it has none"),
         ("alerts: [{labels: {a: b}, to: 5m}]", "after: 1h, by: 5h", "none fires after 5m"),
+        (
+            "alerts: [{labels: {a: b}, to: 5m}, {labels: {a: b}, from: 5h}]",
+            "after: 1h, by: 2h",
+            "none fires after 5m and by 2h",
+        ),
     ],
 )
 def test_an_expectation_that_no_alert_can_meet_is_an_error(

@@ -301,3 +301,40 @@ def test_a_change_of_an_integration_is_known_after_a_restart(nodes: Nodes, is_re
     nodes.pass_s(5 * 3600)
     nodes.restart(0)
     assert not any("changed or moved" in sentence for sentence in said(nodes, "filter=instance=a")[:1])
+
+
+@pytest.mark.parametrize(
+    ("mode", "reason"),
+    [
+        ("fails", "webhook[0] failed (unexpected status code 503), which pager no longer has"),
+        ("well", "this integration was added or changed after the alert's end"),
+    ],
+)
+def test_an_integration_that_has_replaced_one_of_another_kind_has_a_reason(
+    nodes: Nodes, mode: str, reason: str
+) -> None:
+    nodes.receivers["pager"].mode = mode
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(4000)
+    nodes.config = CONFIG.replace(
+        'webhook_configs: [{url: "http://pager/"}]', 'discord_configs: [{webhook_url: "http://pager/"}]'
+    )
+    nodes.reload()
+    assert f"notified that it fired: {reason}." in text(nodes)
+
+
+@pytest.mark.parametrize("wait_s", [10, 4000])
+def test_a_resolution_that_one_of_two_senders_repeats_does_not_end_a_firing_before_it_came(
+    nodes: Nodes, wait_s: int
+) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(600)
+    for minute in range(3):
+        nodes.post(PAGE, ends_in_s=-60 * minute, began_s=600 + 60 * minute)
+        nodes.pass_s(25)
+        if minute < 2:
+            nodes.post(PAGE, ends_in_s=240, began_s=600 + 60 * minute)
+            nodes.pass_s(35)
+    nodes.pass_s(wait_s)
+    assert "08:12:30Z" in text(nodes)
+    assert "08:10:30Z" not in text(nodes)

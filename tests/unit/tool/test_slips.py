@@ -173,6 +173,12 @@ def test_a_history_without_entries_names_the_day_that_it_was_asked_for(
     )
 
 
+def test_history_until_a_date_ends_where_that_day_begins_and_says_so(run: Run, says: dict[str, Any]) -> None:
+    says["history"] = {"entries": [], "next": None}
+    status, _, warned = run("history", "--until=2026-03-01")
+    assert (status, "--until=2026-03-01 leaves that day out" in warned) == (0, True)
+
+
 def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, node: Node) -> None:
     run("history", "--until=2026-03-01T12:00:00Z")
     asked = dict(node.asked[0][2])
