@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from operator import attrgetter
 from typing import Final
 
 from amfast.model.cluster_health import (
@@ -18,6 +19,8 @@ from amfast.model.cluster_health import (
 from amfast.model.timestamp import Time, format_ms
 
 _LISTED_MAX: Final = 5
+_TOGETHER_MS: Final = 60_000
+"""Integrations that begin to fail within this time are named with one time."""
 
 
 def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> ClusterHealth:
@@ -131,14 +134,30 @@ def _outages(reports: Mapping[str, Report], now_ns: int) -> Iterator[Finding]:
     for member, failing in reported:
         by_service[services.get(failing[:2], failing[:2])].append((member, failing))
     for outage in by_service.values():
-        errors: dict[str, str] = {}
-        for _, failing in outage:
-            errors.setdefault(f"{failing.receiver}/{failing.integration}", failing.error)
-        for_ms = max(failing.for_ms for _, failing in outage)
-        since = f" since {format_ms(Time(max(now_ns - for_ms * 1_000_000, 0)))}" if for_ms else ""
-        why = _listed(list(dict.fromkeys(errors.values())), "; ")
-        text = f"notifications have been failing{since} at {_listed(list(errors))}: {why}"
+        clauses = _clauses([failing for _, failing in outage], now_ns)
+        text = f"notifications have been failing{_listed(clauses, ';')}"
         yield Finding("receiver", tuple(dict.fromkeys(member for member, _ in outage)), text)
+
+
+def _clauses(outage: Sequence[FailingIntegration], now_ns: int) -> list[str]:
+    """Since when which integrations fail with which error, the latest first. A dead channel may be weeks older."""
+    longest: dict[str, FailingIntegration] = {}
+    for failing in outage:
+        name = f"{failing.receiver}/{failing.integration}"
+        longest[name] = max(longest.get(name, failing), failing, key=attrgetter("for_ms"))
+    begun: list[tuple[FailingIntegration, set[str]]] = []
+    for name, failing in sorted(longest.items(), key=lambda item: -item[1].for_ms):
+        for first, names in begun:
+            if first.error == failing.error and first.for_ms - failing.for_ms <= _TOGETHER_MS:
+                names.add(name)
+                break
+        else:
+            begun.append((failing, {name}))
+    clauses = []
+    for first, names in reversed(begun):
+        since = f" since {format_ms(Time(max(now_ns - first.for_ms * 1_000_000, 0)))}" if first.for_ms else ""
+        clauses.append(f"{since} at {_listed([name for name in longest if name in names])}: {first.error}")
+    return clauses
 
 
 def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:

@@ -78,7 +78,22 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
             if any(held_back(test, whom, refused, result.sent, end_ns)):
                 text = f"passes only if the service of {whom} takes more than its pace of {pace.in_words([rate])}"
                 result.warnings[f"{test.name!r} {text}, which a node keeps after a refusal"] = None
+    if not result.problems and _ends_before_any_wait(test, config):
+        result.warnings[
+            f"{test.name!r} ends before the group_wait of its alerts, so nobody can be notified"
+        ] = None
     return result
+
+
+def _ends_before_any_wait(test: file.Test, config: Config) -> bool:
+    if not (test.alerts and test.duration_ns):
+        return False
+    root = build_routes(config.route)
+    return all(
+        test.duration_ns < alert.from_ns + route.options.group_wait_ns
+        for alert in test.alerts
+        for route in root.match(dict(alert.labels))
+    )
 
 
 def _played(

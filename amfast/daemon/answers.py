@@ -40,16 +40,16 @@ class Answers:
         self._nflog = nflog
         self._recording = recording
         self._clock = clock
-        self._members = None
+        self.members = None
         if peer is not None:
             peer.questions.must_withhold = lambda: (
                 not peer.is_encrypted and settings is not None and settings.asks_credentials
             )
-            self._members = ClusterMembers(peer, clock, recording)
-            self._members.serve(
+            self.members = ClusterMembers(peer, clock, recording)
+            self.members.serve(
                 private(KIND, BYTES, BYTES), _switched_off if history is None else history.serve
             )
-        self.history = None if history is None else ClusterHistory(history, self._members)
+        self.history = None if history is None else ClusterHistory(history, self.members)
         self.logged: PeerNotifications | None = None
         """This knows what other nodes have notified. It is None if clustering is off."""
 
@@ -58,9 +58,9 @@ class Answers:
         if self._history is not None:
             self._history.begin()
             self._history.keep(NodeChanged("started", {"version": __version__}))
-        if self._members is not None:
-            self._nflog.sign_as(self._members.name)
-            self.logged = PeerNotifications(self._nflog, self._recording, self._members.unsigned_writer)
+        if self.members is not None:
+            self._nflog.sign_as(self.members.name)
+            self.logged = PeerNotifications(self._nflog, self._recording, self.members.unsigned_writer)
 
     async def note_restored(self) -> None:
         """See :meth:`amfast.history.history.History.note_restored`."""
@@ -77,14 +77,14 @@ class Answers:
         """Return the cluster's explanations and status of receivers, given those of this node."""
         return (
             None
-            if self._members is None
-            else ClusterAnswers(self._members, explain, status, thread, self._clock)
+            if self.members is None
+            else ClusterAnswers(self.members, explain, status, thread, self._clock)
         )
 
     def writer(self, entry: EntryFields) -> Writer:
         """Return when an entry of the log was written, and by whom unless this node is the only one."""
         writer = writer_of(entry) if self.logged is None else self.logged.writer(entry)
-        if self._members is None or (self._members.is_alone and writer.name == self._members.name):
+        if self.members is None or (self.members.is_alone and writer.name == self.members.name):
             return writer._replace(name="")
         return writer
 

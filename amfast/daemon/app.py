@@ -228,7 +228,11 @@ class App:
         await self._coordinator.apply(config, restored.timers)
         await self._answers.note_restored()
         changes = IntegrationChanges(
-            Path(options.storage_path), self._coordinator, self._environment, self._clock
+            Path(options.storage_path),
+            self._coordinator,
+            self._answers.members,
+            self._environment,
+            self._clock,
         )
         await changes.recall()
         self._folder.on_taken = partial(self._begin_writing, changes)

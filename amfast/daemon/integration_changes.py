@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Generator, Mapping
+from collections import defaultdict
+from collections.abc import Generator, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
+from amfast.answers.members import ClusterMembers, private
+from amfast.cluster.questions import BYTES
 from amfast.config.integration_digests import name_digest, settings_digest
+from amfast.config.types import IntegrationConfig
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.environment import Environment
 from amfast.daemon.parts import logger
+from amfast.notify.attempts import Attempts
 from amfast.notify.failing import named_integrations
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
@@ -21,53 +26,77 @@ FILE: Final = "integrations"
 _LINE: Final = rb"[0-9a-f]{8} \d{1,9} [0-9a-f]{8} \d{1,19}"
 """A line has a digest of the receiver and the kind, the index, a digest of the settings, and their time or 0."""
 
-_Saved = Mapping[tuple[str, int], tuple[str, int]]
+_QUESTION: Final = private("integrations", BYTES, BYTES)
+"""A node without the file asks its members for their lines."""
 
 
 class IntegrationChanges:
     """Keeps :attr:`amfast.notify.attempts.Attempts.changed_ns` of all integrations in a file."""
 
     def __init__(
-        self, folder: Path, coordinator: Coordinator, environment: Environment, clock: Clock
+        self,
+        folder: Path,
+        coordinator: Coordinator,
+        members: ClusterMembers | None,
+        environment: Environment,
+        clock: Clock,
     ) -> None:
         self._file = LinesFile(
             folder / FILE, _LINE, environment.disk or MACHINE, environment.run, logger("configuration")
         )
         self._coordinator = coordinator
+        self._members = members
         self._clock = clock
+        self._lines: Sequence[str] = ()
         self._is_changed = asyncio.Event()
         coordinator.on_applied = self._is_changed.set
+        if members is not None:
+            members.serve(_QUESTION, self._answer)
 
     async def recall(self) -> None:
         """Compare the first configuration with the last one of the process before."""
-        fields = (line.split() for line in self._file.read())
-        saved = {(name, int(index)): (settings, int(at_ns)) for name, index, settings, at_ns in fields}
-        await in_steps(self._compare(saved), self._clock.pause)
+        self._lines = self._file.read()
+        if self._lines:
+            await in_steps(self._compare(self._lines, is_own=True), self._clock.pause)
 
     async def keep_saved(self) -> None:
         """Write the file now and after each reload, until cancelled."""
+        if not self._lines and self._members is not None:
+            answers, _ = await self._members.ask_each(
+                _QUESTION, dict.fromkeys(self._members.others()[0], b"")
+            )
+            lines = [line for answer in answers.values() for line in self._file.lines_in(answer)]
+            await in_steps(self._compare(lines, is_own=False), self._clock.pause)
         while True:
             self._is_changed.clear()
-            await self._file.save(await in_steps(self._lines(), self._clock.pause))
+            self._lines = await in_steps(self._present_lines(), self._clock.pause)
+            await self._file.save(self._lines)
             await self._is_changed.wait()
 
-    def _compare(self, saved: _Saved) -> Generator[None, None, None]:
-        for receiver in self._coordinator.config.receivers if saved else ():
-            known = self._coordinator.integrations(receiver.name)
-            for (_, kind, index), config, attempts in named_integrations(receiver.name, known):
-                settings, at_ns = saved.get((name_digest(receiver.name, kind), index), ("", 0))
-                attempts.changed_ns = at_ns if settings == settings_digest(config) else self._clock.now_ns()
+    async def _answer(self, _request: bytes) -> bytes:
+        return "\n".join(self._lines).encode()
+
+    def _compare(self, lines: Sequence[str], *, is_own: bool) -> Generator[None, None, None]:
+        """An integration that a member lacks is not taken for new, as that member may be of another installation."""
+        times_ns: dict[str, dict[str, int]] = defaultdict(dict)
+        for place, settings, at_ns in (line.rsplit(" ", 2) for line in lines):
+            times_ns[place][settings] = max(int(at_ns), times_ns[place].get(settings, 0))
+        for place, config, attempts in self._integrations():
+            if is_own or place in times_ns:
+                attempts.changed_ns = times_ns[place].get(settings_digest(config), self._clock.now_ns())
             yield
 
-    def _lines(self) -> Generator[None, None, list[str]]:
-        receivers = [
-            (one.name, self._coordinator.integrations(one.name)) for one in self._coordinator.config.receivers
-        ]
+    def _present_lines(self) -> Generator[None, None, list[str]]:
         lines = []
-        for receiver, known in receivers:
-            for (_, kind, index), config, attempts in named_integrations(receiver, known):
-                lines.append(
-                    f"{name_digest(receiver, kind)} {index} {settings_digest(config)} {attempts.changed_ns}"
-                )
+        for place, config, attempts in self._integrations():
+            lines.append(f"{place} {settings_digest(config)} {attempts.changed_ns}")
             yield
         return lines
+
+    def _integrations(self) -> Iterator[tuple[str, IntegrationConfig, Attempts]]:
+        """Each integration that is in force now, with the beginning of its line."""
+        coordinator = self._coordinator
+        receivers = [(one.name, coordinator.integrations(one.name)) for one in coordinator.config.receivers]
+        for receiver, known in receivers:
+            for (_, kind, index), config, attempts in named_integrations(receiver, known):
+                yield f"{name_digest(receiver, kind)} {index}", config, attempts

@@ -255,12 +255,9 @@ def may_others_know(about: Explanation) -> bool:
     fallbacks = [one for group in about.groups if group.fallback for one in group.fallback.integrations]
     # The log has only the last word, and a resolution may have followed a firing.
     has_fallen_back = any(one.last and (one.last.fires or about.past is None) for one in fallbacks)
-    past, routed = about.past or Past(), {group.receiver for group in about.groups}
-    return (
-        has_fallen_back
-        or bool(past.notified)
-        or any(receiver not in routed for receiver, _ in past.unanswered)
-    )
+    past = about.past or Past()
+    routed = {(group.receiver, one.name) for group in about.groups for one in group.integrations}
+    return has_fallen_back or bool(past.notified) or not past.unanswered <= routed
 
 
 def _not_notified(name: str | None, lack: _Unrecorded) -> str:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from amfast.explain.explanation import Explanation, Group, Integration, Past, PastRoute
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, listed, moment
+from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, UNANSWERED, listed, moment
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 
@@ -42,6 +42,7 @@ def _of_former_integrations(about: Explanation, past: Past, group: Group, integr
     present = {one.name for one in group.integrations}
     facts = [
         f"{name} failed ({error}), which {receiver} no longer has"
+        + (f"; there, {UNANSWERED}" if (receiver, name) in past.unanswered else "")
         for (receiver, name), error in (past.errors_earlier | past.errors).items()
         if receiver == group.receiver and name not in present and (receiver, name) not in past.notified
     ]

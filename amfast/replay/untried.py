@@ -128,14 +128,10 @@ class _Search:
 
     def _parted(self, own: Sequence[_End], others: Sequence[_End], what: str) -> Iterator[str]:
         """Yield pairs of alerts that share a group at one of ``own``, of which one of ``others`` has only one."""
-        regions, unchanged = self._regions, {end.alerts for end in own} & {end.alerts for end in others}
-        for end in own:
-            if end.alerts in unchanged or end.route.options.group_by_all:
-                continue
+        regions, changed = self._regions, _without_equal(others, own)
+        for end in _without_equal(own, others):
             names = end.route.options.group_by
-            for other in others:
-                if other.alerts in unchanged:
-                    continue
+            for other in () if end.route.options.group_by_all else changed:
                 parts = regions.both(end.alerts, other.alerts), regions.without(end.alerts, other.alerts)
                 if (groups := regions.both(*(regions.by_labels(part, names) for part in parts))) != NONE:
                     yield self._pair(parts, groups, names, what)
@@ -151,6 +147,20 @@ class _Search:
     def _open_question(self, alerts: Region) -> str:
         patterns = " and ".join(map(str, self._regions.open_patterns(alerts)[:2]))
         return f"it depends on the values that match {patterns or 'an expression'}"
+
+
+def _without_equal(ends: Sequence[_End], others: Sequence[_End]) -> list[_End]:
+    """Leave out one end for each of the others that treats the same alerts alike."""
+    timings: dict[Region, list[object]] = defaultdict(list)
+    for other in others:
+        timings[other.alerts].append(other.timing)
+    left = []
+    for end in ends:
+        if end.timing in timings[end.alerts]:
+            timings[end.alerts].remove(end.timing)
+        else:
+            left.append(end)
+    return left
 
 
 def _shown(labels: Labels) -> str:

@@ -29,13 +29,15 @@ class LinesFile:
         self._saved: Sequence[str] = []
         self._is_failing = False
 
+    def lines_in(self, content: bytes) -> list[str]:
+        """Return the lines that are whole."""
+        return [line.decode() for line in self._line.findall(content)]
+
     def read(self) -> Sequence[str]:
         """Return the lines that the last process saved."""
         try:
             with open_if_there(self._path, self._disk) as file:
-                self._saved = (
-                    [one.decode() for one in self._line.findall(file.read(_BYTES_MAX))] if file else []
-                )
+                self._saved = self.lines_in(file.read(_BYTES_MAX)) if file else []
         except AmfastError as error:
             attrs = {"file": str(self._path), "err": str(error)}
             self._log.warning("Cannot read the notes on earlier configurations", extra={"attrs": attrs})

@@ -11,14 +11,11 @@ groups:
       description: >-
         What has changed since is only in memory: a restart would lose silences and notify again. The log names the file and
         the error. The node writes everything as soon as the disk takes it.
-  - alert: AmfastIntegrationFailing
-    expr: max by (job, integration, service_hash) (amfast_integration_failing_seconds{job="alertmanager"}) > 120
+  - alert: AmfastIntegrationFailing  # group it by service_hash: see README.md
+    expr: max by (job, service_hash, receiver, integration, index) (amfast_integration_failing_seconds{job="alertmanager"}) > 120
     labels: {severity: critical}
     annotations:
-      summary: 'Notifications through {{ $labels.integration }} to one service are failing'
-      receivers: >-
-        {{ range printf "max by (receiver) (amfast_integration_failing_seconds{job=%q, service_hash=%q})" $labels.job $labels.service_hash
-        | query | sortByLabel "receiver" }}{{ .Labels.receiver }} {{ end }}
+      summary: 'Notifications to {{ $labels.receiver }} through {{ $labels.integration }} are failing'
       description: >-
         This goes on until one is delivered, or the integration's configuration changes. amfast-tool cluster shows the
         error. Route this alert to another service, or it fails too.
@@ -138,7 +135,6 @@ groups:
     expr: >-
       sum by (job, instance, integration) (rate(alertmanager_notifications_failed_total{job="alertmanager"}[15m]))
       / sum by (job, instance, integration) (rate(alertmanager_notifications_total{job="alertmanager"}[15m])) > 0.01
-      unless on (job, integration) max_over_time(ALERTS{alertname="AmfastIntegrationFailing"}[20m])
     for: 5m
     labels: {severity: critical}
     annotations:

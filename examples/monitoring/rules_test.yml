@@ -107,34 +107,20 @@ tests:
     - labels: 'ALERTS{alertname="AlertmanagerConfigurationsDiffer", alertstate="firing", job="alertmanager", severity="critical"}'
       value: 1
 
-- name: the outage of one service is one alert for the whole cluster
+- name: the outage of one service is one group of alerts, with one for each integration of the whole cluster
   interval: 1m
   input_series:
   - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="a", receiver="db", integration="slack", index="0", service_hash="5e"}', values: '0+60x10'}
   - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="b", receiver="db", integration="slack", index="0", service_hash="5e"}', values: '0+60x10'}
   - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="b", receiver="web", integration="slack", index="0", service_hash="5e"}', values: '0+60x10'}
-  - {series: 'alertmanager_notifications_total{job="alertmanager", instance="a", integration="slack"}', values: '0+5x10'}
-  - {series: 'alertmanager_notifications_failed_total{job="alertmanager", instance="a", integration="slack", reason="other"}', values: '0+5x10'}
   promql_expr_test:
   - expr: ALERTS{alertstate="firing"}
     eval_time: 1m
     exp_samples: []
-  - expr: ALERTS{alertstate="firing"}
-    eval_time: 9m
-    exp_samples:
-    - labels: 'ALERTS{alertname="AmfastIntegrationFailing", alertstate="firing", integration="slack", job="alertmanager", service_hash="5e", severity="critical"}'
-      value: 1
-  alert_rule_test:
-  - alertname: AmfastIntegrationFailing
+  - expr: count by (alertname, service_hash) (ALERTS{alertstate="firing"})
     eval_time: 4m
-    exp_alerts:
-    - exp_labels: {integration: slack, job: alertmanager, service_hash: 5e, severity: critical}
-      exp_annotations:
-        summary: Notifications through slack to one service are failing
-        receivers: 'db web '
-        description: >-
-          This goes on until one is delivered, or the integration's configuration changes. amfast-tool cluster shows the
-          error. Route this alert to another service, or it fails too.
+    exp_samples:
+    - {labels: '{alertname="AmfastIntegrationFailing", service_hash="5e"}', value: 2}
 
 - name: what else fails the health of the cluster has a rule
   interval: 1m

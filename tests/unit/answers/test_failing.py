@@ -1,6 +1,7 @@
 """The health, the list of receivers and the metric agree on when an integration is failing."""
 
 import json
+import re
 
 import pytest
 
@@ -266,6 +267,23 @@ def test_an_outage_of_one_service_is_one_finding_whatever_receivers_and_nodes_it
         texts = [problem["text"].partition(" at ")[2] for problem in nodes.get("cluster")["problems"]]
     error = "unexpected status code 503"
     assert texts == [f"a/webhook[0], b/webhook[0]: {error}", f"c/webhook[0]: {error}"]
+
+
+def test_a_finding_says_since_when_each_integration_of_a_service_fails():
+    config = """
+route: {receiver: a, group_wait: 1s, routes: [{matchers: [to=b], receiver: b}]}
+receivers: [{name: a, webhook_configs: [{url: 'http://page/a'}]}, {name: b, webhook_configs: [{url: 'http://page/b'}]}]
+"""
+    with Nodes(config) as nodes:
+        nodes.receivers["page"].mode = "fails"
+        for receiver in "ab":
+            nodes.post({"to": receiver}, ends_in_s=60)
+            nodes.pass_s(3600)
+        (problem,) = nodes.get("cluster")["problems"]
+    assert re.findall(r"since \S+T(\d\d:\d\d)\S+ at (\w)/", problem["text"]) == [
+        ("09:00", "b"),
+        ("08:00", "a"),
+    ]
 
 
 def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():

@@ -247,6 +247,16 @@ def test_a_failure_shows_no_secret_and_forges_no_line(run: Run) -> None:
     assert "\nt.yml: 1 passed" not in out
 
 
+@pytest.mark.parametrize(("duration", "is_warned"), [("10s", True), ("10m", False)])
+def test_a_test_that_ends_before_any_group_wait_gets_a_warning(
+    run: Run, duration: str, is_warned: bool
+) -> None:
+    status, out = run(
+        WARNING, f"duration: {duration}", "silences: [{matchers: [alertname=Disk]}]", "notified: []"
+    )
+    assert (status, "ends before the group_wait of its alerts" in out) == (0, is_warned)
+
+
 def test_a_text_that_cannot_be_rendered_is_a_warning(run: Run) -> None:
     config = CONFIG.replace("{{ .CommonLabels.alertname }}", "{{ .Labels.alertname }}")
     status, out = run(WARNING, "notified: [{receiver: chat}]", config=config)

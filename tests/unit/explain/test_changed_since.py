@@ -338,3 +338,32 @@ def test_a_resolution_that_one_of_two_senders_repeats_does_not_end_a_firing_befo
     nodes.pass_s(wait_s)
     assert "08:12:30Z" in text(nodes)
     assert "08:10:30Z" not in text(nodes)
+
+
+@pytest.mark.parametrize("is_changed", [True, False])
+def test_nodes_that_are_replaced_learn_of_a_change_from_their_members(
+    tmp_path: Path, is_changed: bool
+) -> None:
+    with Nodes(CONFIG, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE)
+        nodes.pass_s(100)
+        nodes.config = CONFIG.replace("http://pager/", "http://lead/" if is_changed else "http://pager/")
+        for node in range(3):
+            nodes.replace(node)
+            nodes.pass_s(20)
+            nodes.post(PAGE, began_s=nodes.now_s - 30)
+        for node in range(3):
+            sentences = nodes.get("explain?filter=instance=a", node)["alerts"][0]["sentences"]
+            assert ("changed or moved" in sentences[0]) == is_changed
+
+
+def test_an_attempt_of_an_integration_that_is_gone_may_have_arrived(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "hangs"
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(4000)
+    nodes.config = CONFIG.replace(
+        'webhook_configs: [{url: "http://pager/"}]', 'discord_configs: [{webhook_url: "http://pager/"}]'
+    )
+    nodes.reload()
+    assert "Nobody" not in text(nodes)
+    assert "may have arrived" in text(nodes)

@@ -172,3 +172,9 @@ def test_routes_with_too_many_labels_are_all_in_doubt():
     assert set(untried(config(*routes), config(*routes[1:])).values()) == {
         "the routes are too intricate to compare"
     }
+
+
+def test_routes_are_merged_also_beside_a_third_that_takes_the_same_alerts():
+    every, rest = "{receiver: pager, continue: true, group_by: ['...']}", "{receiver: pager}"
+    doubts = untried(config(every, to_pager("team=db"), rest), config(every, rest))
+    assert doubts["pager"].endswith("would now share a group")
