@@ -36,7 +36,14 @@ from amfast.mute.intervals import NamedIntervals
 from amfast.notify.attempts import Known, carried_over, note_changes
 from amfast.notify.delivery import Delivery, Target
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.failing import Failing, IntegrationName, failing, follow_configuration, named_integrations
+from amfast.notify.failing import (
+    Failing,
+    IntegrationName,
+    failing,
+    follow_configuration,
+    follow_renaming,
+    named_integrations,
+)
 from amfast.notify.failure_log import renew_outage
 from amfast.notify.fallback import FallbackSettings
 from amfast.notify.nflog import NotificationLog
@@ -300,6 +307,9 @@ class Coordinator:
                 await self._parts.trace(old.config.tracing)
                 await self._put_in_force(old)
             raise
+        if old is None or new.pipelines.keys() - old.pipelines.keys():
+            used = {name: new.known[name] for name in new.pipelines}
+            await in_steps(follow_renaming(self.nflog, used), self._parts.clock.pause)
         self._warn(new, findings)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS

@@ -318,6 +318,7 @@ class Group:
         if self.route.active_time_intervals or self.route.mute_time_intervals:
             self.members.muted_by = old.members.muted_by
         self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
+        self.members.has_flushed = old.members.has_flushed
         self._pending = old._pending
         self._undelivered, self._fired = old._undelivered, old._fired
         self._await(_Awaited.NONE if old._awaited is _Awaited.EXTRA_FLUSH else old._awaited)
@@ -598,6 +599,7 @@ class Group:
         self.timer.forget_asked()
         self._await(_STILL_AWAITED.get(self._awaited, _Awaited.NONE) if is_early else _Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
+        self.members.has_flushed = True
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us, only_for)
         self._cut_off_began_us, self._fired = 0, only_for

@@ -227,6 +227,8 @@ class PastRoute(NamedTuple):
     group_interval_ns: int
     min_age_ns: int = 0
     has_integrations: bool = True
+    has_joined: bool = False
+    """Whether the group had had its first flush, so that ``group_wait`` did not apply."""
 
 
 class PastMute(NamedTuple):

@@ -289,6 +289,7 @@ def _route(route: Any) -> PastRoute:  # noqa: ANN401 - JSON
         parse_duration(route["groupInterval"]),
         parse_duration(route.get("minAge", "0")),
         route.get("hasIntegrations", True),
+        route.get("joined", False),
     )
 
 

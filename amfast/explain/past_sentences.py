@@ -65,7 +65,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
 
 def _later_gap(about: Explanation, past: Past) -> Iterator[str]:
     """The firing is the last one only as far as there is a record since."""
-    if about.state != "absent" or about.coverage is None or past.ends_at_ns is None:
+    if about.coverage is None or past.ends_at_ns is None:
         return
     gaps = [gap for gap in about.coverage.gaps if gap.until_ns > past.ends_at_ns]
     if gaps:

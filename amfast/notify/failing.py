@@ -13,7 +13,7 @@ other messages and refuses only one group's, it is failing for as long as that n
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -28,12 +28,14 @@ from amfast.notify.failure_log import (
     end_outage,
     has_succeeded_since,
     logged_outage,
+    outage_of_entry,
     write_outage,
 )
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 from amfast.notify.writer import writer_of
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import portions
 
 _RECIPIENT_KEYS: Final = (
     *("to", "channel", "room_id", "routing_key", "responders", "project"),
@@ -195,3 +197,29 @@ def follow_configuration(
             end_outage(nflog, key)
         elif key in outages and not outages[key].is_set_aside:
             write_outage(nflog, key, outages[key]._replace(down_ns=0, is_set_aside=True))
+
+
+def follow_renaming(
+    nflog: NotificationLog, used: Mapping[str, Sequence[Known]]
+) -> Generator[None, None, None]:
+    """Move the outages of receivers that are no longer ``used`` to those that have their settings and no past."""
+    left: dict[str, tuple[Key, LoggedOutage]] = {}
+    with_past = set()
+    for entries in portions(nflog.entries()):
+        for entry in entries:
+            key = outage_of_entry(entry)
+            with_past.add(entry.receiver if key is None else key[1])
+            if (
+                key
+                and key[1] not in used
+                and (outage := logged_outage(nflog, key))
+                and not outage.is_set_aside
+            ):
+                left[outage.settings] = key, outage
+        yield
+    for receiver in [receiver for receiver in used if receiver not in with_past] if left else ():
+        for name, config, _ in named_integrations(receiver, used[receiver]):
+            if found := left.get(settings_digest(config)):
+                write_outage(nflog, (b"", *name), found[1])
+                end_outage(nflog, found[0])
+        yield

@@ -24,6 +24,7 @@ _KEPT_NS: Final = 86_400 * 10**9
 _OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
 _ALL_GROUPS: Final = b"(all groups)"
 _FAILING: Final = " (failing)"
+_OUTAGE: Final = " (outage)"
 _DIGITS_MAX: Final = 20
 _ERROR_CHARS_MAX: Final = 300
 _KEY_CHARS_MAX: Final = 500
@@ -66,6 +67,12 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     send_resolved = texts.get("send_resolved") == "true"
     node, group_key = writer_of(entry).name, texts.get("group", "")
     return LoggedOutage(since_ns, down_ns, send_resolved, error, settings, node, group_key, "aside" in texts)
+
+
+def outage_of_entry(entry: EntryFields) -> Key | None:
+    """The key that names the outage of an entry; None for the entry of a group."""
+    is_outage = entry[0] == _ALL_GROUPS and entry.receiver.endswith(_OUTAGE)
+    return (b"", entry.receiver.removesuffix(_OUTAGE), entry[2], entry[3]) if is_outage else None
 
 
 def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None:
@@ -183,7 +190,7 @@ def _key_of(key: Key) -> Key:
 
 
 def _outage_key(key: Key) -> Key:
-    return _ALL_GROUPS, f"{key[1]} (outage)", key[2], key[3]
+    return _ALL_GROUPS, key[1] + _OUTAGE, key[2], key[3]
 
 
 def _since_ns(texts: Mapping[str, str], name: str = "since") -> int | None:

@@ -924,7 +924,7 @@ components:
                   required: [group, receiver, groupWait, groupInterval]
                   properties:
                     {group: *string, receiver: *string, groupWait: *string, groupInterval: *string, minAge: *string,
-                     hasIntegrations: *boolean}
+                     hasIntegrations: *boolean, joined: *boolean}
         endedBy: *endedBy
         total: {type: integer, description: The number of alerts. The entry may list fewer.}
         group:

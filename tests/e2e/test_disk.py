@@ -227,6 +227,7 @@ def test_without_alerts_on_disk_a_restart_knows_none(programs: Programs, sink: S
     assert node.api.alerts() == []
     node.terminate()
     assert {path.name for path in node.data_folder.glob("[!h]*")} == {
+        "integrations",
         "nflog",
         "silences",
     }  # beside the history

@@ -72,6 +72,7 @@ cdef class Members:
     cdef uint32_t size, room, sorted_size
     cdef uint32_t epoch
     cdef readonly flag is_closed, keeps_tail
+    cdef public flag has_flushed  # so that the history can note that an alert has no group_wait
     cdef uint64_t id  # the group's id in the history, 0 until it is needed
     cdef Merge* merge
     cdef Slots index  # an index of the rows, kept from the first search of a large group until a row leaves

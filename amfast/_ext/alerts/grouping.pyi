@@ -61,6 +61,7 @@ class Members:
     values: tuple[str, ...]
     """The label values that distinguish the group from the others of its route."""
     muted_by: tuple[str, ...]
+    has_flushed: bool
     """The time intervals that muted the group at its last flush."""
     is_closed: bool
     keeps_tail: bool

@@ -165,6 +165,8 @@ cdef class Changes:
             write_text(&self.details, '{"group":"', 10)
             put(put_hex(id_text, group.id), b'",', 2)
             write_text(&self.details, <const char*>id_text, GROUP_BYTES)
+            if group.has_flushed:
+                write_text(&self.details, '"joined":true,', 14)
             route_json = group.make_tail.route_json
             write_text(&self.details, PyBytes_AS_STRING(route_json), PyBytes_GET_SIZE(route_json))
         return write_text(&self.details, "]}", 2)

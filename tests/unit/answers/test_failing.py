@@ -286,6 +286,24 @@ receivers: [{name: a, webhook_configs: [{url: 'http://page/a'}]}, {name: b, webh
     ]
 
 
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_receiver_that_is_renamed_keeps_its_failure_until_a_delivery(is_restarted):
+    config = "route: {receiver: NAME}\nreceivers: [{name: NAME, webhook_configs: [{url: 'http://page/'}]}]"
+    with Nodes(config.replace("NAME", "old")) as nodes:
+        lose_a_page(nodes)
+        nodes.config = config.replace("NAME", "new")
+        nodes.restart(0) if is_restarted else nodes.reload()
+        nodes.pass_s(30)
+        (problem,) = nodes.get("cluster")["problems"]
+        assert "at new/webhook[0]: unexpected status code 503" in problem["text"]
+        nodes.receivers["page"].mode = "well"
+        nodes.post(ALERT)
+        nodes.pass_s(400)
+        nodes.config = config.replace("NAME", "old")
+        nodes.reload()
+        assert nodes.get("cluster")["problems"] == []
+
+
 def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
     def digests():
         receivers = loads(FOUR_KINDS, "alertmanager.yml").receivers

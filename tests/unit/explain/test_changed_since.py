@@ -367,3 +367,17 @@ def test_an_attempt_of_an_integration_that_is_gone_may_have_arrived(nodes: Nodes
     nodes.reload()
     assert "Nobody" not in text(nodes)
     assert "may have arrived" in text(nodes)
+
+
+@pytest.mark.parametrize(
+    ("others_s", "reason"),
+    [(5, ", less than the group_wait of 30s."), (60, ", and changes of its group are sent every")],
+)
+def test_group_wait_is_blamed_only_before_the_first_flush_of_the_group(
+    nodes: Nodes, others_s: int, reason: str
+) -> None:
+    nodes.post(OTHER)
+    nodes.pass_s(others_s)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(3000)
+    assert f"it fired for only 10s{reason}" in text(nodes)
