@@ -24,7 +24,7 @@ from amfast.model.cluster_health import (
 )
 from amfast.model.metric import Measured
 from amfast.model.timestamp import NS
-from amfast.notify.failing import named_integrations
+from amfast.notify.failing import named_integrations, untried_outage
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 
@@ -129,7 +129,7 @@ class Health:
             ),
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._in_force.holes),
-            warnings=_shortened([*self._dropping(), *self._in_force.warnings]),
+            warnings=_shortened([*self._dropping(), *self._untried(), *self._in_force.warnings]),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),
@@ -145,6 +145,16 @@ class Health:
     def _dropping(self) -> Iterator[str]:
         if self._clock.now_ns() - self._limited_ns() < _REPEATED_NS:
             yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
+
+    def _untried(self) -> Iterator[str]:
+        in_force = self._in_force
+        for receiver in filter(in_force.is_used, (receiver.name for receiver in in_force.config.receivers)):
+            for name, _, attempts in named_integrations(receiver, in_force.integrations(receiver)):
+                if outage := untried_outage(in_force.nflog, name, attempts):
+                    yield (
+                        f"{receiver}/{name[1]}[{name[2]}] has delivered nothing since it failed with other settings; "
+                        f"amfast-tool receivers retest {receiver} tries it. The error was: {outage.error}"
+                    )
 
     def _flaws(self) -> Iterator[str]:
         for receiver in self._in_force.config.receivers:

@@ -80,7 +80,7 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
                 result.warnings[f"{test.name!r} {text}, which a node keeps after a refusal"] = None
     if not result.problems and _ends_before_any_wait(test, config):
         result.warnings[
-            f"{test.name!r} ends before the group_wait of its alerts, so nobody can be notified"
+            f"{test.name!r} ends before the group_wait or min_age of its alerts, so nobody can be notified"
         ] = None
     return result
 
@@ -89,8 +89,9 @@ def _ends_before_any_wait(test: file.Test, config: Config) -> bool:
     if not (test.alerts and test.duration_ns):
         return False
     root = build_routes(config.route)
+    ages_ns = {receiver.name: receiver.extra.min_age_ns for receiver in config.receivers}
     return all(
-        test.duration_ns < alert.from_ns + route.options.group_wait_ns
+        test.duration_ns < alert.from_ns + max(route.options.group_wait_ns, ages_ns[route.options.receiver])
         for alert in test.alerts
         for route in root.match(dict(alert.labels))
     )

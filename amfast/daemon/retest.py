@@ -18,7 +18,7 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import FIRST
 from amfast.notify.delivery import Delivery
-from amfast.notify.failing import IntegrationName, has_one_address
+from amfast.notify.failing import IntegrationName, has_one_address, untried_outage
 from amfast.notify.failure_log import end_outage, logged_outage
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
@@ -54,7 +54,7 @@ class Retests:
             failing, retests = self._coordinator.failing(), []
             for delivery in self._coordinator.deliveries(receiver):
                 name = receiver, delivery.integration.kind, delivery.integration.index
-                if name in failing:
+                if name in failing or untried_outage(self._coordinator.nflog, name, delivery.attempts):
                     retests.append(self._retest(name, delivery, labels))
             return await asyncio.gather(*retests)
 

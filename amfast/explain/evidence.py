@@ -28,7 +28,7 @@ AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
 FindSilence = Callable[[str], Silence | None]
 
 _INTERRUPTIONS: Final = ("started", "stopped", "lost")
-_KINDS: Final = ("fired", "ended", "notified", "failed", *OF_FLUSHES, *_INTERRUPTIONS)
+_KINDS: Final = ("fired", "ended", "notified", "failed", "reloaded", *OF_FLUSHES, *_INTERRUPTIONS)
 _SHARED_SIZE: Final = 100
 """The page that all alerts of a request share has so many entries, each with so many alerts."""
 _OWN_SIZE: Final = 1000
@@ -137,12 +137,14 @@ class Inquiry:
 def _evidence_in(page: Any, find_silence: FindSilence) -> Evidence:  # noqa: ANN401 - JSON
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)
-    at_ns = 0
+    at_ns, reloads_ns = 0, []
     for entry in page["entries"]:
         at_ns = parse_rfc3339(entry["at"]).ns
         if entry["event"] in _INTERRUPTIONS:
             evidence.interruptions.append((at_ns, _interruption(entry)))
             continue
+        if entry["event"] == "reloaded" and entry["changed"]:
+            reloads_ns.append(at_ns)
         if entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0)) > len(entry["alerts"]):
             evidence.unread_ns = max(evidence.unread_ns, at_ns)
         silence = find_silence(entry["by"]["silence"]) if entry["event"] == "silenced" else None
@@ -155,6 +157,9 @@ def _evidence_in(page: Any, find_silence: FindSilence) -> Evidence:  # noqa: ANN
         if past.lacks_start and past.since_ns is not None and evidence.unread_ns:
             # The incident reaches into the entries that were not read.
             past.since_ns = min(past.since_ns, evidence.unread_ns)
+        past.reloaded_ns = min(
+            (at_ns for at_ns in reloads_ns if past.arrived_ns < at_ns < (past.ends_at_ns or 0)), default=0
+        )
         evidence.alerts[fingerprint] = make_labels(of_alert[0].alert["labels"]), past
     return evidence
 

@@ -77,6 +77,8 @@ def _later_gap(about: Explanation, past: Past) -> Iterator[str]:
 def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:
     """That an alert was recorded long after its start, which says something of the alert only within the coverage."""
     if past.starts_at_ns is None or about.coverage is None:
+        if past.was_notified and about.doubt:
+            yield f"Earlier notifications may be missing here: {about.doubt}."
         return
     late_ns = past.arrived_ns - past.starts_at_ns
     if hole := hole_in(about.coverage, past.starts_at_ns, past.arrived_ns):

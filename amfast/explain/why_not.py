@@ -95,7 +95,9 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
     elif route.group_id in past.muted_groups:
         reason = muted_by(past.muted_groups[route.group_id])
     else:
-        reason = _too_short(about, past, route, may_have_been_muted=bool(past.mutes or about.doubt))
+        reason = _unless_reloaded(
+            past, _too_short(about, past, route, may_have_been_muted=bool(past.mutes or about.doubt))
+        )
     return (
         _with_mutes(reason, _mutes_of(past))
         or "it had a route there when it began, which a reload has taken away"
@@ -134,7 +136,14 @@ def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_hav
     if group.muted_then and not about.was_reloaded:
         return muted_by(group.muted_then)  # It has ended before any flush could record that.
     route = next((route for route in unmuted if route.group_id == group.id), unmuted[0])
-    return _too_short(about, past, route, may_have_been_muted=may_have_been_muted)
+    return _unless_reloaded(past, _too_short(about, past, route, may_have_been_muted=may_have_been_muted))
+
+
+def _unless_reloaded(past: Past, reason: str) -> str:
+    """The history has only the waiting times with which an alert began."""
+    if reason and past.reloaded_ns:
+        return f"{reason} (by its route before the reload at {moment(past.reloaded_ns)}, which may have changed that)"
+    return reason
 
 
 def _by_present_route(about: Explanation, past: Past, group: Group, *, may_have_been_muted: bool) -> str:

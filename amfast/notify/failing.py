@@ -83,6 +83,11 @@ def _outage_in_force(
     return outage if attempts.config and outage.settings == settings_digest(attempts.config) else None
 
 
+def untried_outage(nflog: NotificationLog, name: IntegrationName, attempts: Attempts) -> LoggedOutage | None:
+    """The outage that only a change of settings has ended. Nothing shows yet that the new ones work."""
+    return None if _outage_in_force(nflog, name, attempts) else logged_outage(nflog, (b"", *name))
+
+
 def _is_made_good(
     nflog: NotificationLog,
     name: IntegrationName,

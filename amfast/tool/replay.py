@@ -8,6 +8,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from functools import partial
+from os.path import realpath
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -184,6 +185,10 @@ def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
             call.warning(
                 "the node has an amfast.yml, whose secrets can only be compared with --present.extra"
             )
+        if options.events and options.config_extra and not options.present_extra:
+            call.warning("without --present.extra, the present configuration is taken to have no amfast.yml")
+        if realpath(options.present) == realpath(options.config_file) and not options.config_extra:
+            call.warning("--present and --config.file are the same file")
         new = _load(options.config_file, extra, its_extra, options, call)
         return _load(options.present, options.present_extra, its_extra, options, call), new
     if options.present_extra:

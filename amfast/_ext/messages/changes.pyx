@@ -24,6 +24,7 @@ cdef enum:
     ENDED_MAX = 2000  # alerts in one entry, whose row has to fit into the smallest history
     FRAME_BYTES = 160  # of an alert's JSON, without its pairs
     GROUP_BYTES = 18  # of what is written of a group, without its receiver
+    REPEATED_S = 900  # for so long after the first look, history/last_process.py leaves out starts that the file has
     NOT_KNOWN = 0  # stands for the digest of annotations that an earlier process may have recorded
 
 cdef int64_t NEAR_S = 9000000000  # centuries, of which nanoseconds fit 64 bits
@@ -41,6 +42,7 @@ cdef class Changes:
     cdef Text details, began, since, ended, ended_at, reported_at
     cdef Text digests  # four bytes for each row: of the annotations with which its alert began to fire
     cdef Instant looked  # when the last look at all rows began
+    cdef Instant first_look  # unset before there was one
     cdef Instant next_end  # the first of those that fired then; unset if none ends
     cdef uint64_t turns, seen_turns  # of the table: when this look began, and the last whole one
     cdef bint has_seen
@@ -48,6 +50,7 @@ cdef class Changes:
     def __init__(self, Places places not None):
         self.places = places
         self.table = places.table
+        self.first_look = Instant(ZERO_S, 0, 0)
 
     def __dealloc__(self):
         self._free_texts()
@@ -85,6 +88,8 @@ cdef class Changes:
         if self.at == 0:
             self.turns = table.turns
             self.looked = now
+            if is_unset(&self.first_look):
+                self.first_look = now
             self.next_end = Instant(ZERO_S, 0, 0)
         while self.at < table.rows_size and self.details.size < size and ended < ENDED_MAX:
             id = self.at
@@ -223,15 +228,23 @@ cdef class Changes:
             memset(self.digests.bytes + self.digests.size, NOT_KNOWN, size - self.digests.size)
             self.digests.size = size
         (<uint32_t*>self.digests.bytes)[id] = (
-            digest_of(self.table.pool, notes_of(form), form.notes_size) if self.has_seen else NOT_KNOWN
+            NOT_KNOWN if self._may_be_recorded(id) else digest_of(self.table.pool, notes_of(form), form.notes_size)
         )
         return 0
+
+    cdef bint _may_be_recorded(self, uint32_t id) noexcept:
+        """Whether the history may have the start of an alert already, with annotations that are not known here."""
+        return not self.has_seen or (
+            is_before(&self.table.rows[id].starts, &self.first_look) and self.looked.s < self.first_look.s + REPEATED_S
+        )
 
     cdef bint _is_revised(self, uint32_t id, Seen* seen, const uint32_t* notes) noexcept:
         if id >= self.table.rows_size or self.table.rows[id].fingerprint != seen.fingerprint:
             return True
-        if not (seen.has_ended or self.table.states[id] & NOTED):
-            return False  # The next scan records the alert as it is now.
+        cdef Instant* ends = &self.table.rows[id].ends
+        cdef bint has_ended = seen.has_ended or not (is_unset(ends) or is_before(&self.looked, ends))
+        if not (has_ended or self.table.states[id] & NOTED):
+            return self._may_be_recorded(id)  # Otherwise the next scan records the alert as it is now.
         if <size_t>id * sizeof(uint32_t) >= self.digests.size:
             return True
         return (<uint32_t*>self.digests.bytes)[id] != digest_of(self.table.pool, notes, seen.notes_size)

@@ -304,6 +304,20 @@ def test_a_receiver_that_is_renamed_keeps_its_failure_until_a_delivery(is_restar
         assert nodes.get("cluster")["problems"] == []
 
 
+def test_settings_that_have_ended_a_failure_get_a_warning_until_a_delivery():
+    with Nodes(CONFIG) as nodes:
+        lose_a_page(nodes)
+        nodes.config = CONFIG.replace("page/'", "page/', max_alerts: 50")
+        nodes.reload()
+        (warning,) = nodes.get("cluster")["warnings"]
+        assert warning["text"].startswith(
+            "page/webhook[0] has delivered nothing since it failed with other settings"
+        )
+        nodes.receivers["page"].mode = "well"
+        assert nodes.request("POST", "/receivers/retest?receiver=page")[0] == 200
+        assert nodes.get("cluster")["warnings"] == []
+
+
 def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
     def digests():
         receivers = loads(FOUR_KINDS, "alertmanager.yml").receivers

@@ -254,7 +254,7 @@ def test_a_test_that_ends_before_any_group_wait_gets_a_warning(
     status, out = run(
         WARNING, f"duration: {duration}", "silences: [{matchers: [alertname=Disk]}]", "notified: []"
     )
-    assert (status, "ends before the group_wait of its alerts" in out) == (0, is_warned)
+    assert (status, "ends before the group_wait or min_age of its alerts" in out) == (0, is_warned)
 
 
 def test_a_text_that_cannot_be_rendered_is_a_warning(run: Run) -> None:

@@ -381,3 +381,24 @@ def test_group_wait_is_blamed_only_before_the_first_flush_of_the_group(
     fire(nodes, PAGE, 10)
     nodes.pass_s(3000)
     assert f"it fired for only 10s{reason}" in text(nodes)
+
+
+@pytest.mark.parametrize("wait", ["30s", "1h"])
+def test_a_reason_from_the_waiting_times_names_a_reload_within_the_firing(nodes: Nodes, wait: str) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(5)
+    nodes.config = CONFIG.replace("group_wait: 30s", f"group_wait: {wait}")
+    nodes.reload()
+    fire(nodes, PAGE, 5)
+    nodes.pass_s(4000)
+    assert ("(by its route before the reload at 08:00:35Z," in text(nodes)) == (wait == "1h")
+
+
+def test_the_oldest_page_that_explain_has_read_is_not_passed_off_as_the_first(
+    nodes: Nodes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("amfast.explain.evidence._SHARED_SIZE", 3)
+    monkeypatch.setattr("amfast.explain.evidence._OWN_SIZE", 3)
+    fire(nodes, PAGE, 50_000)
+    nodes.pass_s(4000)
+    assert "Earlier notifications may be missing here: the history has more entries" in text(nodes)

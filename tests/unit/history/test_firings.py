@@ -102,6 +102,28 @@ def test_annotations_that_changed_before_a_restart_are_shown_as_they_were_sent_a
     run_node(second_life, tmp_path)
 
 
+def test_annotations_that_changed_before_a_kill_are_shown_as_they_were_sent_after_it(tmp_path: Path) -> None:
+    def send(left: str) -> None:
+        times = {
+            "startsAt": "2027-01-15T08:00:30Z",
+            "endsAt": "2027-01-15T08:04:30Z",
+            "generatorURL": "http://prometheus/",
+        }
+        nodes.request("POST", "/alerts", [{"labels": DOWN, "annotations": {"left": left}, **times}])
+
+    with Nodes(CONFIG, 1).with_histories(tmp_path) as nodes:
+        send("90 %")
+        nodes.pass_s(1.5)
+        nodes.get("history")
+        nodes.crash(0)
+        nodes.start(0)
+        nodes.pass_s(2)
+        send("3 %")
+        nodes.pass_s(200)
+        shown = annotations_by_entry(nodes.get("history?event=fired&event=notified")["entries"])
+    assert shown == [("fired", [{"left": "90 %"}]), ("notified", [{"left": "3 %"}])]
+
+
 def test_annotations_for_which_an_entry_has_no_room_are_left_out_and_not_taken_from_another_time(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
