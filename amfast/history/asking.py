@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from amfast.history.answers import Asking, Replies, answering
-from amfast.history.counting import counts_in, merged, times_of_catching_up
+from amfast.history.counting import counts_in, merged, times_of_catching_up, turns_within
 from amfast.history.extent import coverage_of, extent_in
 from amfast.history.history import History
 from amfast.history.lookups import Measure, request_for
@@ -49,6 +49,7 @@ class ClusterHistory:
         others, unasked = ([], []) if self._members is None else self._members.others()
         nodes, now_ns = [self._name, *others], self._history.now_ns()
         extents = _read(await self._ask(dict.fromkeys(nodes, request_for(Measure()))), extent_in, unasked)
+        question = question._replace(turns_ns=turns_within(question, extents.values()))
         asked = {node: question._replace(catching_up=times_of_catching_up(node, extents)) for node in extents}
         replies = await self._ask({node: request_for(lookup) for node, lookup in asked.items()})
         counts = _read(replies, partial(counts_in, question), unasked)

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import json
 import re
+from bisect import bisect_right
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from amfast.history.chosen_alerts import ChosenAlerts
@@ -21,6 +22,7 @@ from amfast.model.timestamp import NS, Time, format_ms
 WORK_MAX: Final = 200_000
 """A node stops after this many entries, the newest first, and says how far back it has counted."""
 NOISIEST: Final = 20
+TURNS_MAX: Final = 200
 _ALERTS_A_WORK: Final = 10
 _MISSED_AFTER_NS: Final = 5 * NS
 """A member is not found to be lost any sooner."""
@@ -29,6 +31,8 @@ _NAME: Final = re.compile(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
 _ANNOTATIONS: Final = b'},"annotations":{'
 _SERIES: Final = {kind: traits.series for kind, traits in TRAITS.items() if traits.series}
 SERIES: Final = tuple(dict.fromkeys(_SERIES.values()))
+_IN_PARTS: Final = {name: f"{name} in parts" for name in ("fired", "notified")}
+"""All nodes record these at the same time. So each part of a step can be taken from the node that has most of it."""
 
 
 class Noise(NamedTuple):
@@ -126,6 +130,16 @@ def times_of_catching_up(node: str, extents: Mapping[str, Extent]) -> list[Span]
     return times
 
 
+def turns_within(question: Counting, extents: Collection[Extent]) -> list[int]:
+    """Return the latest times within a question at which the record of one of several nodes begins or ends."""
+    edges_ns = {
+        edge_ns for extent in extents for span in extent.spans() for edge_ns in span if len(extents) > 1
+    }
+    return sorted(edge_ns for edge_ns in edges_ns if question.since_ns < edge_ns < question.until_ns)[
+        -TURNS_MAX:
+    ]
+
+
 def _first_ns(reader: Reader) -> int:
     """Return when the history begins. Entries of peers may be older, but say nothing about their time."""
     return next((row.entries()[0].at_ns for row in reader.entries_rows()), LAST_NS)
@@ -168,6 +182,7 @@ class _Tally:
         self._members = members
         self.groups = [[0] * question.steps for _ in question.groups]
         self.series = {name: [0] * question.steps for name in SERIES}
+        self.series |= {name: [0] * (question.steps + len(question.turns_ns)) for name in _IN_PARTS.values()}
         self._fired: Counter[int] = Counter()
         self._notifications: Counter[str | None] = Counter()
 
@@ -176,8 +191,11 @@ class _Tally:
         alerts = entry.alerts if wanted is None else wanted.intersection(entry.alerts)
         if wanted is not None and not alerts and (not is_notification or wanted.isdisjoint(entry.others)):
             return
-        step = (entry.at_ns - question.since_ns) * question.steps // (question.until_ns - question.since_ns)
-        self.series[_SERIES[entry.kind]][step] += 1 if is_notification else max(len(alerts), 1)
+        step, name = question.step_at(entry.at_ns), _SERIES[entry.kind]
+        number = 1 if is_notification else max(len(alerts), 1)
+        self.series[name][step] += number
+        if name in _IN_PARTS:
+            self.series[_IN_PARTS[name]][step + bisect_right(question.turns_ns, entry.at_ns)] += number
         if entry.kind == "fired":
             self._fired.update(filter(self._names.__contains__, alerts))
             for places, fired in Counter(filter(None, map(self._members.get, alerts))).items():
@@ -202,10 +220,13 @@ def _worst(noises: Iterable[Noise]) -> list[Noise]:
 def counts_in(question: Counting, reply: bytes) -> Counts:
     """Read what a node has counted. Raises one of ``NONSENSE`` if it has another shape."""
     since_ns, series, noisiest, groups = json.loads(reply)
-    steps = range(question.steps)
+    steps, parts = range(question.steps), range(question.steps + len(question.turns_ns))
     return Counts(
         min(max(int(since_ns), 0), LAST_NS),
-        {name: [int(series[name][step]) for step in steps] for name in SERIES},
+        {name: [int(series[name][step]) for step in steps] for name in SERIES}
+        | {
+            name: [int(series[name][part]) for part in parts] for name in _IN_PARTS.values() if name in series
+        },
         [Noise(str(name), *map(int, numbers)) for name, *numbers in noisiest[:NOISIEST]],
         [[int(groups[place][step]) for step in steps] for place in range(len(question.groups))],
     )
@@ -220,16 +241,23 @@ def merged(question: Counting, counts: Sequence[Counts]) -> dict[str, object]:
         "since": format_ms(Time(question.since_ns)),
         "until": format_ms(Time(question.until_ns)),
         "knownSince": format_ms(Time(min(question.until_ns, *(its.since_ns for its in counts)))),
-        **{
-            name: [
-                sum(step) if name == "failed" else max(step)
-                for step in zip(*(its.series[name] for its in counts), strict=True)
-            ]
-            for name in SERIES
-        },
+        **{name: _series(name, question, counts) for name in SERIES},
         "noisiest": [one._asdict() for one in _worst(noises.values())],
         "groups": {
             its_id: list(map(max, zip(*(its.groups[place] for its in counts), strict=True)))
             for place, its_id in enumerate(question.groups)
         },
     }
+
+
+def _series(name: str, question: Counting, counts: Sequence[Counts]) -> list[int]:
+    """Merge one series. Nodes that were down in turn each lack another part of a step. Older ones count no parts."""
+    by_step = zip(*(its.series[name] for its in counts), strict=True)
+    if name == "failed":
+        return list(map(sum, by_step))
+    in_parts = [its.series[_IN_PARTS[name]] for its in counts if _IN_PARTS.get(name) in its.series]
+    steps = sorted([*range(question.steps), *map(question.step_at, question.turns_ns)])
+    sums = [0] * question.steps
+    for step, part in zip(steps, zip(*in_parts, strict=True), strict=False):
+        sums[step] += max(part)
+    return [max(total, *whole) for total, whole in zip(sums, by_step, strict=True)]

@@ -58,7 +58,7 @@ class LastProcess:
     def _is_new_end(self, alert: int, end_ns: int, reported_ns: int) -> bool:
         """A revived alert expires, or its sender repeats the end. Any other end shows that it has fired again."""
         recorded_ns = self._revived_ends_ns.pop(alert, None)
-        return recorded_ns is None or recorded_ns != end_ns <= reported_ns
+        return recorded_ns is None or (abs(recorded_ns - end_ns) >= NS and end_ns <= reported_ns)
 
 
 def with_begun(found: Changes, positions: Sequence[int]) -> Changes:

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
-from amfast.history.counting import count
+from amfast.history.counting import TURNS_MAX, count
 from amfast.history.descriptions import Describe, describe
 from amfast.history.extent import GAPS_MAX, Progress
 from amfast.history.extent_table import read_extent
@@ -95,7 +95,9 @@ def lookup_in(request: bytes) -> Lookup:
         if not 0 < steps <= STEPS_MAX or len(fields[4]) > GROUPS_MAX:
             raise ValueError("the number of steps or groups is out of range")
         catching_up = [Span(*_numbers(span)) for span in fields[5][: GAPS_MAX + 1]] if fields[5:] else []
-        return Counting(matchers_from(fields[0]), since_ns, until_ns, steps, _texts(fields[4]), catching_up)
+        turns_ns = sorted(_numbers(fields[6][:TURNS_MAX])) if fields[6:] else []
+        groups = _texts(fields[4])
+        return Counting(matchers_from(fields[0]), since_ns, until_ns, steps, groups, catching_up, turns_ns)
     if name != "Select":
         raise ValueError("there is no such look-up")
     node, is_compared, specs, (receiver, group_id, kinds), numbers, before = fields

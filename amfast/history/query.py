@@ -67,6 +67,11 @@ class Counting(NamedTuple):
     """The alerts that fired are also counted for each of the groups with these ids."""
     catching_up: Sequence[Span] = ()
     """In these times the asked node learns of firings and mutes that another one has counted."""
+    turns_ns: Sequence[int] = ()
+    """At these times, in order, some node's record begins or ends. They cut the steps into parts."""
+
+    def step_at(self, at_ns: int) -> int:
+        return (at_ns - self.since_ns) * self.steps // (self.until_ns - self.since_ns)
 
 
 class TooMuch(Exception):  # noqa: N818 - it stands for a response

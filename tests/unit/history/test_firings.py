@@ -256,6 +256,18 @@ def test_a_node_that_joins_or_returns_adds_nothing_to_the_counts(
         assert (sum(counts["fired"]), sum(counts["muted"])) == (4, 1)
 
 
+@pytest.mark.parametrize("steps", [1, 7])
+def test_nodes_that_were_down_in_turn_have_all_counted_together(nodes: Nodes, steps: int) -> None:
+    for node in range(2):
+        nodes.crash(node)
+        nodes.post({"alertname": f"Without{node}"}, ends_in_s=100)
+        nodes.pass_s(600)
+        nodes.start(node)
+        nodes.pass_s(600)
+    counts = nodes.get(f"history/counts?since=1h&steps={steps}")
+    assert (sum(counts["fired"]), sum(counts["notified"])) == (2, len(nodes.notified))
+
+
 def test_ids_in_a_cluster_are_growing_numbers_that_any_node_continues_after(nodes: Nodes) -> None:
     nodes.post(DOWN, {"alertname": "Other"}, ends_in_s=30)
     nodes.pass_s(200)
