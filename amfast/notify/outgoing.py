@@ -105,7 +105,7 @@ class Outgoing:
         """This is made when a later flush waits to take over."""
         self.is_delivered = False
         self.waited_us = 0
-        """How long the delivered notification has stood in line, unless an attempt of its own has failed."""
+        """How long the delivered notification has stood in line, unless a failure of the service has held it up."""
 
     @property
     def queue(self) -> DestinationQueue:
@@ -254,7 +254,8 @@ class Outgoing:
                 self.is_delivered = True
                 waited_us = self._ticket.since_us and self._ticket.began_us - self._ticket.since_us
                 self._report.delivered(self.notification, waited_us)
-                self.waited_us = 0 if self._report.is_failing else waited_us
+                has_failed = self._report.is_failing or self._report.attempt.may_have_arrived
+                self.waited_us = 0 if has_failed or self._ticket.has_outlasted_outage else waited_us
                 return True
             self._failed_us = self._ticket.began_us
             if not error.is_too_many:

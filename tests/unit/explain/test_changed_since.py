@@ -402,3 +402,14 @@ def test_the_oldest_page_that_explain_has_read_is_not_passed_off_as_the_first(
     fire(nodes, PAGE, 50_000)
     nodes.pass_s(4000)
     assert "Earlier notifications may be missing here: the history has more entries" in text(nodes)
+
+
+@pytest.mark.parametrize("mode", ["hangs", "fails"])
+def test_a_failure_of_the_service_is_no_wait_in_line(nodes: Nodes, mode: str) -> None:
+    nodes.receivers["pager"].mode = mode
+    nodes.post(PAGE)
+    nodes.pass_s(700)
+    nodes.receivers["pager"].mode = "well"
+    nodes.pass_s(700)
+    assert "an attempt failed" in text(nodes)
+    assert "in line" not in text(nodes)
