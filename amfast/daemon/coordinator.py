@@ -296,7 +296,7 @@ class Coordinator:
         Everything that can be wrong with a configuration fails before anything changes. If a later step fails all the
         same, the old configuration is put in force again.
         """
-        old = self._in_force
+        old, began_ns = self._in_force, self._parts.clock.now_ns()
         new = self._prepare(config, *await self._parts.run(partial(self._file_matchers, config)))
         findings = await self._parts.run(partial(examine, config, new.root))
         await self._parts.trace(config.tracing)
@@ -307,9 +307,9 @@ class Coordinator:
                 await self._parts.trace(old.config.tracing)
                 await self._put_in_force(old)
             raise
-        if old is None or new.pipelines.keys() - old.pipelines.keys():
+        if old is None or old.config.hash_of_both != config.hash_of_both:
             used = {name: new.known[name] for name in new.pipelines}
-            await in_steps(follow_renaming(self.nflog, used), self._parts.clock.pause)
+            await in_steps(follow_renaming(self.nflog, used, began_ns), self._parts.clock.pause)
         self._warn(new, findings)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS

@@ -16,7 +16,7 @@ from amfast.explain.explanation import Past
 from amfast.explain.past import Mention, past_of
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
-from amfast.model.coverage import Coverage
+from amfast.model.coverage import Coverage, Gap
 from amfast.model.entry_kinds import OF_FLUSHES
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
@@ -79,8 +79,14 @@ def hole_in(coverage: Coverage, since_ns: int, until_ns: int) -> str:
     if since_ns < coverage.since_ns:
         return f"the history begins only at {_time(coverage.since_ns)}"
     for gap in coverage.gaps_within(since_ns, until_ns):
-        return f"the history has no record from {_time(gap.since_ns)} to {_time(gap.until_ns)} ({gap.reason})"
+        return f"the history has no record {period_of(gap)}"
     return f"{', '.join(coverage.unasked)} could not be asked" if coverage.unasked else ""
+
+
+def period_of(gap: Gap) -> str:
+    """The time of a gap and its reason, as they follow the words "no record"."""
+    since, until = _time(gap.since_ns), _time(gap.until_ns)
+    return f"{f'of a moment at {since}' if since == until else f'from {since} to {until}'} ({gap.reason})"
 
 
 class Inquiry:

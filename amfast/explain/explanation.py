@@ -252,6 +252,8 @@ class Past:
     """When the start was recorded."""
     since_ns: int | None = None
     """From when its incident may have been notified."""
+    expired_ns: int = 0
+    """When an earlier firing of its incident has last expired; 0 if none has."""
     reloaded_ns: int = 0
     """When a reload has first changed the configuration during the last firing; 0 if none has."""
     lacks_start: bool = False

@@ -208,6 +208,8 @@ def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:
         for mention in firing:
             if mention.kind == "fired":
                 _note_start(past, mention)
+            elif mention.kind == "ended" and mention.alert.get("endedBy") == "expiry":
+                past.expired_ns = past.expired_ns or _ns(mention.alert["endsAt"])
             elif mention.kind == "notified" and mention.alert["state"] != "firing":
                 was_told_of_end.add(_integration(mention))
             elif mention.kind == "notified":

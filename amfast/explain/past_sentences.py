@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from amfast.explain.evidence import hole_in
+from amfast.explain.evidence import hole_in, period_of
 from amfast.explain.explanation import Explanation, LastNotification, Past, PastMute
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, ON_TIME_NS, UNANSWERED, listed, moment, notified_at
@@ -28,6 +28,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     if about.ended_by == "expiry":
         yield _expired(about)
     past = about.past or Past()
+    yield from _earlier_expiry(past)
     yield from _late_arrival(about, past)
     for notified in past.notified:
         yield from _page(about, past, notified)
@@ -70,8 +71,7 @@ def _later_gap(about: Explanation, past: Past) -> Iterator[str]:
     gaps = [gap for gap in about.coverage.gaps if gap.until_ns > past.ends_at_ns]
     if gaps:
         gap = max(gaps, key=lambda gap: gap.until_ns - gap.since_ns)
-        period = f"from {moment(gap.since_ns)} to {moment(gap.until_ns)} ({gap.reason})"
-        yield f"A later firing may be missing: the history has no record {period}."
+        yield f"A later firing may be missing: the history has no record {period_of(gap)}."
 
 
 def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:
@@ -92,6 +92,7 @@ def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:
 def late_pages(about: Explanation) -> Iterator[str]:
     """What came before the first notifications of an alert that still fires, if those were late."""
     past = about.past or Past()
+    yield from _earlier_expiry(past)
     for name, first in past.notified_first.items():
         if not _was_late(past, name[0], first):
             continue
@@ -100,6 +101,14 @@ def late_pages(about: Explanation) -> Iterator[str]:
             facts.append(f"an attempt failed ({error})")
         if facts:
             yield f"Before {'/'.join(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."
+
+
+def _earlier_expiry(past: Past) -> Iterator[str]:
+    if past.expired_ns:
+        yield (
+            f"It had expired at {moment(past.expired_ns)} because nobody repeated it, "
+            "so a resolution that was notified then did not come from its sender."
+        )
 
 
 def _began_earlier(past: Past) -> bool:
@@ -135,7 +144,7 @@ def _expired(about: Explanation) -> str:
     for gap in gaps:
         if gap.until_ns - gap.since_ns < _RESENT_NS:
             continue
-        period = f"from {moment(gap.since_ns)} to {moment(gap.until_ns)} ({gap.reason})"
+        period = period_of(gap)
         return f"It expired, so the problem may go on, or its resolution was missed: there is no record {period}."
     return _EXPIRED
 

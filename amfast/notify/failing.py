@@ -205,26 +205,23 @@ def follow_configuration(
 
 
 def follow_renaming(
-    nflog: NotificationLog, used: Mapping[str, Sequence[Known]]
+    nflog: NotificationLog, used: Mapping[str, Sequence[Known]], since_ns: int
 ) -> Generator[None, None, None]:
-    """Move the outages of receivers that are no longer ``used`` to those that have their settings and no past."""
+    """Give an integration the outage that its settings had at another receiver, if it is new since a time."""
     left: dict[str, tuple[Key, LoggedOutage]] = {}
     with_past = set()
     for entries in portions(nflog.entries()):
         for entry in entries:
             key = outage_of_entry(entry)
-            with_past.add(entry.receiver if key is None else key[1])
-            if (
-                key
-                and key[1] not in used
-                and (outage := logged_outage(nflog, key))
-                and not outage.is_set_aside
-            ):
+            with_past.add((key or entry)[1:4])
+            if key and (outage := logged_outage(nflog, key)) and (outage.is_set_aside or key[1] not in used):
                 left[outage.settings] = key, outage
         yield
-    for receiver in [receiver for receiver in used if receiver not in with_past] if left else ():
-        for name, config, _ in named_integrations(receiver, used[receiver]):
-            if found := left.get(settings_digest(config)):
-                write_outage(nflog, (b"", *name), found[1])
-                end_outage(nflog, found[0])
+    for receiver, known in used.items() if left else ():
+        for name, config, attempts in named_integrations(receiver, known):
+            is_new = name not in with_past or attempts.changed_ns >= since_ns
+            if is_new and (found := left.get(settings_digest(config))) and found[0][1] != receiver:
+                write_outage(nflog, (b"", *name), found[1]._replace(is_set_aside=False))
+                if found[0][1] not in used:
+                    end_outage(nflog, found[0])
         yield

@@ -254,7 +254,9 @@ class Outgoing:
                 self.is_delivered = True
                 waited_us = self._ticket.since_us and self._ticket.began_us - self._ticket.since_us
                 self._report.delivered(self.notification, waited_us)
-                has_failed = self._report.is_failing or self._report.attempt.may_have_arrived
+                has_failed = (
+                    self._ticket.failures or self._report.is_failing or self._report.attempt.may_have_arrived
+                )
                 self.waited_us = 0 if has_failed or self._ticket.has_outlasted_outage else waited_us
                 return True
             self._failed_us = self._ticket.began_us

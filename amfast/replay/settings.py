@@ -164,6 +164,8 @@ def _general(config: Config) -> _Keys:
     keys = {"templates": _Value(list(config.templates))} if config.templates else {}
     if remind_before_ns := config.extra.silences.remind_before:
         keys["silences.remind_before"] = _Value(format_duration(remind_before_ns))
+    if max_duration_ns := config.extra.silences.max_duration:
+        keys["silences.max_duration"] = _Value(format_duration(max_duration_ns))
     for heartbeat in config.extra.expect:
         keys[f"expect.{heartbeat.name}"] = _Value(BlockOf(lambda: Expectation).show(heartbeat))
     return keys

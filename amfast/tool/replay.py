@@ -290,7 +290,8 @@ def _chosen(text: str, receivers: Sequence[Receiver]) -> Callable[[str], bool]:
             f"--receivers: {text!r} matches the whole name of no receiver; there are, for example, "
             f"{', '.join(map(repr, near[:_NAMES_SHOWN]))}"
         )
-    chosen |= {receiver.extra.fallback for receiver in receivers if receiver.name in chosen}
+    pairs = [{receiver.name, receiver.extra.fallback} for receiver in receivers]
+    chosen = chosen.union(*(pair for pair in pairs if pair & chosen))
     return lambda whom: whom.rpartition("/")[0] in chosen
 
 

@@ -318,6 +318,21 @@ def test_settings_that_have_ended_a_failure_get_a_warning_until_a_delivery():
         assert nodes.get("cluster")["warnings"] == []
 
 
+@pytest.mark.parametrize("kept", ["", "{url: 'http://log/'}, "])
+def test_an_integration_that_moves_to_another_receiver_takes_its_failure_along(kept):
+    config = """
+route: {receiver: a, routes: [{matchers: [to=b], receiver: b}]}
+receivers: [{name: a, webhook_configs: [%s]}, {name: b, webhook_configs: [%s]}]
+"""
+    with Nodes(config % ("{url: 'http://page/'}", "{url: 'http://log/'}"), 1, "page log") as nodes:
+        nodes.post({"to": "b"})
+        lose_a_page(nodes)
+        nodes.config = config % ("", kept + "{url: 'http://page/'}")
+        nodes.reload()
+        (problem,) = nodes.get("cluster")["problems"]
+        assert f"at b/webhook[{int(bool(kept))}]: unexpected status code 503" in problem["text"]
+
+
 def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
     def digests():
         receivers = loads(FOUR_KINDS, "alertmanager.yml").receivers

@@ -413,3 +413,25 @@ def test_a_failure_of_the_service_is_no_wait_in_line(nodes: Nodes, mode: str) ->
     nodes.pass_s(700)
     assert "an attempt failed" in text(nodes)
     assert "in line" not in text(nodes)
+
+
+def test_the_time_until_a_reload_has_mended_an_integration_is_no_wait_in_line(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    nodes.config = CONFIG.replace("http://pager/", "http://lead/")
+    nodes.reload()
+    nodes.pass_s(100)
+    assert "an attempt failed" in text(nodes)
+    assert "in line" not in text(nodes)
+
+
+def test_an_expiry_is_named_after_the_alert_has_come_back(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(1800)
+    nodes.post(PAGE, began_s=1800)
+    nodes.pass_s(100)
+    assert "It had expired at 08:04:30Z because nobody repeated it" in text(nodes)
+    nodes.post(PAGE, ends_in_s=0, began_s=1900)
+    nodes.pass_s(4000)
+    assert text(nodes).count("It had expired at 08:04:30Z") == 1

@@ -260,6 +260,18 @@ def test_a_chosen_receiver_includes_its_fallback(tool: Replay) -> None:
     assert tool(CONFIG.replace("a@x", "c@x"), change(0, "A"), until(9), flags=flags)[0] == 2
 
 
+@pytest.mark.parametrize(
+    "extra", ["receivers: {team: {fallback: mail, fallback_after: 2h}}", "silences: {max_duration: 9m}"]
+)
+def test_what_decides_when_a_fallback_or_a_lead_is_called_is_a_change_for_it(
+    tool: Replay, extra: str
+) -> None:
+    Path("present.yml").write_text("receivers: {team: {fallback: mail}}" if "fallback" in extra else "{}")
+    Path("amfast.yml").write_text(extra)
+    flags = "--receivers=mail", "--present.extra=present.yml", "--config.extra=amfast.yml"
+    assert tool(CONFIG, change(0, "A"), until(9), flags=flags)[0] == 2
+
+
 def test_a_flaw_of_a_template_counts_only_if_it_is_new(tool: Replay) -> None:
     flawed = CONFIG.replace("to: a@x.example,", "to: a@x.example, text: '{{ template \"gone\" . }}',")
     assert tool(f"# A comment\n{flawed}", change(0, "A"), until(9), old=flawed)[0] == 0
