@@ -246,6 +246,8 @@ class _Page:
             members.setdefault("node", node)
         if entry.kind == "inhibited":
             members["by"] = members["by"] | {"labels": self._labels.get(members["by"]["fingerprint"], {})}
+        if "fromLog" in members:
+            members["annotationsOf"] = "start"
         sent = members.pop(SENT, None)
         listed = [
             _alert(entry, as_sent(details, alert, sent) if sent else details, state)

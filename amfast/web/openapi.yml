@@ -939,6 +939,7 @@ components:
         fromLog: &fromLog {type: boolean, description: Only the notification log shows this notification.}
         error: *string
         warning: {type: string, description: What did not work of a notification that was delivered.}
+        annotationsOf: {type: string, enum: [start], description: "The annotations that were sent are not known, and those with which each alert began are shown."}
         waitedSeconds: {type: integer, description: "How long the notification has waited in line, from ten seconds on."}
         onlyChanges: {type: boolean, description: The message has listed only those of these alerts that had changed.}
         mayHaveArrived: {type: boolean, description: The attempt has left the node and got no answer.}

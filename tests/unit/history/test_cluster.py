@@ -128,6 +128,7 @@ def test_the_notifications_of_a_dead_node_are_known_and_the_answers_say_that_it_
     )
     (entry,) = history["entries"]
     assert (entry["node"], entry["fromLog"], entry["alerts"][0]["labels"]) == ("node0", True, DOWN)
+    assert entry["annotationsOf"] == "start"
     assert entry["group"]["id"] == explained["alerts"][0]["groups"][0]["id"]
     assert entry["group"]["labels"] == {"alertname": "Down"}
     assert "was notified at 2027-01-15T08:00:40Z by node0; " in explained["alerts"][0]["sentences"][0]
