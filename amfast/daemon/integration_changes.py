@@ -23,7 +23,7 @@ from amfast.storage.disk import MACHINE
 from amfast.storage.lines_file import LinesFile
 
 FILE: Final = "integrations"
-_LINE: Final = rb"[0-9a-f]{8} \d{1,9} [0-9a-f]{8} \d{1,19}"
+_LINE: Final = rb"[0-9a-f]{8} \d{1,9} [0-9a-f]{4} \d{1,19}"
 """A line has a digest of the receiver and the kind, the index, a digest of the settings, and their time or 0."""
 
 _QUESTION: Final = private("integrations", BYTES, BYTES)
@@ -83,13 +83,13 @@ class IntegrationChanges:
             times_ns[place][settings] = max(int(at_ns), times_ns[place].get(settings, 0))
         for place, config, attempts in self._integrations():
             if is_own or place in times_ns:
-                attempts.changed_ns = times_ns[place].get(settings_digest(config), self._clock.now_ns())
+                attempts.changed_ns = times_ns[place].get(_short_digest(config), self._clock.now_ns())
             yield
 
     def _present_lines(self) -> Generator[None, None, list[str]]:
         lines = []
         for place, config, attempts in self._integrations():
-            lines.append(f"{place} {settings_digest(config)} {attempts.changed_ns}")
+            lines.append(f"{place} {_short_digest(config)} {attempts.changed_ns}")
             yield
         return lines
 
@@ -100,3 +100,8 @@ class IntegrationChanges:
         for receiver, known in receivers:
             for (_, kind, index), config, attempts in named_integrations(receiver, known):
                 yield f"{name_digest(receiver, kind)} {index}", config, attempts
+
+
+def _short_digest(config: IntegrationConfig) -> str:
+    """The settings have secrets. Sixteen bits show nearly every change, and are too few to confirm a guess."""
+    return settings_digest(config)[:4]

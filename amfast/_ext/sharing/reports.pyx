@@ -312,11 +312,11 @@ cdef class Reports(Watcher):
         return entry.content
 
     cdef Instant end_of(self, Entry* entry) noexcept:
-        """Return the end of an alert. If only its resolution was read from disk, the time of that stands in."""
+        """Return the end of an alert. If that is not known, or the clock was set back, its last report stands in."""
         if entry.row != NOTHING:
             return self.table.rows[entry.row].ends
-        if entry.ended_us > 0:
-            return us_later(&self.now, min(entry.ended_us - total_us(&self.now), 0))
+        if 0 < entry.ended_us <= total_us(&self.now):
+            return us_later(&self.now, entry.ended_us - total_us(&self.now))
         return us_later(&self.now, min(max(entry.reported_us, self.shortened_of(entry)) - self.now_us, 0))
 
     cdef void describe(self, Entry* entry, Record* record) noexcept:
