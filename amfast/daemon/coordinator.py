@@ -41,7 +41,7 @@ from amfast.notify.failing import (
     IntegrationName,
     failing,
     follow_configuration,
-    follow_renaming,
+    follow_moves,
     named_integrations,
 )
 from amfast.notify.failure_log import renew_outage
@@ -219,6 +219,13 @@ class Coordinator:
             [config for config, _ in self.integrations(receiver) if config.kind == kind][index]
         )
 
+    async def follow_moves(self, since_ns: int) -> None:
+        """See :func:`amfast.notify.failing.follow_moves`."""
+        used = {
+            one.name: self.integrations(one.name) for one in self.config.receivers if self.is_used(one.name)
+        }
+        await in_steps(follow_moves(self.nflog, used, since_ns), self._parts.clock.pause)
+
     async def renew_outages(self) -> None:
         """Keep the entries of the failing integrations from expiring."""
         for name in self.failing():
@@ -307,9 +314,8 @@ class Coordinator:
                 await self._parts.trace(old.config.tracing)
                 await self._put_in_force(old)
             raise
-        if old is None or old.config.hash_of_both != config.hash_of_both:
-            used = {name: new.known[name] for name in new.pipelines}
-            await in_steps(follow_renaming(self.nflog, used, began_ns), self._parts.clock.pause)
+        if old is not None and old.config.hash_of_both != config.hash_of_both:
+            await self.follow_moves(began_ns)
         self._warn(new, findings)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS

@@ -54,10 +54,11 @@ class IntegrationChanges:
             members.serve(_QUESTION, self._answer)
 
     async def recall(self) -> None:
-        """Compare the first configuration with the last one of the process before."""
-        self._lines = self._file.read()
+        """Compare the first configuration with the last one of the process before, and have failures follow."""
+        self._lines, began_ns = self._file.read(), self._clock.now_ns()
         if self._lines:
             await in_steps(self._compare(self._lines, is_own=True), self._clock.pause)
+        await self._coordinator.follow_moves(began_ns)
 
     async def keep_saved(self) -> None:
         """Write the file now and after each reload, until cancelled."""

@@ -204,24 +204,32 @@ def follow_configuration(
             write_outage(nflog, key, outages[key]._replace(down_ns=0, is_set_aside=True))
 
 
-def follow_renaming(
+def follow_moves(
     nflog: NotificationLog, used: Mapping[str, Sequence[Known]], since_ns: int
 ) -> Generator[None, None, None]:
-    """Give an integration the outage that its settings had at another receiver, if it is new since a time."""
+    """Give an integration the outage that its settings had in another place, if it is new since a time."""
+    present = {
+        name: (config, attempts)
+        for receiver, known in used.items()
+        for name, config, attempts in named_integrations(receiver, known)
+    }
     left: dict[str, tuple[Key, LoggedOutage]] = {}
     with_past = set()
     for entries in portions(nflog.entries()):
         for entry in entries:
             key = outage_of_entry(entry)
             with_past.add((key or entry)[1:4])
-            if key and (outage := logged_outage(nflog, key)) and (outage.is_set_aside or key[1] not in used):
+            if (
+                key
+                and (outage := logged_outage(nflog, key))
+                and (outage.is_set_aside or key[1:] not in present)
+            ):
                 left[outage.settings] = key, outage
         yield
-    for receiver, known in used.items() if left else ():
-        for name, config, attempts in named_integrations(receiver, known):
-            is_new = name not in with_past or attempts.changed_ns >= since_ns
-            if is_new and (found := left.get(settings_digest(config))) and found[0][1] != receiver:
-                write_outage(nflog, (b"", *name), found[1]._replace(is_set_aside=False))
-                if found[0][1] not in used:
-                    end_outage(nflog, found[0])
+    for name, (config, attempts) in present.items() if left else ():
+        is_new = name not in with_past or attempts.changed_ns >= since_ns
+        if is_new and (found := left.get(settings_digest(config))) and found[0][1:] != name:
+            write_outage(nflog, (b"", *name), found[1]._replace(is_set_aside=False))
+            if found[0][1:] not in present:
+                end_outage(nflog, found[0])
         yield

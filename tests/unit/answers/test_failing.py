@@ -333,6 +333,21 @@ receivers: [{name: a, webhook_configs: [%s]}, {name: b, webhook_configs: [%s]}]
         assert f"at b/webhook[{int(bool(kept))}]: unexpected status code 503" in problem["text"]
 
 
+def test_a_failure_follows_its_integration_through_restarts():
+    config = (
+        "route: {receiver: NAME}\nreceivers: [{name: NAME, webhook_configs: [OTHERS{url: 'http://page/'}]}]"
+    )
+    others = "{url: 'http://log/1'}, {url: 'http://log/2'}, "
+    with Nodes(config.replace("NAME", "old").replace("OTHERS", others), 1, "page log") as nodes:
+        lose_a_page(nodes)
+        for name in "old", "new", "old":
+            nodes.config = config.replace("NAME", name).replace("OTHERS", "")
+            nodes.restart(0)
+            nodes.pass_s(30)
+            (problem,) = nodes.get("cluster")["problems"]
+            assert f"at {name}/webhook[0]: unexpected status code 503" in problem["text"]
+
+
 def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
     def digests():
         receivers = loads(FOUR_KINDS, "alertmanager.yml").receivers
