@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import astuple
-from itertools import islice
+from itertools import count
 from typing import Any, Final
 
 from amfast import __version__
@@ -120,7 +121,7 @@ class Health:
                 )
                 for one in absent[:LISTED_MAX]
             ),
-            failing_integrations=tuple(islice(self._failing_integrations(), LISTED_MAX)),
+            failing_integrations=_of_each_service(list(self._failing_integrations())),
             failing_files=tuple(
                 _FILES[family.name]
                 for part in self._disks
@@ -173,6 +174,13 @@ class Health:
                 self._in_force.service_of((receiver, kind, index)),
             )
             yield FailingIntegration(receiver, f"{kind}[{index}]", error, for_ms, service)
+
+
+def _of_each_service(failing: Sequence[FailingIntegration]) -> tuple[FailingIntegration, ...]:
+    """Cut the list so that the many integrations of one service do not crowd out the only one of another."""
+    counters: dict[str, Iterator[int]] = defaultdict(count)
+    turns = [(next(counters[one.service]), place) for place, one in enumerate(failing)]
+    return tuple(failing[place] for place in sorted(place for _, place in sorted(turns)[:LISTED_MAX]))
 
 
 def _shortened(lines: Sequence[str]) -> tuple[str, ...]:

@@ -210,11 +210,21 @@ def _was_mostly_muted(past: Past, route: PastRoute, ends_ns: int) -> bool:
     )
 
 
+def _may_have_missed_mutes(past: Past, route: PastRoute) -> bool:
+    """Whether an alert has waited for a group's interval, and no mute is known to have lasted until its end.
+
+    The flush that has found a mute may be that of another group.
+    """
+    is_muted_at_end = any((mute.ends_ns or 0) >= (past.ends_at_ns or 0) for mute in past.mutes.values())
+    return route.has_joined and not route.min_age_ns and bool(past.mutes) and not is_muted_at_end
+
+
 def _between_flushes(
     past: Past, route: PastRoute, length_ns: int, age_ns: int, ends_ns: int, *, may_have_been_muted: bool
 ) -> str:
     """How an alert can have been due for less than a ``group_interval``; empty if it cannot."""
-    if past.starts_at_ns is None or past.was_muted_otherwise or may_have_been_muted:
+    is_unclear = (past.was_muted_otherwise or may_have_been_muted) and not _may_have_missed_mutes(past, route)
+    if past.starts_at_ns is None or is_unclear:
         return ""
     has_escalated = any(receiver == route.receiver for receiver, _ in past.notified_earlier)
     if route.min_age_ns and not has_escalated and (past.mutes_earlier or route.group_id in past.first_muted):

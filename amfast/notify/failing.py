@@ -68,10 +68,16 @@ def failing(
     attempt = attempts.overdue(now_us, partial(_is_made_good, nflog, name, attempts, zero_ns))
     if attempt is None:
         return outage and Failing(
-            outage.since_ns, outage.error or "a notification has failed", node=outage.node
+            outage.overdue_ns or outage.since_ns,
+            outage.error or "a notification has failed",
+            node=outage.node,
         )
     since_ns = zero_ns + attempt.first_began_us * 1000
-    return Failing(min(since_ns, outage.since_ns) if outage else since_ns, attempt.trouble(now_us), attempt)
+    return Failing(
+        min(since_ns, outage.overdue_ns or outage.since_ns) if outage else since_ns,
+        attempt.trouble(now_us),
+        attempt,
+    )
 
 
 def _outage_in_force(
@@ -124,7 +130,7 @@ def note_overdue(
     if known is not None and max(known.since_ns, known.down_ns) <= now_ns:
         if known.down_ns or not new.down_ns:
             return
-        new = new._replace(since_ns=known.since_ns)
+        new = new._replace(since_ns=known.since_ns, overdue_ns=known.overdue_ns)
     elif has_succeeded_since(nflog, key, new.since_ns, now_ns):
         return
     write_outage(
@@ -159,9 +165,9 @@ def note_abandoned(
         is_of_service = attempt.outage is not None or attempt.is_misdirected
         if not (is_left_to_peer or (is_of_service and has_one_address(attempts, destination))):
             began_ns = now_ns
-        note_overdue(
-            nflog, name, attempts, outage_of(attempts, key, attempt.error, began_ns, is_down=False), now_ns
-        )
+        outage = outage_of(attempts, key, attempt.error, began_ns, is_down=False)
+        overdue_ns = zero_ns + attempt.first_began_us * 1000
+        note_overdue(nflog, name, attempts, outage._replace(overdue_ns=overdue_ns), now_ns)
 
 
 def has_one_address(attempts: Attempts, destination: DestinationOf) -> bool:

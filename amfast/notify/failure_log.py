@@ -52,6 +52,8 @@ class LoggedOutage(NamedTuple):
     """The group with which it began, so that a retest can take the same address."""
     is_set_aside: bool = False
     """Whether some node has got other settings since. It then holds only where ``settings`` are in force."""
+    overdue_ns: int = 0
+    """Since when its notification was overdue, if other groups have succeeded between then and ``since_ns``."""
 
 
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
@@ -66,7 +68,10 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     error, settings = texts.get("error", "")[:_ERROR_CHARS_MAX], texts.get("settings", "")
     send_resolved = texts.get("send_resolved") == "true"
     node, group_key = writer_of(entry).name, texts.get("group", "")
-    return LoggedOutage(since_ns, down_ns, send_resolved, error, settings, node, group_key, "aside" in texts)
+    is_set_aside, overdue_ns = "aside" in texts, _since_ns(texts, "overdue") or 0
+    return LoggedOutage(
+        since_ns, down_ns, send_resolved, error, settings, node, group_key, is_set_aside, overdue_ns
+    )
 
 
 def outage_of_entry(entry: EntryFields) -> Key | None:
@@ -85,6 +90,8 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
         "settings": outage.settings,
         "group": outage.group_key[:_KEY_CHARS_MAX].encode(errors="replace").decode(),
     }
+    if outage.overdue_ns:
+        texts["overdue"] = str(outage.overdue_ns)
     if outage.is_set_aside:
         texts["aside"] = "true"
     nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))

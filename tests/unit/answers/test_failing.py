@@ -348,6 +348,32 @@ def test_a_failure_follows_its_integration_through_restarts():
             assert f"at {name}/webhook[0]: unexpected status code 503" in problem["text"]
 
 
+def test_many_failing_integrations_of_one_service_do_not_hide_one_of_another():
+    chats = ", ".join(f"{{url: 'http://log/{number}'}}" for number in range(60))
+    config = f"route: {{receiver: a}}\nreceivers: [{{name: a, webhook_configs: [{chats}, {{url: 'http://page/'}}]}}]"
+    with Nodes(config, 1, "page log") as nodes:
+        nodes.receivers["page"].mode = nodes.receivers["log"].mode = "fails"
+        nodes.post(ALERT)
+        nodes.pass_s(60)
+        assert "at a/webhook[60]: " in nodes.get("cluster")["problems"][1]["text"]
+
+
+def test_a_failure_keeps_its_beginning_when_its_alert_ends_after_another_group_has_succeeded(monkeypatch):
+    async def refuse(*_):
+        return 400
+
+    with Nodes(CONFIG) as nodes:
+        with monkeypatch.context() as patch:
+            patch.setattr(nodes.receivers["page"], "take", refuse)
+            nodes.post(ALERT, ends_in_s=20)
+            nodes.pass_s(5)
+        nodes.post({"i": "other"})
+        nodes.pass_s(5)
+        since = nodes.get("receivers")[0]["integrations"][0]["failingSince"]
+        nodes.pass_s(900)
+        assert nodes.get("receivers")[0]["integrations"][0]["failingSince"][:19] == since[:19]
+
+
 def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
     def digests():
         receivers = loads(FOUR_KINDS, "alertmanager.yml").receivers

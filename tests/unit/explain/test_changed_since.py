@@ -435,3 +435,18 @@ def test_an_expiry_is_named_after_the_alert_has_come_back(nodes: Nodes) -> None:
     nodes.post(PAGE, ends_in_s=0, began_s=1900)
     nodes.pass_s(4000)
     assert text(nodes).count("It had expired at 08:04:30Z") == 1
+
+
+def test_an_inhibition_that_another_group_has_found_does_not_hide_the_group_interval(tmp_path: Path) -> None:
+    routes = "  - {matchers: [severity=page], receiver: lead, group_by: [instance], continue: true}\n"
+    config = CONFIG.replace("  routes:\n", f"  routes:\n{routes}")
+    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(OTHER)
+        nodes.pass_s(45)
+        nodes.post({"alertname": "RackDown"}, ends_in_s=40)
+        fire(nodes, PAGE, 240)
+        nodes.pass_s(3000)
+        assert (
+            "only 4m, and changes of its group are sent every 5m, and it was inhibited by RackDown."
+            in text(nodes)
+        )
