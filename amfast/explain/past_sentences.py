@@ -107,7 +107,7 @@ def _earlier_expiry(past: Past) -> Iterator[str]:
     if past.expired_ns:
         yield (
             f"It had expired at {moment(past.expired_ns)} because nobody repeated it, "
-            "so a resolution that was notified then did not come from its sender."
+            "so any resolution of that time did not come from its sender."
         )
 
 

@@ -132,7 +132,11 @@ def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_hav
     # Of a route for the day and one for the night to the same receiver, one is always muted.
     unmuted = [route for route in routes if route.group_id not in past.muted_groups]
     if not unmuted:
-        return muted_by(past.muted_groups[routes[0].group_id])
+        too_young = (
+            _too_short(about, past, routes[0], may_have_been_muted=True) if routes[0].min_age_ns else ""
+        )
+        reasons = _unless_reloaded(past, too_young), muted_by(past.muted_groups[routes[0].group_id])
+        return ", and ".join(filter(None, reasons))
     if group.muted_then and not about.was_reloaded:
         return muted_by(group.muted_then)  # It has ended before any flush could record that.
     route = next((route for route in unmuted if route.group_id == group.id), unmuted[0])

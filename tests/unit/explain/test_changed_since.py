@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain_past import CONFIG, PAGE, fire, said
+from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, fire, said
 
 OTHER, THIRD = PAGE | {"instance": "b"}, PAGE | {"instance": "c"}
 
@@ -450,3 +450,11 @@ def test_an_inhibition_that_another_group_has_found_does_not_hide_the_group_inte
             "only 4m, and changes of its group are sent every 5m, and it was inhibited by RackDown."
             in text(nodes)
         )
+
+
+def test_a_time_interval_does_not_hide_that_an_escalation_was_never_due(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        nodes.pass_s(780)
+        fire(nodes, SLOW | {"instance": "a"}, 600)
+        nodes.pass_s(4000)
+        assert "less than the min_age of 15m, and the time interval morning muted its route." in text(nodes)
