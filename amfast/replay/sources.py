@@ -245,7 +245,8 @@ def of_file(data: bytes, warn: Callable[[str], object] = id) -> Past:
             f"line {error.lineno}, column {error.colno}: this is not JSON: {error.msg}"
         ) from None
     except (KeyError, TypeError, ValueError, AttributeError, RecursionError) as error:
-        raise AmfastError(f"this is neither a history nor a file of events ({error!r})") from None
+        why = f"it lacks the member {error}" if isinstance(error, KeyError) else error
+        raise AmfastError(f"this is neither a history nor a file of events ({why})") from None
 
 
 def _of_exports(values: Sequence[Any]) -> Past:
