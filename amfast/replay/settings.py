@@ -20,6 +20,7 @@ from amfast.config.types import Config, Receiver
 from amfast.config.variables import names_in
 from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
+from amfast.oncall.acknowledgements import AT_MOST_NS
 from amfast.replay.node import named
 from amfast.replay.routing import routes_by_receiver
 
@@ -164,7 +165,8 @@ def _general(config: Config) -> _Keys:
     keys = {"templates": _Value(list(config.templates))} if config.templates else {}
     if remind_before_ns := config.extra.silences.remind_before:
         keys["silences.remind_before"] = _Value(format_duration(remind_before_ns))
-    if max_duration_ns := config.extra.silences.max_duration:
+    # A short limit ends acknowledgements sooner. A longer one only refuses requests, and people see that.
+    if 0 < (max_duration_ns := config.extra.silences.max_duration) < AT_MOST_NS:
         keys["silences.max_duration"] = _Value(format_duration(max_duration_ns))
     for heartbeat in config.extra.expect:
         keys[f"expect.{heartbeat.name}"] = _Value(BlockOf(lambda: Expectation).show(heartbeat))
