@@ -256,6 +256,8 @@ class Past:
     """When an earlier firing of its incident has last expired; 0 if none has."""
     reloaded_ns: int = 0
     """When a reload has first changed the configuration during the last firing; 0 if none has."""
+    first_starts_ns: int = 0
+    """The start that the sender gave to the earliest firing of its incident."""
     lacks_start: bool = False
     """Whether the entries that were read begin in the middle of a firing of its incident."""
     incident_began_ns: int | None = None

@@ -225,6 +225,7 @@ def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:
 
 
 def _note_start(past: Past, fired: Mention) -> None:
+    past.first_starts_ns = min(_ns(fired.alert["startsAt"]), fired.at_ns)
     past.since_ns = may_have_fired_ns(_ns(fired.alert["startsAt"]), fired.at_ns)
 
 

@@ -56,7 +56,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     yield from _failed_fallbacks(about, past)
     if unnamed_mutes and past.since_ns is not None:
         mutes = listed(unnamed_mutes[:LISTED_MAX])
-        yield f"It had fired before, from {moment(past.since_ns)} on, and was {mutes} then."
+        yield f"It had fired before, from {moment(past.first_starts_ns)} on, and was {mutes} then."
     elif about.incident_began_ns is None and _began_earlier(past):
         yield f"It had fired already at {moment(past.incident_began_ns or 0)}, within the same incident."
     if past.previous is not None and not past.was_notified:

@@ -91,7 +91,8 @@ def _outage_in_force(
 
 def untried_outage(nflog: NotificationLog, name: IntegrationName, attempts: Attempts) -> LoggedOutage | None:
     """The outage that only a change of settings has ended. Nothing shows yet that the new ones work."""
-    return None if _outage_in_force(nflog, name, attempts) else logged_outage(nflog, (b"", *name))
+    outage = logged_outage(nflog, (b"", *name))
+    return None if outage is None or outage.is_removed or _outage_in_force(nflog, name, attempts) else outage
 
 
 def _is_made_good(
@@ -207,7 +208,10 @@ def follow_configuration(
         elif key in outages and outages[key].settings in settings.values():
             end_outage(nflog, key)
         elif key in outages and not outages[key].is_set_aside:
-            write_outage(nflog, key, outages[key]._replace(down_ns=0, is_set_aside=True))
+            is_removed = any(config == configs.get(key) for config, _ in before)
+            write_outage(
+                nflog, key, outages[key]._replace(down_ns=0, is_set_aside=True, is_removed=is_removed)
+            )
 
 
 def follow_moves(
@@ -235,7 +239,7 @@ def follow_moves(
     for name, (config, attempts) in present.items() if left else ():
         is_new = name not in with_past or attempts.changed_ns >= since_ns
         if is_new and (found := left.get(settings_digest(config))) and found[0][1:] != name:
-            write_outage(nflog, (b"", *name), found[1]._replace(is_set_aside=False))
+            write_outage(nflog, (b"", *name), found[1]._replace(is_set_aside=False, is_removed=False))
             if found[0][1:] not in present:
                 end_outage(nflog, found[0])
         yield

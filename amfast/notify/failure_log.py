@@ -52,6 +52,8 @@ class LoggedOutage(NamedTuple):
     """The group with which it began, so that a retest can take the same address."""
     is_set_aside: bool = False
     """Whether some node has got other settings since. It then holds only where ``settings`` are in force."""
+    is_removed: bool = False
+    """Whether the integration was not changed but removed, and another one has only moved to its index."""
     overdue_ns: int = 0
     """Since when its notification was overdue, if other groups have succeeded between then and ``since_ns``."""
 
@@ -70,7 +72,16 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     node, group_key = writer_of(entry).name, texts.get("group", "")
     is_set_aside, overdue_ns = "aside" in texts, _since_ns(texts, "overdue") or 0
     return LoggedOutage(
-        since_ns, down_ns, send_resolved, error, settings, node, group_key, is_set_aside, overdue_ns
+        since_ns,
+        down_ns,
+        send_resolved,
+        error,
+        settings,
+        node,
+        group_key,
+        is_set_aside,
+        "removed" in texts,
+        overdue_ns,
     )
 
 
@@ -92,6 +103,8 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
     }
     if outage.overdue_ns:
         texts["overdue"] = str(outage.overdue_ns)
+    if outage.is_removed:
+        texts["removed"] = "true"
     if outage.is_set_aside:
         texts["aside"] = "true"
     nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))

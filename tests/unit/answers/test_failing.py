@@ -374,6 +374,15 @@ def test_a_failure_keeps_its_beginning_when_its_alert_ends_after_another_group_h
         assert nodes.get("receivers")[0]["integrations"][0]["failingSince"][:19] == since[:19]
 
 
+def test_an_integration_that_moves_up_for_a_dead_one_gets_no_warning():
+    with Nodes(CONFIG.replace(PAGE, f"{PAGE}, {OTHER}"), 1, "page other") as nodes:
+        lose_a_page(nodes)
+        nodes.config = CONFIG.replace(PAGE, OTHER)
+        nodes.reload()
+        health = nodes.get("cluster")
+        assert (health["problems"], health["warnings"]) == ([], [])
+
+
 def test_the_digests_are_the_same_at_each_reading_and_differ_between_kinds():
     def digests():
         receivers = loads(FOUR_KINDS, "alertmanager.yml").receivers

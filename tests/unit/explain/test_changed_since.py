@@ -458,3 +458,12 @@ def test_a_time_interval_does_not_hide_that_an_escalation_was_never_due(tmp_path
         fire(nodes, SLOW | {"instance": "a"}, 600)
         nodes.pass_s(4000)
         assert "less than the min_age of 15m, and the time interval morning muted its route." in text(nodes)
+
+
+def test_an_earlier_firing_that_arrived_late_has_the_start_that_its_sender_gave(nodes: Nodes) -> None:
+    nodes.post({"alertname": "RackDown"}, ends_in_s=100)
+    nodes.post(PAGE, began_s=3600, ends_in_s=90)
+    nodes.pass_s(150)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(4000)
+    assert "It had fired before, from 07:00:30Z on, and was inhibited" in text(nodes)
