@@ -467,3 +467,12 @@ def test_an_earlier_firing_that_arrived_late_has_the_start_that_its_sender_gave(
     fire(nodes, PAGE, 10)
     nodes.pass_s(4000)
     assert "It had fired before, from 07:00:30Z on, and was inhibited" in text(nodes)
+
+
+def test_no_wait_of_the_route_is_blamed_for_an_integration_that_was_added_later(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    fire(nodes, PAGE, 200)
+    nodes.pass_s(4000)
+    nodes.config = CONFIG.replace('{url: "http://pager/"}', '{url: "http://pager/"}, {url: "http://lead/"}')
+    nodes.reload()
+    assert "webhook[1] was not notified that it fired: this integration was added or changed" in text(nodes)
