@@ -110,7 +110,8 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
 
 def _mutes_of(past: Past) -> list[str]:
     """The mutes of the last firing. One that has covered only a part of it has its times."""
-    ends_ns = {words: mute.ends_ns or 0 for (words, _), mute in past.every_mute.items() if mute.is_end_known}
+    known = [(words, mute.ends_ns or 0) for (words, _), mute in past.every_mute.items() if mute.is_end_known]
+    ends_ns = dict(sorted(known))  # Of two silences with the same words, the later end counts.
     mutes = []
     for words, mute in past.mutes.items():
         began_ns, ended_ns = mute.began_ns or 0, ends_ns.get(words, 0)

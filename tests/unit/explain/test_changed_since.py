@@ -476,3 +476,12 @@ def test_no_wait_of_the_route_is_blamed_for_an_integration_that_was_added_later(
     nodes.config = CONFIG.replace('{url: "http://pager/"}', '{url: "http://pager/"}, {url: "http://lead/"}')
     nodes.reload()
     assert "webhook[1] was not notified that it fired: this integration was added or changed" in text(nodes)
+
+
+def test_a_short_silence_within_a_long_one_of_the_same_words_does_not_end_the_mute(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=3600)
+    nodes.pass_s(60)
+    nodes.silence("alertname=HostDown", for_s=600)
+    fire(nodes, PAGE, 1800)
+    nodes.pass_s(4000)
+    assert "it was silenced by ops@example.org (node drain)." in text(nodes)
