@@ -82,9 +82,8 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
     if about.past is None and about.coverage and not about.doubt and _length_ns(about) > ARRIVAL_NS:
         return "it was over already whenever it arrived, as after a break in the network or by a slow clock"
     if any(receiver == group.receiver for receiver, _ in (*past.notified, *past.errors)):
-        return _with_mutes(
-            "", mutes
-        )  # A flush has taken it to this receiver, so no wait of a route is the reason.
+        # A flush has taken the alert to this receiver, so no wait of a route is the reason.
+        return _with_mutes("", mutes)
     by_routes = _by_recorded_routes if past.routes else _by_present_route
     return _with_mutes(
         by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt)), mutes
