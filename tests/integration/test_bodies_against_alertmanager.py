@@ -123,6 +123,8 @@ def random_bodies(seed: int, count: int, *, is_old: bool) -> list[bytes]:
             continue  # old Go takes a sign within a zone
         if is_old and re.search(rb":[.,]\d", body):
             continue  # and a fraction without seconds
+        if is_old and re.search(rb'://[^/"]*\[', body):
+            continue  # and a host with brackets around something other than an IPv6 address
         bodies.append(body)
     return bodies
 
