@@ -238,7 +238,7 @@ class PastMute(NamedTuple):
     began_ns: int | None
     ends_ns: int | None = None
     is_end_known: bool = False
-    """Otherwise the end is that which a silence had at the flush, and somebody may have changed it since."""
+    """Otherwise there is none, or it is that which a silence had at the flush, and may have been changed since."""
 
 
 @dataclass(slots=True)

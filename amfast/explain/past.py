@@ -22,6 +22,13 @@ _BATCH_NS: Final = 6 * NS
 """The mutes of one write share an entry, whose time is that of the first and may be this much too early for others."""
 
 
+class SourceChange(NamedTuple):
+    """A start or an end of an alert that has inhibited another."""
+
+    at_ns: int
+    is_end: bool
+
+
 class Mention(NamedTuple):
     """An entry of the history, and one alert as the entry has it."""
 
@@ -30,6 +37,9 @@ class Mention(NamedTuple):
     alert: Any
     silence: Silence | None = None
     """The silence of the entry as it is now, unless the node has forgotten it. Its end may have changed since."""
+    source: Sequence[SourceChange] = ()
+    """The starts and ends of the alert that has inhibited, the earliest first; empty if they are not known."""
+    inhibited_until_ns: int | None = None
 
     @property
     def kind(self) -> str:
@@ -47,7 +57,7 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 
 def past_of(mentions: Sequence[Mention]) -> Past:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
-    past, older = _last_incident(_with_own_ends(mentions))
+    past, older = _last_incident(_with_ends_of_inhibitions(_with_own_ends(mentions)))
     for _ in range(_INCIDENTS_MAX):
         if not older or past.was_notified:
             break
@@ -76,6 +86,27 @@ def _with_own_ends(mentions: Sequence[Mention]) -> list[Mention]:
             mention._replace(alert=mention.alert | {"endsAt": mention.entry["at"]}) if is_stale else mention
         )
     return found[::-1]
+
+
+def _with_ends_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
+    """Give each inhibition the end of its source.
+
+    A source may end and come back between two flushes, which leaves no new entry of the inhibited alert. So the end is
+    that of the source's last firing that began before the alert's next entry.
+    """
+    found: list[Mention] = []
+    next_ns = NEVER_NS
+    for mention in mentions:
+        starts_ns = (
+            change.at_ns for change in mention.source if not change.is_end and change.at_ns < next_ns
+        )
+        fired_ns = max([mention.at_ns, *starts_ns])
+        ends_ns = (change.at_ns for change in mention.source if change.is_end and change.at_ns >= fired_ns)
+        is_recorded = bool(mention.source) and mention.source[0].at_ns <= mention.at_ns + _BATCH_NS
+        found.append(mention._replace(inhibited_until_ns=next(ends_ns, None)) if is_recorded else mention)
+        if mention.kind in ("ended", "inhibited") or _is_page(mention):
+            next_ns = mention.at_ns
+    return found
 
 
 def _last_incident(mentions: Sequence[Mention]) -> tuple[Past, Sequence[Mention]]:
@@ -247,25 +278,32 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         # An inhibition has the start of its source, which may be older than the rule.
         has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
-        ends_ns = _ns(by["endsAt"]) if "endsAt" in by else None
+        ends_ns = _ns(by["endsAt"]) if "endsAt" in by else mention.inhibited_until_ns
         if mention.silence is not None:
             ends_ns = mention.silence.ends_at_ns
         was_over = ends_ns is not None and ends_ns <= past.arrived_ns
         if mention.at_ns < past.since_ns - _BATCH_NS or is_too_late:
             continue
         mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
-        times = PastMute(mention.at_ns, _ns(start) if start else None, ends_ns, mention.silence is not None)
-        if mention.at_ns >= past.arrived_ns - _BATCH_NS:
-            if not was_over:
-                past.mutes.setdefault(mute, times)
-                past.every_mute.setdefault((mute, times.began_ns), times)
+        is_end_known = mention.silence is not None or mention.inhibited_until_ns is not None
+        times = PastMute(mention.at_ns, _ns(start) if start else None, ends_ns, is_end_known)
+        is_of_last_firing = mention.at_ns >= past.arrived_ns - _BATCH_NS
+        if not (is_of_last_firing and was_over):
+            key, of_firing = (mute, times.began_ns), past.mutes if is_of_last_firing else past.mutes_earlier
+            past.every_mute[key] = _joined(past.every_mute.get(key, times), times)
+            of_firing[mute] = _joined(of_firing.get(mute, times), times)
+        if is_of_last_firing:
             continue
-        past.mutes_earlier.setdefault(mute, times)
-        past.every_mute.setdefault((mute, times.began_ns), times)
         if not was_over:
             past.was_muted_otherwise = True
             if "acknowledgedAt" in by:
                 past.acknowledged_earlier = [mute]
+
+
+def _joined(first: PastMute, second: PastMute) -> PastMute:
+    """Two mutes with the same words, such as a silence and its copy, last until the later end."""
+    last = max(first, second, key=lambda mute: mute.ends_ns or NEVER_NS)
+    return first._replace(ends_ns=last.ends_ns, is_end_known=last.is_end_known)
 
 
 def _notification(mention: Mention) -> LastNotification:

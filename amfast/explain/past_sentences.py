@@ -94,12 +94,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
     past = about.past or Past()
     yield from _earlier_expiry(past)
     for name, first in past.notified_first.items():
-        if not _was_late(past, name[0], first):
-            continue
-        facts = _delays(past, name[0], first)
-        if error := past.errors_before_page.get(name):
-            facts.append(f"an attempt failed ({error})")
-        if facts:
+        if _was_late(past, name[0], first) and (facts := _delays(past, name, first)):
             yield f"Before {'/'.join(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."
 
 
@@ -161,9 +156,10 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
     page = replace(page, is_of_other_settings=(page.at_ns or 0) < max(changes_ns, default=0))
     yield f"{whom} was notified{notified_at(page, ' that it fired')}."
     yield from _first_page(past, name, past.notified[name])
-    if error := past.errors_earlier.get(name):
+    named_error = _error_of_delay(past, name)
+    if (error := past.errors_earlier.get(name, named_error)) != named_error:
         yield f"{whom} had failed earlier in its incident ({error})."
-    elif error := past.errors.get(name):
+    elif (error := past.errors.get(name, named_error)) != named_error:
         yield f"{whom} also failed while it fired ({error})."
     if about.state == "absent" and name in past.resolution_errors and name not in past.resolved:
         yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
@@ -182,10 +178,16 @@ def _earlier_page(
     is_said = len(later) == 1 and lack is not None and not is_open and bool(past.mutes)
     if later and not is_said:
         yield f"After {whom} was notified, {listed(later[:LISTED_MAX])}."
-    if error := past.errors_earlier.get(name):
+    if (error := past.errors_earlier.get(name)) and error != _error_of_delay(past, name):
         yield f"{whom} had failed earlier in its incident ({error})."
     elif is_open and (error := past.errors.get(name)):
         yield f"{whom} failed while it last fired ({error})."
+
+
+def _error_of_delay(past: Past, name: tuple[str, str]) -> str:
+    """The error that :func:`_first_page` names; empty if it names none."""
+    first = past.notified_first.get(name)
+    return past.errors_before_page.get(name, "") if first and _was_late(past, name[0], first) else ""
 
 
 def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> Iterator[str]:
@@ -195,18 +197,20 @@ def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> I
         # The record may begin within the incident, so this is not called the first.
         yield f"{whom} was notified already{notified_at(first)}, before the alert ended and came back."
     notified_ns = first.at_ns or 0
-    if _was_late(past, name[0], first) and (delays := _delays(past, name[0], first)):
+    if _was_late(past, name[0], first) and (delays := _delays(past, name, first)):
         when = "" if first.at_ns == named.at_ns else " that time"
-        yield f"Before {whom} was notified{when}, {listed(delays[:LISTED_MAX])}."
+        yield f"Before {whom} was notified{when}, {listed(delays[-LISTED_MAX:])}."
     if mutes := _mutes_found(past, name[0], notified_ns, (named.at_ns or 0) - NS):
         yield f"Between these notifications of {whom}, {listed(mutes[:LISTED_MAX])}."
 
 
-def _delays(past: Past, receiver: str, first: LastNotification) -> list[str]:
-    """The mutes before the first notification of an incident, and its wait in line."""
-    delays = _mutes_found(past, receiver, 0, (first.at_ns or 0) - NS)
+def _delays(past: Past, name: tuple[str, str], first: LastNotification) -> list[str]:
+    """The mutes before the first notification of an incident, its wait in line, and its last failure."""
+    delays = _mutes_found(past, name[0], 0, (first.at_ns or 0) - NS)
     if first.waited_ns:
         delays.append(f"its group waited in line for {format_duration(first.waited_ns)}")
+    if error := past.errors_before_page.get(name):
+        delays.append(f"an attempt failed ({error})")
     return delays
 
 

@@ -6,10 +6,11 @@ alert. Only where it lacks them does the present route stand in.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
-from amfast.explain.explanation import Explanation, Group, Integration, Past, PastRoute
+from amfast.explain.explanation import Explanation, Group, Integration, Past, PastMute, PastRoute
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, UNANSWERED, listed, moment
+from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 
@@ -48,7 +49,7 @@ def _of_former_integrations(about: Explanation, past: Past, group: Group, integr
     ]
     is_later = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
     if not facts and is_later and not was_no_news(about, past, group, integration):
-        return "this integration was added or changed after the alert's end"
+        return "this integration was added, changed or moved after the alert's end"
     return listed(facts[:LISTED_MAX]) if facts else ""
 
 
@@ -74,7 +75,9 @@ def was_no_news(about: Explanation, past: Past, group: Group, integration: Integ
 def _of_last_firing(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
     mutes = _mutes_of(past) or (past.acknowledged_earlier if group.min_age_ns else [])
     if error := past.errors.get((group.receiver, integration.name)):
-        return _with_mutes(f"{integration.name} failed ({error})", mutes)
+        return _with_mutes(
+            f"{integration.name} failed ({error}){_with_old_settings(about, integration)}", mutes
+        )
     if integration.has_waited or (group.receiver, integration.name) in past.ended_in_line:
         return "it ended while its notification waited in line"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
@@ -85,9 +88,15 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
         # A flush has taken the alert to this receiver, so no wait of a route is the reason.
         return _with_mutes("", mutes)
     by_routes = _by_recorded_routes if past.routes else _by_present_route
-    return _with_mutes(
-        by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt)), mutes
-    )
+    reason = by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt))
+    rest = "" if reason or integration.doubt else _beside_mutes(past, group)
+    return ", and ".join(filter(None, (_with_mutes(reason, mutes), rest)))
+
+
+def _with_old_settings(about: Explanation, integration: Integration) -> str:
+    """The history names an integration by its index, which another one may have taken since."""
+    is_later = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
+    return " before it was changed or replaced" if is_later else ""
 
 
 def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) -> str:
@@ -109,15 +118,45 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
 
 def _mutes_of(past: Past) -> list[str]:
     """The mutes of the last firing. One that has covered only a part of it has its times."""
-    known = [(words, mute.ends_ns or 0) for (words, _), mute in past.every_mute.items() if mute.is_end_known]
-    ends_ns = dict(sorted(known))  # Of two silences with the same words, the later end counts.
     mutes = []
     for words, mute in past.mutes.items():
-        began_ns, ended_ns = mute.began_ns or 0, ends_ns.get(words, 0)
-        since = f" from {moment(began_ns)}" if began_ns > past.arrived_ns + ARRIVAL_NS else ""
-        until = f" until {moment(ended_ns)}" if 0 < ended_ns < (past.ends_at_ns or 0) else ""
+        before_ns, after_ns = _time_beside(past, [mute])
+        since = f" from {moment(mute.began_ns or 0)}" if before_ns else ""
+        until = f" until {moment(mute.ends_ns or 0)}" if after_ns else ""
         mutes.append(words + since + until)
     return mutes
+
+
+def _time_beside(past: Past, mutes: Collection[PastMute]) -> tuple[int, int]:
+    """For how long the last firing is known to have lasted before the first of some mutes, and after the last."""
+    before_ns = min(mute.began_ns or 0 for mute in mutes) - past.arrived_ns
+    ended_ns = max((mute.ends_ns or NEVER_NS) if mute.is_end_known else NEVER_NS for mute in mutes)
+    return before_ns if before_ns > ARRIVAL_NS else 0, max((past.ends_at_ns or 0) - ended_ns, 0)
+
+
+def _beside_mutes(past: Past, group: Group) -> str:
+    """What has kept an alert back in the part of its last firing that no mute has covered; empty if there is none."""
+    routes = [route for route in past.routes if route.receiver == group.receiver]
+    if not (routes and past.mutes and any(_time_beside(past, past.mutes.values()))):
+        return ""
+    route = next((route for route in routes if route.group_id == group.id), routes[0])
+    before_ns, after_ns = _time_beside(past, past.mutes.values())
+    if before_ns + after_ns < route.min_age_ns and not _has_escalated(past, route):
+        why = f"the rest of its time was less than the min_age of {format_duration(route.min_age_ns)}"
+    elif max(before_ns - route.group_wait_ns, after_ns) > route.group_interval_ns + route.min_age_ns:
+        return ""
+    elif after_ns or route.has_joined:
+        interval = format_duration(route.group_interval_ns)
+        why = f"the rest of its time fell between the flushes of its group, which come every {interval}"
+    elif before_ns <= route.group_wait_ns:
+        why = f"before that, its group waited for the group_wait of {format_duration(route.group_wait_ns)}"
+    else:
+        return ""
+    return _unless_reloaded(past, why)
+
+
+def _has_escalated(past: Past, route: PastRoute) -> bool:
+    return any(receiver == route.receiver for receiver, _ in past.notified_earlier)
 
 
 def _with_mutes(reason: str, mutes: Sequence[str]) -> str:
@@ -207,8 +246,7 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
 
 def _was_mostly_muted(past: Past, route: PastRoute, ends_ns: int) -> bool:
     """Whether the mutes of earlier firings have left an incident less time than the ``min_age`` of a route."""
-    has_escalated = any(receiver == route.receiver for receiver, _ in past.notified_earlier)
-    if not route.min_age_ns or has_escalated or past.mutes or past.acknowledged_earlier:
+    if not route.min_age_ns or _has_escalated(past, route) or past.mutes or past.acknowledged_earlier:
         return False
     age_ns = ends_ns - (past.incident_began_ns or ends_ns)
     return any(
@@ -218,24 +256,14 @@ def _was_mostly_muted(past: Past, route: PastRoute, ends_ns: int) -> bool:
     )
 
 
-def _may_have_missed_mutes(past: Past, route: PastRoute) -> bool:
-    """Whether an alert has waited for a group's interval, and no mute is known to have lasted until its end.
-
-    The flush that has found a mute may be that of another group.
-    """
-    is_muted_at_end = any((mute.ends_ns or 0) >= (past.ends_at_ns or 0) for mute in past.mutes.values())
-    return route.has_joined and not route.min_age_ns and bool(past.mutes) and not is_muted_at_end
-
-
 def _between_flushes(
     past: Past, route: PastRoute, length_ns: int, age_ns: int, ends_ns: int, *, may_have_been_muted: bool
 ) -> str:
     """How an alert can have been due for less than a ``group_interval``; empty if it cannot."""
-    is_unclear = (past.was_muted_otherwise or may_have_been_muted) and not _may_have_missed_mutes(past, route)
-    if past.starts_at_ns is None or is_unclear:
+    if past.starts_at_ns is None or past.was_muted_otherwise or may_have_been_muted:
         return ""
-    has_escalated = any(receiver == route.receiver for receiver, _ in past.notified_earlier)
-    if route.min_age_ns and not has_escalated and (past.mutes_earlier or route.group_id in past.first_muted):
+    was_muted = past.mutes_earlier or route.group_id in past.first_muted
+    if route.min_age_ns and was_muted and not _has_escalated(past, route):
         return ""  # It is not recorded how much of its age was muted, and did not count.
     had_ns, due_ns = ends_ns - past.arrived_ns, age_ns - route.min_age_ns
     if length_ns < route.group_interval_ns:

@@ -387,7 +387,7 @@ def test_a_page_does_not_hide_that_the_pager_failed_earlier_in_the_incident(node
     nodes.post(PAGE, ends_in_s=1000)
     nodes.receivers["pager"].mode = "well"
     nodes.pass_s(9000)
-    assert "pager/webhook[0] had failed earlier in its incident (unexpected status code 503)." in said(nodes)
+    assert ", an attempt failed (unexpected status code 503)." in " ".join(said(nodes))
 
 
 def test_a_late_page_names_the_failure_that_held_it_up(nodes: Nodes) -> None:
@@ -396,7 +396,9 @@ def test_a_late_page_names_the_failure_that_held_it_up(nodes: Nodes) -> None:
     nodes.pass_s(2400)
     nodes.receivers["pager"].mode = "well"
     nodes.pass_s(9000)
-    assert "pager/webhook[0] also failed while it fired (unexpected status code 503)." in said(nodes)
+    assert "Before pager/webhook[0] was notified, an attempt failed (unexpected status code 503)." in said(
+        nodes
+    )
 
 
 def test_a_page_is_not_denied_when_a_muted_alert_comes_back_with_the_same_start(nodes: Nodes) -> None:

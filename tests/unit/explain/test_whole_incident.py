@@ -463,7 +463,7 @@ def test_a_last_blip_does_not_hide_the_failure_that_made_the_page_late(nodes: No
     nodes.pass_s(30)
     fire(nodes, PAGE, 10)
     nodes.pass_s(9000)
-    assert "pager/webhook[0] had failed earlier in its incident (unexpected status code 503)." in said(nodes)
+    assert ", an attempt failed (unexpected status code 503)." in " ".join(said(nodes))
 
 
 def test_without_a_history_a_repeated_resolution_does_not_deny_the_page() -> None:

@@ -1,0 +1,130 @@
+"""Explain does not confuse an integration with the one that has had its index."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.explain.test_changed_since import text
+from tests.unit.explain.test_explain_past import CONFIG, PAGE, fire, said
+
+
+@pytest.fixture
+def nodes(tmp_path: Path) -> Iterator[Nodes]:
+    with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        yield nodes
+
+
+def test_an_integration_in_the_place_of_another_is_not_assured_of_its_notification(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    nodes.reload()
+    assert "changed or moved" not in text(nodes)
+    nodes.config = CONFIG.replace(
+        '[{url: "http://pager/"}]', '[{url: "http://lead/"}, {url: "http://pager/"}]'
+    )
+    nodes.reload()
+    nodes.pass_s(400)
+    first, second = said(nodes, "filter=instance=a")
+    assert "this integration was changed or moved since" in first
+    assert "changed or moved" not in second
+
+
+def test_an_integration_that_has_moved_is_not_denied_the_page_of_an_alert_that_is_over(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(4000)
+    nodes.config = CONFIG.replace(
+        '[{url: "http://pager/"}]', '[{url: "http://lead/"}, {url: "http://pager/"}]'
+    )
+    nodes.reload()
+    assert "that it fired (this integration was changed or moved since" in text(nodes)
+    assert "It is not known whether pager/webhook[1] was notified" in text(nodes)
+
+
+@pytest.mark.parametrize("is_reloaded", [True, False])
+def test_a_change_of_an_integration_is_known_after_a_restart(nodes: Nodes, is_reloaded: bool) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    nodes.restart(0)
+    assert "changed or moved" not in text(nodes)
+    nodes.config = CONFIG.replace("http://pager/", "http://lead/")
+    if is_reloaded:
+        nodes.reload()
+    for _ in range(2):
+        nodes.restart(0)
+        assert "this integration was changed or moved since" in text(nodes)
+    nodes.pass_s(5 * 3600)
+    nodes.restart(0)
+    assert not any("changed or moved" in sentence for sentence in said(nodes, "filter=instance=a")[:1])
+
+
+@pytest.mark.parametrize(
+    ("mode", "reason"),
+    [
+        ("fails", "webhook[0] failed (unexpected status code 503), which pager no longer has"),
+        ("well", "this integration was added, changed or moved after the alert's end"),
+    ],
+)
+def test_an_integration_that_has_replaced_one_of_another_kind_has_a_reason(
+    nodes: Nodes, mode: str, reason: str
+) -> None:
+    nodes.receivers["pager"].mode = mode
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(4000)
+    nodes.config = CONFIG.replace(
+        'webhook_configs: [{url: "http://pager/"}]', 'discord_configs: [{webhook_url: "http://pager/"}]'
+    )
+    nodes.reload()
+    assert f"notified that it fired: {reason}." in text(nodes)
+
+
+@pytest.mark.parametrize("is_changed", [True, False])
+def test_nodes_that_are_replaced_learn_of_a_change_from_their_members(
+    tmp_path: Path, is_changed: bool
+) -> None:
+    with Nodes(CONFIG, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE)
+        nodes.pass_s(100)
+        nodes.config = CONFIG.replace("http://pager/", "http://lead/" if is_changed else "http://pager/")
+        for node in range(3):
+            nodes.replace(node)
+            nodes.pass_s(20)
+            nodes.post(PAGE, began_s=nodes.now_s - 30)
+        for node in range(3):
+            sentences = nodes.get("explain?filter=instance=a", node)["alerts"][0]["sentences"]
+            assert ("changed or moved" in sentences[0]) == is_changed
+
+
+def test_an_attempt_of_an_integration_that_is_gone_may_have_arrived(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "hangs"
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(4000)
+    nodes.config = CONFIG.replace(
+        'webhook_configs: [{url: "http://pager/"}]', 'discord_configs: [{webhook_url: "http://pager/"}]'
+    )
+    nodes.reload()
+    assert "Nobody" not in text(nodes)
+    assert "may have arrived" in text(nodes)
+
+
+def test_the_time_until_a_reload_has_mended_an_integration_is_no_wait_in_line(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    nodes.config = CONFIG.replace("http://pager/", "http://lead/")
+    nodes.reload()
+    nodes.pass_s(100)
+    assert "an attempt failed" in text(nodes)
+    assert "in line" not in text(nodes)
+
+
+def test_no_wait_of_the_route_is_blamed_for_an_integration_that_was_added_later(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    fire(nodes, PAGE, 200)
+    nodes.pass_s(4000)
+    nodes.config = CONFIG.replace('{url: "http://pager/"}', '{url: "http://pager/"}, {url: "http://lead/"}')
+    nodes.reload()
+    assert "webhook[1] was not notified that it fired: this integration was added, changed" in text(nodes)

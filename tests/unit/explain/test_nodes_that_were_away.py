@@ -1,0 +1,152 @@
+"""Explain claims nothing that a stop, a kill or a replacement of a node may have hidden."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.explain.test_changed_since import text
+from tests.unit.explain.test_explain_past import CONFIG, PAGE, fire
+
+
+@pytest.fixture
+def nodes(tmp_path: Path) -> Iterator[Nodes]:
+    with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        yield nodes
+
+
+def changes(nodes: Nodes) -> list[str]:
+    return [entry["event"] for entry in nodes.get("history?event=fired&event=ended")["entries"]]
+
+
+@pytest.mark.parametrize("comes_back", [Nodes.restart, Nodes.replace])
+@pytest.mark.parametrize("after_s", [230, 260])
+def test_a_node_that_comes_back_does_not_take_an_expiry_for_a_resolution(
+    tmp_path: Path, comes_back: Callable[[Nodes, int], None], after_s: int
+) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE, ends_in_s=240)
+        nodes.pass_s(after_s)
+        comes_back(nodes, 0)
+        for _ in range(12):
+            nodes.pass_s(30)
+            assert "has resolved it since" not in text(nodes)
+
+
+def test_a_replaced_node_does_not_date_an_old_alert_by_the_start_of_its_record(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(3600)
+    nodes.replace(0)
+    nodes.post(PAGE, began_s=3601)
+    nodes.pass_s(600)
+    nodes.post(PAGE, began_s=4201, ends_in_s=0)
+    nodes.pass_s(4000)
+    assert "Earlier notifications may be missing here: the history begins only at 09:00:3" in text(nodes)
+    assert "It arrived" not in text(nodes)
+
+
+def test_a_resolution_right_after_a_start_is_recorded(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(600)
+    nodes.crash(0)
+    nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].start)
+    nodes.pass_s(0.3)
+    nodes.post(PAGE, began_s=600, ends_in_s=0)
+    nodes.pass_s(60)
+    assert [entry["event"] for entry in nodes.get("history?event=fired&event=ended")["entries"]] == [
+        "ended",
+        "fired",
+    ]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("is_repeated", [False, True])
+def test_an_alert_that_resolved_just_before_a_kill_does_not_fire_again_in_the_history(
+    tmp_path: Path, count: int, is_repeated: bool
+) -> None:
+    with Nodes(CONFIG, count, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE, ends_in_s=600)
+        nodes.until(470)
+        nodes.post(PAGE, ends_in_s=0, began_s=440)
+        nodes.pass_s(8)
+        nodes.crash(0)
+        nodes.start(0)
+        nodes.until(530)
+        if is_repeated:
+            nodes.post(PAGE, ends_in_s=-60, began_s=500)
+        nodes.pass_s(800)
+        assert changes(nodes) == ["ended", "fired"]
+
+
+def test_an_alert_that_began_just_before_a_kill_fires_once_in_the_history(nodes: Nodes) -> None:
+    nodes.until(130)
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(15)
+    nodes.crash(0)
+    nodes.start(0)
+    nodes.until(190)
+    nodes.post(PAGE, began_s=60)
+    nodes.pass_s(60)
+    assert changes(nodes) == ["fired"]
+
+
+def test_a_page_is_not_denied_that_a_replaced_node_may_have_sent_without_an_answer(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "swallows"
+        fire(nodes, PAGE, 40)
+        nodes.pass_s(1800)
+        nodes.replace(0)
+        nodes.pass_s(300)
+        assert (
+            "is not known whether anybody was notified that it fired: node0 has a record only from"
+            in text(nodes)
+        )
+        assert list(nodes.get("history?event=failed&since=1h", 1)["coverage"]["newcomers"]) == ["node0"]
+        assert "newcomers" not in nodes.get("history?event=failed&since=1m", 1)["coverage"]
+
+
+def test_a_node_in_its_start_delay_is_not_well_and_says_when_it_will_send() -> None:
+    with Nodes(CONFIG, 1, "chat pager lead", start_delay_s=600) as nodes:
+        assert [finding["kind"] for finding in nodes.get("cluster")["unknown"]] == ["settling"]
+        assert "this node sends nothing before 08:10:00Z" in text(nodes)
+        nodes.pass_s(600)
+        assert nodes.get("cluster")["health"] == "ok"
+        assert "start-delay" not in text(nodes)
+
+
+def test_a_later_node_does_not_deny_a_page_for_whose_answer_the_first_one_waits() -> None:
+    with Nodes(CONFIG, 3, "chat pager lead") as nodes:
+        nodes.receivers["pager"].mode = "hangs"
+        nodes.post(PAGE)
+        nodes.pass_s(42)
+        sentences = nodes.get("explain?filter=instance=a", 2)["alerts"][0]["sentences"]
+        assert sentences[0].startswith("It is not known whether pager/webhook[0] has been notified")
+
+
+def test_a_firing_is_the_last_one_only_as_far_as_there_is_a_record(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(4000)
+    assert "A later firing" not in text(nodes)
+    nodes.crash(0)
+    nodes.pass_s(1200)
+    nodes.start(0)
+    nodes.pass_s(60)
+    assert "A later firing may be missing: the history has no record from 09:1" in text(nodes)
+
+
+def test_a_node_that_has_missed_a_resolution_does_not_make_an_expiry_of_it(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE, ends_in_s=700)
+        nodes.until(630)
+        nodes.crash(0)
+        nodes.until(690)
+        nodes.post(PAGE, ends_in_s=0, began_s=660, only=1)
+        nodes.until(1700)
+        nodes.restart(1)
+        nodes.until(1800)
+        nodes.start(0)
+        nodes.pass_s(4000)
+        assert "to 08:11:30Z, when its sender resolved it" in text(nodes)

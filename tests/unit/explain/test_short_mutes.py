@@ -1,0 +1,85 @@
+"""A mute that has covered only a part of a firing is not passed off as the whole reason."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, fire, said
+
+RACK = {"alertname": "RackDown"}
+BETWEEN_FLUSHES = "the rest of its time fell between the flushes of its group, which come every 5m."
+
+
+@pytest.fixture(params=[1, 2], ids=["alone", "cluster"])
+def nodes(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Nodes]:
+    with Nodes(CONFIG, request.param, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        yield nodes
+
+
+def text(nodes: Nodes) -> str:
+    nodes.pass_s(3000)
+    return " ".join(said(nodes, "filter=instance=a"))
+
+
+def test_an_inhibition_ends_with_its_source(nodes: Nodes) -> None:
+    nodes.post(RACK, ends_in_s=60)
+    fire(nodes, PAGE, 270)
+    assert f"it was inhibited by RackDown until 08:01:30Z, and {BETWEEN_FLUSHES}" in text(nodes)
+
+
+def test_an_alert_that_outlasts_its_silence_waits_for_the_next_flush(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=60)
+    fire(nodes, PAGE, 270)
+    assert f"(node drain) until 08:01:30Z, and {BETWEEN_FLUSHES}" in text(nodes)
+
+
+def test_an_alert_that_joins_a_group_before_its_silence_waits_for_the_next_flush(nodes: Nodes) -> None:
+    nodes.post(PAGE | {"instance": "b"})
+    nodes.pass_s(60)
+    nodes.silence("instance=a", from_s=120, for_s=3600)
+    fire(nodes, PAGE, 900)
+    assert f"(node drain) from 08:03:30Z, and {BETWEEN_FLUSHES}" in text(nodes)
+
+
+def test_a_source_that_comes_back_between_two_flushes_goes_on_inhibiting(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=900)
+    fire(nodes, RACK, 60)
+    nodes.pass_s(60)
+    nodes.post(RACK, ends_in_s=2000)
+    assert "Nobody was notified that it fired: it was inhibited by RackDown." in text(nodes)
+
+
+def test_a_second_source_goes_on_inhibiting(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=900)
+    nodes.post(RACK | {"rack": "1"}, ends_in_s=120)
+    nodes.pass_s(100)
+    nodes.post(RACK | {"rack": "2"}, ends_in_s=2000)
+    assert "Nobody was notified that it fired: it was inhibited by RackDown." in text(nodes)
+
+
+def test_a_later_firing_of_the_source_does_not_prolong_an_inhibition(nodes: Nodes) -> None:
+    nodes.post(RACK, ends_in_s=60)
+    nodes.post(PAGE, ends_in_s=2000)
+    nodes.pass_s(400)
+    fire(nodes, RACK, 60)
+    assert "it was inhibited by RackDown from 08:00:30Z until 08:01:30Z." in text(nodes)
+
+
+def test_a_short_inhibition_is_not_the_only_cause_of_a_page_that_a_failure_has_delayed(nodes: Nodes) -> None:
+    nodes.post(RACK, ends_in_s=60)
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE, ends_in_s=2000)
+    nodes.pass_s(1200)
+    nodes.receivers["pager"].mode = "well"
+    assert "until 08:01:30Z and an attempt failed (unexpected status code 503)." in text(nodes)
+
+
+def test_the_time_after_a_silence_may_be_too_short_for_an_escalation(nodes: Nodes) -> None:
+    nodes.pass_s(3600)
+    nodes.silence("instance=a", for_s=600)
+    fire(nodes, SLOW | {"instance": "a"}, 1200)
+    assert "until 09:10:30Z, and the rest of its time was less than the min_age of 15m." in text(nodes)

@@ -1,0 +1,87 @@
+"""Explain names a wait as a reason only if it has held the alert back."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.explain.test_changed_since import OTHER, text
+from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, fire
+
+
+@pytest.fixture
+def nodes(tmp_path: Path) -> Iterator[Nodes]:
+    with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        yield nodes
+
+
+def test_a_silence_that_was_over_before_the_alert_is_not_passed_off_as_the_whole_reason(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=60)
+    fire(nodes, PAGE, 280)
+    nodes.pass_s(4000)
+    assert (
+        "it was silenced by ops@example.org (node drain) until 08:01:30Z, and the rest of its time"
+        in text(nodes)
+    )
+
+
+@pytest.mark.parametrize(
+    ("others_s", "reason"),
+    [(5, ", less than the group_wait of 30s."), (60, ", and changes of its group are sent every")],
+)
+def test_group_wait_is_blamed_only_before_the_first_flush_of_the_group(
+    nodes: Nodes, others_s: int, reason: str
+) -> None:
+    nodes.post(OTHER)
+    nodes.pass_s(others_s)
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(3000)
+    assert f"it fired for only 10s{reason}" in text(nodes)
+
+
+@pytest.mark.parametrize("wait", ["30s", "1h"])
+def test_a_reason_from_the_waiting_times_names_a_reload_within_the_firing(nodes: Nodes, wait: str) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(5)
+    nodes.config = CONFIG.replace("group_wait: 30s", f"group_wait: {wait}")
+    nodes.reload()
+    fire(nodes, PAGE, 5)
+    nodes.pass_s(4000)
+    assert ("(by its route before the reload at 08:00:35Z," in text(nodes)) == (wait == "1h")
+
+
+@pytest.mark.parametrize("mode", ["hangs", "fails"])
+def test_a_failure_of_the_service_is_no_wait_in_line(nodes: Nodes, mode: str) -> None:
+    nodes.receivers["pager"].mode = mode
+    nodes.post(PAGE)
+    nodes.pass_s(700)
+    nodes.receivers["pager"].mode = "well"
+    nodes.pass_s(700)
+    assert "an attempt failed" in text(nodes)
+    assert "in line" not in text(nodes)
+
+
+def test_an_inhibition_that_another_group_has_found_does_not_hide_the_group_interval(tmp_path: Path) -> None:
+    routes = "  - {matchers: [severity=page], receiver: lead, group_by: [instance], continue: true}\n"
+    config = CONFIG.replace("  routes:\n", f"  routes:\n{routes}")
+    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(OTHER)
+        nodes.pass_s(45)
+        nodes.post({"alertname": "RackDown"}, ends_in_s=40)
+        fire(nodes, PAGE, 240)
+        nodes.pass_s(3000)
+        assert (
+            "RackDown until 08:01:55Z, and the rest of its time fell between the flushes of its group"
+            in text(nodes)
+        )
+
+
+def test_a_time_interval_does_not_hide_that_an_escalation_was_never_due(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        nodes.pass_s(780)
+        fire(nodes, SLOW | {"instance": "a"}, 600)
+        nodes.pass_s(4000)
+        assert "less than the min_age of 15m, and the time interval morning muted its route." in text(nodes)
