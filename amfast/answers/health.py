@@ -26,6 +26,7 @@ from amfast.model.cluster_health import (
 from amfast.model.metric import Measured
 from amfast.model.timestamp import NS
 from amfast.notify.failing import named_integrations, untried_outage
+from amfast.notify.failure_log import LoggedOutage, SetAside
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 
@@ -153,7 +154,7 @@ class Health:
             for name, _, attempts in named_integrations(receiver, in_force.integrations(receiver)):
                 if outage := untried_outage(in_force.nflog, name, attempts):
                     yield (
-                        f"{receiver}/{name[1]}[{name[2]}] has delivered nothing since it failed with other settings; "
+                        f"{receiver}/{name[1]}[{name[2]}] {_since_outage(outage)}; "
                         f"amfast-tool receivers retest {receiver} tries it. The error was: {outage.error}"
                     )
 
@@ -174,6 +175,16 @@ class Health:
                 self._in_force.service_of((receiver, kind, index)),
             )
             yield FailingIntegration(receiver, f"{kind}[{index}]", error, for_ms, service)
+
+
+def _since_outage(outage: LoggedOutage) -> str:
+    """What is not known of an integration whose outage is set aside."""
+    if outage.set_aside is SetAside.CUT_OFF:
+        return "has delivered nothing since a node could reach neither it nor its peers"
+    if outage.set_aside is SetAside.OTHER_ADDRESS:
+        group = outage.group_key[outage.group_key.rfind(":{") + 1 :][:_ERROR_CHARS_MAX]
+        return f"has refused the group {group} and has since delivered only others, whose address may differ"
+    return "has delivered nothing since it failed with other settings"
 
 
 def _of_each_service(failing: Sequence[FailingIntegration]) -> tuple[FailingIntegration, ...]:

@@ -15,6 +15,12 @@ from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
 
 _ADDRESS_KEYS: Final = ("api_url", "url", "webhook_url", "smarthost")
+RECIPIENT_KEYS: Final = (
+    *("to", "channel", "room_id", "routing_key", "responders", "project"),
+    *("to_user", "to_party", "to_tag", "topic_arn", "target_arn", "phone_number"),
+)
+"""These keys of integrations choose among the recipients behind one destination."""
+_ACCOUNT_KEYS: Final = ("service_key", "api_key", "user_key", "chat_id", "channel_id")
 _HOST: Final = re.compile(r"://(?:[^/?#]*@)?([^/?#]*)")
 _DIGITS: Final = 8
 
@@ -22,6 +28,13 @@ _DIGITS: Final = 8
 def settings_digest(config: IntegrationConfig) -> str:
     """Changes with any key. Those at their defaults are left out, so that a version with a new key agrees."""
     return _digest(_plain(config))
+
+
+def address_digest(config: IntegrationConfig) -> str:
+    """Changes only with the keys that say where the messages go, and to whom."""
+    keys = [*_ADDRESS_KEYS, *RECIPIENT_KEYS, *_ACCOUNT_KEYS]
+    values = [getattr(config, key + ending, None) for key in keys for ending in ("", "_file")]
+    return _digest([config.kind, _plain(values)])
 
 
 def name_digest(receiver: str, kind: str) -> str:

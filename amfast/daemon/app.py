@@ -25,6 +25,7 @@ from amfast.answers.status import StatusQueries
 from amfast.cli.flags import Options
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.http import NetworkClient
+from amfast.cluster.isolation import Isolation
 from amfast.cluster.peer import Peer
 from amfast.config.extra import Extra
 from amfast.config.observability import EventRecorder
@@ -227,15 +228,7 @@ class App:
         self._site = self._build_site(self._coordinator, url)
         await self._coordinator.apply(config, restored.timers)
         await self._answers.note_restored()
-        changes = IntegrationChanges(
-            Path(options.storage_path),
-            self._coordinator,
-            self._answers.members,
-            self._environment,
-            self._clock,
-        )
-        await changes.recall()
-        self._folder.on_taken = partial(self._begin_writing, changes)
+        await self._follow_failures(self._coordinator)
         self.health.serve()
         self._slices.do(self._answers.begin(self._coordinator))
         if self._shared is not None:
@@ -247,6 +240,15 @@ class App:
         watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
         await watchers.begin(self._tasks, lambda: self._settled() is None)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
+
+    async def _follow_failures(self, coordinator: Coordinator) -> None:
+        """Have the failures of integrations follow the changes of the configuration, and of the network."""
+        folder, members = Path(self._options.storage_path), self._answers.members
+        changes = IntegrationChanges(folder, coordinator, members, self._environment, self._clock)
+        await changes.recall()
+        self._folder.on_taken = partial(self._begin_writing, changes)
+        if (peer := self._peer) is not None:
+            Isolation(peer.roster, self._clock, partial(coordinator.excuse_unreached, peer.name))
 
     async def _serve(self) -> None:
         await self._server.start()

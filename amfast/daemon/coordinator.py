@@ -40,13 +40,12 @@ from amfast.notify.failing import (
     Failing,
     IntegrationName,
     failing,
-    follow_configuration,
-    follow_moves,
     named_integrations,
 )
 from amfast.notify.failure_log import renew_outage
 from amfast.notify.fallback import FallbackSettings
 from amfast.notify.nflog import NotificationLog
+from amfast.notify.outage_changes import excuse_unreached, follow_configuration, follow_moves
 from amfast.notify.outgoing import Outgoing
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import Stage
@@ -220,11 +219,15 @@ class Coordinator:
         )
 
     async def follow_moves(self, since_ns: int) -> None:
-        """See :func:`amfast.notify.failing.follow_moves`."""
+        """See :func:`amfast.notify.outage_changes.follow_moves`."""
         used = {
             one.name: self.integrations(one.name) for one in self.config.receivers if self.is_used(one.name)
         }
         await in_steps(follow_moves(self.nflog, used, since_ns), self._parts.clock.pause)
+
+    def excuse_unreached(self, node: str, since_ns: int) -> None:
+        """See :func:`amfast.notify.outage_changes.excuse_unreached`."""
+        excuse_unreached(self.nflog, self.failing(), node, since_ns)
 
     async def renew_outages(self) -> None:
         """Keep the entries of the failing integrations from expiring."""

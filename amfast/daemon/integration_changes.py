@@ -82,9 +82,16 @@ class IntegrationChanges:
         times_ns: dict[str, dict[str, int]] = defaultdict(dict)
         for place, settings, at_ns in (line.rsplit(" ", 2) for line in lines):
             times_ns[place][settings] = max(int(at_ns), times_ns[place].get(settings, 0))
+        in_receivers = {
+            (place.partition(" ")[0], settings) for place in times_ns for settings in times_ns[place]
+        }
         for place, config, attempts in self._integrations():
             if is_own or place in times_ns:
-                attempts.changed_ns = times_ns[place].get(_short_digest(config), self._clock.now_ns())
+                settings = _short_digest(config)
+                attempts.changed_ns = times_ns[place].get(settings, self._clock.now_ns())
+                attempts.has_moved = (
+                    settings not in times_ns[place] and (place.partition(" ")[0], settings) in in_receivers
+                )
             yield
 
     def _present_lines(self) -> Generator[None, None, list[str]]:

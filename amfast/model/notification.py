@@ -155,6 +155,11 @@ class NotifyError(Exception):
         return error
 
     @property
+    def is_unreached(self) -> bool:
+        """Whether the service has given no answer, so that the cause may be the node's own network."""
+        return self.retry and self.reason in ("other", "contextCanceled", "contextDeadlineExceeded")
+
+    @property
     def is_too_many(self) -> bool:
         """Whether the service works, and asks the node to slow down."""
         return self.retry and self.reason == "rateLimited"

@@ -8,12 +8,13 @@ from typing import Final
 from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
 from amfast.events import NotNotified
 from amfast.model.notification import FailureReason, Integration, Notification, NotifyError
+from amfast.model.pace import DestinationOf
 from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
 from amfast.notify.failing import note_overdue, outage_of, was_sent
-from amfast.notify.failure_log import end_outage
+from amfast.notify.failure_log import note_delivery
 from amfast.notify.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
@@ -26,14 +27,20 @@ class AttemptReport:
     """Reports on what one flush does to deliver to one integration."""
 
     def __init__(
-        self, integration: Integration, attempts: Attempts, context: DeliveryContext, flush: Flush
+        self,
+        integration: Integration,
+        destination: DestinationOf,
+        attempts: Attempts,
+        context: DeliveryContext,
+        flush: Flush,
     ) -> None:
         self._integration = integration
+        self._destination = destination
         self._attempts = attempts
         self._context = context
         self._flush = flush
         self._counts = context.counts.of(integration.kind, flush.receiver)
-        self._key = b"", flush.receiver, integration.kind, integration.index
+        self._key = flush.group_key.encode(), flush.receiver, integration.kind, integration.index
         """Names the integration's outage. That of a fallback has the fallback's own name."""
         self.attempt = Attempt()
         self._logged_error = ""
@@ -49,6 +56,8 @@ class AttemptReport:
         """Report that an attempt begins."""
         self._counts.requests += 1
         self.is_unanswered = True
+        entry = self._context.nflog.peek(self._key)
+        self.attempt.entry_ns = 0 if entry is None else entry.timestamp_ns
         now_us = self._context.clock.monotonic_us()
         self._attempts.begin(self._flush.group_key, self.attempt, now_us, notification.alerts)
 
@@ -59,6 +68,7 @@ class AttemptReport:
         is_own_error = attempt.error and (attempt.outage is None or has_outlasted)
         attempt.outage = None if is_own_error else outage
         attempt.is_misdirected = error is not None and error.is_misdirected
+        attempt.is_unreached = error is None or error.is_unreached
         attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(attempt.took_us / 1e6)
         self._counts.failed_requests += not is_delivered
@@ -68,7 +78,7 @@ class AttemptReport:
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""
         self.attempt.error, self._attempts.flaw = "", notification.trouble
-        end_outage(self._context.nflog, self._key)
+        note_delivery(self._context.nflog, self._key)
         log = self._context.log
         if notification.trouble:
             attrs = {**self._log_fields(), "err": notification.trouble}
@@ -107,7 +117,9 @@ class AttemptReport:
         began_ns = now_ns - (now_us - (self.attempt.began_us or now_us)) * 1000
         entry = nflog.peek(due.key)
         if entry is None or entry is due.entry or not was_sent(entry, self._attempts):
-            outage = outage_of(self._attempts, due.key, why, began_ns, is_down=is_down and entry is due.entry)
+            down_ns = began_ns if is_down and entry is due.entry else 0
+            outage = outage_of(self._attempts, self._destination, due.key, self.attempt)
+            outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
 
     def paused(self, error: NotifyError) -> None:

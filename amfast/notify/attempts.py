@@ -44,6 +44,10 @@ class Attempt:
     """The outage that the error may be due to; None if it is the notification's own."""
     is_misdirected: bool = False
     """See :attr:`amfast.model.notification.NotifyError.is_misdirected`."""
+    entry_ns: int = 0
+    """The time of the group's entry in the notification log when it began; 0 if there was none."""
+    is_unreached: bool = True
+    """Whether the service has given no answer at all."""
     may_have_arrived: bool = False
     """Whether one of the attempts that have failed in a row has left the node and got no answer."""
 
@@ -68,6 +72,8 @@ class Attempts:
         self.config = config
         self.changed_ns = 0
         """When these settings took the integration's kind and index from others; 0 if they have not."""
+        self.has_moved = False
+        """Whether it had another index of its receiver before that."""
         self.flaw = ""
         """What did not work of the last notification that was delivered, such as a recipient who was refused."""
         self._last: Attempt | None = None
@@ -172,4 +178,4 @@ def note_changes(known: Sequence[Known], before: Sequence[Known], now_ns: int) -
         present = [(config, attempts) for config, attempts in known if config.kind == kind]
         for index, (config, attempts) in enumerate(present):
             if [config] != earlier[index : index + 1]:
-                attempts.changed_ns = now_ns
+                attempts.changed_ns, attempts.has_moved = now_ns, config in earlier

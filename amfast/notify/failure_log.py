@@ -12,6 +12,7 @@ gossiped like any other, and Alertmanager carries them along without looking at 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from enum import StrEnum
 from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
@@ -33,6 +34,22 @@ _KEY_CHARS_MAX: Final = 500
 # The outage of an integration. It is named by the key of any of its groups.
 
 
+class SetAside(StrEnum):
+    """Why an outage no longer counts, although no delivery has shown that its cause is gone."""
+
+    CHANGED = "changed"
+    """Some node has got other settings. The outage still holds where its own are in force."""
+    REMOVED = "removed"
+    """The same, but another integration has only moved to the index."""
+    OTHER_ADDRESS = "other address"
+    """Templates choose the address, and another group than the one that was refused has been delivered."""
+    CUT_OFF = "cut off"
+    """The node that got no answer could not reach its peers either, so its own network may have been the cause."""
+
+
+_SET_ASIDE: Final = {why.value: why for why in SetAside}
+
+
 class LoggedOutage(NamedTuple):
     """The entry of an outage. That of an earlier version may lack the error and the settings."""
 
@@ -50,12 +67,24 @@ class LoggedOutage(NamedTuple):
     node: str = ""
     group_key: str = ""
     """The group with which it began, so that a retest can take the same address."""
-    is_set_aside: bool = False
-    """Whether some node has got other settings since. It then holds only where ``settings`` are in force."""
-    is_removed: bool = False
-    """Whether the integration was not changed but removed, and another one has only moved to its index."""
+    set_aside: SetAside | None = None
     overdue_ns: int = 0
     """Since when its notification was overdue, if other groups have succeeded between then and ``since_ns``."""
+    address: str = ""
+    """See :func:`amfast.config.integration_digests.address_digest`."""
+    is_templated: bool = False
+    """Whether templates choose the address of the integration."""
+    is_unreached: bool = False
+    """Whether it began without any answer of the service."""
+
+    @property
+    def is_refusal(self) -> bool:
+        """Whether the service has refused for good, and was not down."""
+        return not (self.down_ns or self.is_unreached)
+
+    @property
+    def is_of_other_settings(self) -> bool:
+        return self.set_aside in (SetAside.CHANGED, SetAside.REMOVED)
 
 
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
@@ -67,21 +96,19 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     down_ns = _since_ns(texts) or 0
     if not (since_ns := _since_ns(texts, "failing") or down_ns):
         return None
-    error, settings = texts.get("error", "")[:_ERROR_CHARS_MAX], texts.get("settings", "")
-    send_resolved = texts.get("send_resolved") == "true"
-    node, group_key = writer_of(entry).name, texts.get("group", "")
-    is_set_aside, overdue_ns = "aside" in texts, _since_ns(texts, "overdue") or 0
     return LoggedOutage(
         since_ns,
         down_ns,
-        send_resolved,
-        error,
-        settings,
-        node,
-        group_key,
-        is_set_aside,
-        "removed" in texts,
-        overdue_ns,
+        send_resolved=texts.get("send_resolved") == "true",
+        error=texts.get("error", "")[:_ERROR_CHARS_MAX],
+        settings=texts.get("settings", ""),
+        node=writer_of(entry).name,
+        group_key=texts.get("group", ""),
+        set_aside=_SET_ASIDE.get(texts["aside"], SetAside.CHANGED) if "aside" in texts else None,
+        overdue_ns=_since_ns(texts, "overdue") or 0,
+        address=texts.get("address", ""),
+        is_templated="templated" in texts,
+        is_unreached="unreached" in texts,
     )
 
 
@@ -101,13 +128,20 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
         "settings": outage.settings,
         "group": outage.group_key[:_KEY_CHARS_MAX].encode(errors="replace").decode(),
     }
-    if outage.overdue_ns:
-        texts["overdue"] = str(outage.overdue_ns)
-    if outage.is_removed:
-        texts["removed"] = "true"
-    if outage.is_set_aside:
-        texts["aside"] = "true"
+    optional = {
+        "overdue": str(outage.overdue_ns or ""),
+        "aside": outage.set_aside or "",
+        "address": outage.address,
+        "templated": "true" if outage.is_templated else "",
+        "unreached": "true" if outage.is_unreached else "",
+    }
+    texts |= {name: str(text) for name, text in optional.items() if text}
     nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+
+
+def set_outage_aside(nflog: NotificationLog, key: Key, outage: LoggedOutage, why: SetAside) -> None:
+    """Keep an outage only as a warning. It no longer shortens the time of a fallback."""
+    write_outage(nflog, key, outage._replace(down_ns=0, set_aside=why))
 
 
 def renew_outage(nflog: NotificationLog, key: Key, now_ns: int) -> None:
@@ -128,16 +162,29 @@ def clock_since_ns(nflog: NotificationLog, key: Key, failing_ns: int) -> int:
     return min(failing_ns, outage_since_ns(nflog, key) or failing_ns)
 
 
-def has_succeeded_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int) -> bool:
+def has_ended_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int) -> bool:
     """Whether an outage has ended after an attempt began, whose failure is then no news."""
-    entry = nflog.peek(_outage_key(key))
-    return entry is not None and not entry.receiver_data and began_ns < entry.timestamp_ns <= now_ns
+    entry, outage = nflog.peek(_outage_key(key)), logged_outage(nflog, key)
+    if entry is None or (outage is not None and outage.set_aside is not SetAside.CUT_OFF):
+        return False
+    return began_ns < entry.timestamp_ns <= now_ns
 
 
 def end_outage(nflog: NotificationLog, key: Key) -> None:
-    """Note that an integration has taken a message."""
+    """Note that an integration works, or is gone."""
     if logged_outage(nflog, key) is not None:
         nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS)
+
+
+def note_delivery(nflog: NotificationLog, key: Key) -> None:
+    """Note that an integration has taken a message of the group in the key."""
+    if (outage := logged_outage(nflog, key)) is None:
+        return
+    is_other_group = key[0].decode(errors="replace")[:_KEY_CHARS_MAX] != outage.group_key
+    if not (outage.is_templated and outage.is_refusal and is_other_group) or outage.is_of_other_settings:
+        end_outage(nflog, key)
+    elif outage.set_aside is None:
+        set_outage_aside(nflog, key, outage, SetAside.OTHER_ADDRESS)
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
@@ -149,7 +196,7 @@ def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
         and (entry.firing or outage.send_resolved)
         and entry.timestamp_ns > max(outage.since_ns, outage.down_ns)
     ):
-        end_outage(nflog, entry[:4])
+        note_delivery(nflog, entry[:4])
 
 
 # The failure of one group's notification

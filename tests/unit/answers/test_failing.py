@@ -374,11 +374,13 @@ def test_a_failure_keeps_its_beginning_when_its_alert_ends_after_another_group_h
         assert nodes.get("receivers")[0]["integrations"][0]["failingSince"][:19] == since[:19]
 
 
-def test_an_integration_that_moves_up_for_a_dead_one_gets_no_warning():
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_an_integration_that_moves_up_for_a_dead_one_gets_no_warning(is_restarted):
     with Nodes(CONFIG.replace(PAGE, f"{PAGE}, {OTHER}"), 1, "page other") as nodes:
         lose_a_page(nodes)
         nodes.config = CONFIG.replace(PAGE, OTHER)
-        nodes.reload()
+        nodes.restart(0) if is_restarted else nodes.reload()
+        nodes.pass_s(30)
         health = nodes.get("cluster")
         assert (health["problems"], health["warnings"]) == ([], [])
 

@@ -1,0 +1,112 @@
+"""What becomes of an outage (``failing.py``) when the configuration changes, or after its node was cut off.
+
+The entry of an outage is stored under a place: a receiver, a kind and an index. It belongs to the integration with the
+settings that have failed, and follows that to another place.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterable, Mapping, Sequence
+
+from amfast.config.integration_digests import address_digest, settings_digest
+from amfast.notify.attempts import Known
+from amfast.notify.failing import IntegrationName, named_integrations
+from amfast.notify.failure_log import (
+    LoggedOutage,
+    SetAside,
+    end_outage,
+    logged_outage,
+    outage_of_entry,
+    set_outage_aside,
+    write_outage,
+)
+from amfast.notify.nflog import NotificationLog
+from amfast.runtime.slices import portions
+
+
+def follow_configuration(
+    nflog: NotificationLog, receiver: str, known: Sequence[Known], before: Sequence[Known]
+) -> None:
+    """Set the outages of the integrations that have changed aside. One that has only moved takes its outage along.
+
+    They are not ended, because other nodes may keep the old settings, and this one may go back to them.
+    """
+    configs = {(b"", *name): config for name, config, _ in named_integrations(receiver, known)}
+    # After a restart the earlier list is not known, but the last one may have moved up by a place.
+    keys = configs.keys() | {(*key[:3], key[3] + 1) for key in configs}
+    keys |= {(b"", *name) for name, _, _ in named_integrations(receiver, before)}
+    outages = {key: outage for key in sorted(keys) if (outage := logged_outage(nflog, key))}
+    settings = {key: settings_digest(config) for key, config in configs.items()} if outages else {}
+    staying = {key for key, outage in outages.items() if outage.settings in ("", settings.get(key))}
+    displaced = {outage.settings: outage for key, outage in outages.items() if key not in staying}
+    for key in sorted(keys - staying):
+        if (outage := displaced.pop(settings.get(key, ""), None)) is not None:
+            write_outage(nflog, key, outage)
+        elif key in outages and outages[key].settings in settings.values():
+            end_outage(nflog, key)
+        elif key in outages and not outages[key].is_of_other_settings:
+            set_outage_aside(nflog, key, outages[key], SetAside.CHANGED)
+
+
+def follow_moves(
+    nflog: NotificationLog, used: Mapping[str, Sequence[Known]], since_ns: int
+) -> Generator[None, None, None]:
+    """Give an integration that is new since a time the outage that it had in another place.
+
+    If only its address is the same as there, the outage is set aside.
+    """
+    present = {
+        name: (config, attempts)
+        for receiver, known in used.items()
+        for name, config, attempts in named_integrations(receiver, known)
+    }
+    outages, with_past = yield from _outages_and_names(nflog)
+    left = [(name, one) for name, one in outages.items() if one.is_of_other_settings or name not in present]
+    by_settings = {outage.settings: (name, outage) for name, outage in left}
+    by_address = {outage.address: (name, outage) for name, outage in left}
+    for name, (config, attempts) in present.items() if left else ():
+        yield
+        if name in with_past and attempts.changed_ns < since_ns:
+            continue
+        with_same_settings = by_settings.get(settings_digest(config))
+        found, key = with_same_settings or by_address.get(address_digest(config)), (b"", *name)
+        if found is None or found[0] == name:
+            if attempts.has_moved and (own := logged_outage(nflog, key)) and own.is_of_other_settings:
+                set_outage_aside(nflog, key, own, SetAside.REMOVED)
+            continue
+        old_name, outage = found
+        if with_same_settings:
+            write_outage(
+                nflog, key, outage._replace(set_aside=None) if outage.is_of_other_settings else outage
+            )
+        elif logged_outage(nflog, key) is None:
+            set_outage_aside(nflog, key, outage, SetAside.CHANGED)
+        if old_name not in present:
+            end_outage(nflog, (b"", *old_name))
+
+
+def _outages_and_names(
+    nflog: NotificationLog,
+) -> Generator[None, None, tuple[dict[IntegrationName, LoggedOutage], set[IntegrationName]]]:
+    """All outages of the log, and the names of all integrations of which it has any entry."""
+    outages, names = {}, set()
+    for entries in portions(nflog.entries()):
+        for entry in entries:
+            key = outage_of_entry(entry)
+            names.add((key or entry)[1:4])
+            if key and (outage := logged_outage(nflog, key)):
+                outages[key[1:]] = outage
+        yield
+    return outages, names
+
+
+def excuse_unreached(
+    nflog: NotificationLog, names: Iterable[IntegrationName], node: str, since_ns: int
+) -> None:
+    """Set aside the outages that a node has begun without an answer, since a time at which it was cut off."""
+    for key in [(b"", *name) for name in names]:
+        outage = logged_outage(nflog, key)
+        if outage is None or outage.set_aside or outage.node != node:
+            continue
+        if outage.is_unreached and (outage.overdue_ns or outage.since_ns) >= since_ns:
+            set_outage_aside(nflog, key, outage, SetAside.CUT_OFF)

@@ -1,0 +1,95 @@
+"""A failure that ends without proof that its cause is gone leaves a warning."""
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.answers.test_failing import ALERT, CONFIG, failing, lose_a_page, retest
+
+
+def warnings(nodes, node=0):
+    return [warning["text"].partition(";")[0] for warning in nodes.get("cluster", node)["warnings"]]
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize(("address", "count"), [("page/'", 1), ("page/of-another-team'", 0)])
+def test_a_receiver_that_is_renamed_and_changed_at_once_is_known_by_its_address(address, count, is_restarted):
+    with Nodes(CONFIG) as nodes:
+        lose_a_page(nodes)
+        nodes.config = CONFIG.replace(": page", ": oncall").replace("page/'", f"{address}, max_alerts: 50")
+        nodes.restart(0) if is_restarted else nodes.reload()
+        nodes.pass_s(30)
+        assert nodes.get("cluster")["problems"] == []
+        assert (
+            warnings(nodes)
+            == ["oncall/webhook[0] has delivered nothing since it failed with other settings"] * count
+        )
+
+
+@pytest.mark.parametrize("count", [1, 2])
+@pytest.mark.parametrize("is_retested", [False, True])
+def test_a_delivery_to_another_templated_address_leaves_a_warning(count, is_retested, monkeypatch):
+    async def refuse(*_):
+        return 404
+
+    with Nodes(CONFIG.replace("http://page/", "http://{{ .GroupLabels.i }}/"), count, "page other") as nodes:
+        with monkeypatch.context() as patch:
+            patch.setattr(nodes.receivers["page"], "take", refuse)
+            nodes.post({"i": "page"}, ends_in_s=100)
+            nodes.pass_s(900)
+        nodes.post({"i": "other"}, ends_in_s=100)
+        nodes.pass_s(900)
+        assert failing(nodes) == []
+        assert warnings(nodes) == [
+            'page/webhook[0] has refused the group {i="page"} and has since delivered only others, '
+            "whose address may differ"
+        ]
+        retest(nodes, "page") if is_retested else nodes.post({"i": "page"})
+        nodes.pass_s(60)
+        assert warnings(nodes) == []
+
+
+@pytest.mark.parametrize("off_s", [420, 430, 900])
+@pytest.mark.parametrize("interval", ["30s", "5m"])
+@pytest.mark.parametrize("is_resolved", [False, True])
+def test_a_node_that_was_off_the_network_leaves_no_working_pager_failing(off_s, interval, is_resolved):
+    with Nodes(CONFIG.replace("30s", interval), 3) as nodes:
+        nodes.post(ALERT, ends_in_s=240)
+        nodes.pass_s(60)
+        heal, nodes.receivers["page"].cut_off = nodes.cut_off(2), {2}
+        nodes.post(ALERT, began_s=60, ends_in_s=0 if is_resolved else 9000, only=0)
+        nodes.pass_s(off_s)
+        heal()
+        nodes.receivers["page"].cut_off = set()
+        nodes.pass_s(900)
+        assert [failing(nodes, index) for index in range(3)] == [[]] * 3
+
+
+def test_a_node_that_was_off_the_network_leaves_a_warning_if_nothing_was_delivered_since():
+    with Nodes(CONFIG, 2) as nodes:
+        heal, nodes.receivers["page"].cut_off = nodes.cut_off(1), {1}
+        nodes.post(ALERT, ends_in_s=100, only=1)
+        nodes.pass_s(200)
+        nodes.silence("i=a", for_s=9000, node=1)
+        nodes.pass_s(200)
+        heal()
+        nodes.pass_s(900)
+        assert failing(nodes) == []
+        assert warnings(nodes) == [
+            "page/webhook[0] has delivered nothing since a node could reach neither it nor its peers"
+        ]
+
+
+@pytest.mark.parametrize(("mode", "is_peer_killed"), [("fails", False), ("hangs", True), ("refuses", True)])
+def test_a_failure_of_a_lonely_node_stays_if_the_service_has_answered_or_the_peer_was_dead(
+    mode, is_peer_killed
+):
+    with Nodes(CONFIG, 2) as nodes:
+        heal = nodes.cut_off(1)
+        if is_peer_killed:
+            nodes.crash(1)
+        lose_a_page(nodes, mode)
+        heal()
+        if is_peer_killed:
+            nodes.start(1)
+        nodes.pass_s(120)
+        assert failing(nodes) == [0]
