@@ -6,27 +6,26 @@ of the alert's incident until its last notification can have been answered. :met
 
 from __future__ import annotations
 
-import asyncio
 import json
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from itertools import dropwhile
 from typing import Any, Final
 
+from amfast.config.types import InhibitRule
 from amfast.explain.explanation import Past
-from amfast.explain.past import Mention, SourceChange, past_of
+from amfast.explain.inhibition_ends import AskHistory, Sources
+from amfast.explain.past import Mention, past_of
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.coverage import Coverage, Gap
-from amfast.model.entry_kinds import CHANGES, OF_FLUSHES
+from amfast.model.entry_kinds import OF_FLUSHES
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 
-AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
 FindSilence = Callable[[str], Silence | None]
 
 _INTERRUPTIONS: Final = ("started", "stopped", "lost")
@@ -36,8 +35,6 @@ _SHARED_SIZE: Final = 100
 _OWN_SIZE: Final = 1000
 """The same for the page of one alert, which is read if others have filled the shared one."""
 _OWN_PAGES_MAX: Final = 10
-_SOURCES_MAX: Final = 10
-"""One request looks up the ends of so many alerts that have inhibited, those of the latest entries."""
 _ANSWER_NS: Final = 60 * NS
 """A notification may be answered this long after its alert's end, and a member be missed as long after its death."""
 
@@ -97,7 +94,12 @@ class Inquiry:
     """Asks the history when that is first needed. Without ``ask``, ``lack`` says why there is no history."""
 
     def __init__(
-        self, ask: AskHistory | None, lack: str, matchers: Sequence[Matcher], find_silence: FindSilence
+        self,
+        ask: AskHistory | None,
+        lack: str,
+        matchers: Sequence[Matcher],
+        find_silence: FindSilence,
+        rules: Sequence[InhibitRule],
     ) -> None:
         self._find_silence = find_silence
         self._ask = ask
@@ -105,7 +107,7 @@ class Inquiry:
         self._matchers = matchers
         self._shared: Evidence | None = None
         self._own_pages = 0
-        self._sources: dict[str, Sequence[SourceChange]] = {}
+        self._sources = None if ask is None else Sources(ask, rules)
 
     async def of_all(self) -> Evidence:
         """The page of the alerts that fulfil the matchers."""
@@ -123,7 +125,7 @@ class Inquiry:
         if not shared.is_too_short(needed_ns) or self._own_pages >= _OWN_PAGES_MAX:
             return shared
         self._own_pages += 1
-        own = await self._read(_matchers_of(labels), _OWN_SIZE)
+        own = await self._read([Matcher(MatchType.EQUAL, *label) for label in labels.items()], _OWN_SIZE)
         return shared if own.has_failed else own
 
     async def of_any(self) -> Evidence:
@@ -131,13 +133,13 @@ class Inquiry:
         return await self._read((), _SHARED_SIZE)
 
     async def _read(self, matchers: Sequence[Matcher], size: int) -> Evidence:
-        if self._ask is None:
+        if self._ask is None or self._sources is None:
             return Evidence(lack=self._lack)
         try:
             query = HistoryQuery(matchers, kinds=_KINDS, limit=size, alerts=size)
             page = json.loads(await self._ask(query))
             if matchers:
-                await self._read_sources(self._ask, page)
+                await self._sources.look_up(page["entries"])
             return _evidence_in(page, self._find_silence, self._sources)
         except NoHistory as error:
             why = str(error)
@@ -147,40 +149,11 @@ class Inquiry:
             why = "an entry cannot be read"
         return Evidence(lack=f"the history cannot be asked: {why}", has_failed=True)
 
-    async def _read_sources(self, ask: AskHistory, page: Any) -> None:  # noqa: ANN401 - JSON
-        """Look up when the alerts have begun and ended that have inhibited those of a page."""
-        causes = (entry["by"] for entry in page["entries"] if entry["event"] == "inhibited")
-        new = {by["fingerprint"]: by["labels"] for by in causes if by["fingerprint"] not in self._sources}
-        wanted = [source for source in new.items() if source[1]][: _SOURCES_MAX - len(self._sources)]
-        courses = await asyncio.gather(*(_changes_of(ask, *source) for source in wanted))
-        self._sources |= {
-            fingerprint: course for (fingerprint, _), course in zip(wanted, courses, strict=True)
-        }
-
-
-async def _changes_of(ask: AskHistory, fingerprint: str, labels: Labels) -> Sequence[SourceChange]:
-    """The latest starts and ends of an alert, from a start on and the earliest first; none if the search fails."""
-    try:
-        page = json.loads(await ask(HistoryQuery(_matchers_of(labels), kinds=CHANGES, limit=_OWN_SIZE)))
-        changes = [
-            SourceChange(parse_rfc3339(alert.get("endsAt") or entry["at"]).ns, entry["event"] == "ended")
-            for entry in reversed(page["entries"])
-            for alert in entry["alerts"]
-            if alert["fingerprint"] == fingerprint
-        ]
-    except (NoHistory, TooMuch, *NONSENSE):
-        return ()
-    return list(dropwhile(lambda change: change.is_end, changes))
-
-
-def _matchers_of(labels: Labels) -> list[Matcher]:
-    return [Matcher(MatchType.EQUAL, *label) for label in labels.items()]
-
 
 def _evidence_in(
     page: Any,  # noqa: ANN401 - JSON
     find_silence: FindSilence,
-    sources: Mapping[str, Sequence[SourceChange]],
+    sources: Sources,
 ) -> Evidence:
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)
@@ -195,7 +168,7 @@ def _evidence_in(
         if entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0)) > len(entry["alerts"]):
             evidence.unread_ns = max(evidence.unread_ns, at_ns)
         silence = find_silence(entry["by"]["silence"]) if entry["event"] == "silenced" else None
-        source = sources.get(entry["by"]["fingerprint"], ()) if entry["event"] == "inhibited" else ()
+        source = sources.course_of(entry["by"]["fingerprint"]) if entry["event"] == "inhibited" else ()
         for alert in entry["alerts"]:
             mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence, source))
     if page["next"]:

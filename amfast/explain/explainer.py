@@ -20,14 +20,15 @@ from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.explain import explanation as ex
 from amfast.explain.dry_run import key_of
-from amfast.explain.evidence import AskHistory, Evidence, Inquiry
+from amfast.explain.evidence import Evidence, Inquiry
 from amfast.explain.explanation_json import as_json
 from amfast.explain.fallback import failure_of, fallback_of
 from amfast.explain.forecast import Forecast, due_us
+from amfast.explain.inhibition_ends import AskHistory
 from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
-from amfast.explain.past import may_have_fired_ns
+from amfast.explain.past import add_taking_over, may_have_fired_ns
 from amfast.explain.wording import ARRIVAL_NS, ON_TIME_NS, UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
@@ -109,7 +110,7 @@ async def explain(
             if parts.has_history
             else "the history is switched off"
         )
-        inquiry = Inquiry(parts.history, lack, matchers, parts.silences.get)
+        inquiry = Inquiry(parts.history, lack, matchers, parts.silences.get, parts.inhibitor().rules)
         gone = [] if found else [of_alert for of_alert, _ in (await inquiry.of_all()).alerts.values()]
         explainer = _Explainer(parts, inquiry, at_ns)
         explanations = [await explainer.explanation(alert.labels, alert) for alert in found]
@@ -220,6 +221,7 @@ class _Explainer:
         if about.is_over:
             about = await self._with_past(about, fingerprint, alert)
             ends_at_ns = ends_at_ns and _end_ns(alert, about.past)
+            add_taking_over(about.past or ex.Past(), filter(None, map(self._parts.silences.get, silence_ids)))
         groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
         if about.evidence is None and self._needs_history(about, alert, groups):
             about = await self._with_past(about, fingerprint, alert)

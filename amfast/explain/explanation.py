@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple
 
 from amfast.matching.matcher import Matcher
+from amfast.model.alert import NEVER_NS
 from amfast.model.coverage import Coverage
 from amfast.model.labels import Labels
 from amfast.model.members import shown_name
@@ -239,6 +240,11 @@ class PastMute(NamedTuple):
     ends_ns: int | None = None
     is_end_known: bool = False
     """Otherwise there is none, or it is that which a silence had at the flush, and may have been changed since."""
+
+    @property
+    def known_end_ns(self) -> int:
+        """Its end, or never if that is not known."""
+        return (self.ends_ns or NEVER_NS) if self.is_end_known else NEVER_NS
 
 
 @dataclass(slots=True)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import LastNotification, Past, PastMute, PastRoute
+from amfast.explain.inhibition_ends import SourceChange, end_of
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
@@ -22,13 +23,6 @@ _BATCH_NS: Final = 6 * NS
 """The mutes of one write share an entry, whose time is that of the first and may be this much too early for others."""
 
 
-class SourceChange(NamedTuple):
-    """A start or an end of an alert that has inhibited another."""
-
-    at_ns: int
-    is_end: bool
-
-
 class Mention(NamedTuple):
     """An entry of the history, and one alert as the entry has it."""
 
@@ -38,7 +32,7 @@ class Mention(NamedTuple):
     silence: Silence | None = None
     """The silence of the entry as it is now, unless the node has forgotten it. Its end may have changed since."""
     source: Sequence[SourceChange] = ()
-    """The starts and ends of the alert that has inhibited, the earliest first; empty if they are not known."""
+    """See :meth:`amfast.explain.inhibition_ends.Sources.course_of`."""
     inhibited_until_ns: int | None = None
 
     @property
@@ -89,23 +83,22 @@ def _with_own_ends(mentions: Sequence[Mention]) -> list[Mention]:
 
 
 def _with_ends_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
-    """Give each inhibition the end of its source.
-
-    A source may end and come back between two flushes, which leaves no new entry of the inhibited alert. So the end is
-    that of the source's last firing that began before the alert's next entry.
-    """
+    """Give each inhibition the end of its source, unless a page shows that it was over before, as after a reload."""
+    routes = (
+        route for mention in mentions if mention.kind == "fired" for route in mention.alert.get("routes", ())
+    )
+    interval_ns = min((_route(route).group_interval_ns for route in routes), default=0)
     found: list[Mention] = []
-    next_ns = NEVER_NS
+    next_ns = paged_ns = NEVER_NS
     for mention in mentions:
-        starts_ns = (
-            change.at_ns for change in mention.source if not change.is_end and change.at_ns < next_ns
-        )
-        fired_ns = max([mention.at_ns, *starts_ns])
-        ends_ns = (change.at_ns for change in mention.source if change.is_end and change.at_ns >= fired_ns)
-        is_recorded = bool(mention.source) and mention.source[0].at_ns <= mention.at_ns + _BATCH_NS
-        found.append(mention._replace(inhibited_until_ns=next(ends_ns, None)) if is_recorded else mention)
-        if mention.kind in ("ended", "inhibited") or _is_page(mention):
+        ends_ns = end_of(mention.source, mention.at_ns + _BATCH_NS, interval_ns, next_ns)
+        found.append(mention._replace(inhibited_until_ns=ends_ns) if (ends_ns or 0) <= paged_ns else mention)
+        if mention.kind == "inhibited":
+            next_ns = _ns(mention.entry["by"].get("startsAt", mention.entry["at"])) - NS
+        elif mention.kind == "ended":
             next_ns = mention.at_ns
+        elif _is_page(mention):
+            next_ns = paged_ns = mention.at_ns
     return found
 
 
@@ -300,6 +293,17 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
                 past.acknowledged_earlier = [mute]
 
 
+def add_taking_over(past: Past, silences: Iterable[Silence]) -> None:
+    """Add the silences that have taken over from a mute of the last firing. No flush need have found them."""
+    for silence in sorted(silences, key=lambda silence: silence.starts_at_ns) if past.mutes else ():
+        ended_ns = max(mute.known_end_ns for mute in past.mutes.values())
+        if silence.starts_at_ns <= ended_ns < min(silence.ends_at_ns, past.ends_at_ns or 0):
+            began_ns = silence.acknowledged_at_ns if silence.is_acknowledgement else silence.starts_at_ns
+            times = PastMute(ended_ns, began_ns, silence.ends_at_ns, is_end_known=True)
+            words = _silenced(silence.created_by, silence.comment, is_acknowledged=silence.is_acknowledgement)
+            past.mutes[words] = _joined(past.mutes.get(words, times), times)
+
+
 def _joined(first: PastMute, second: PastMute) -> PastMute:
     """Two mutes with the same words, such as a silence and its copy, last until the later end."""
     last = max(first, second, key=lambda mute: mute.ends_ns or NEVER_NS)
@@ -342,9 +346,12 @@ def _integration(mention: Mention) -> tuple[str, str]:
 def _mute(kind: str, by: Any) -> str:  # noqa: ANN401 - JSON
     if kind == "inhibited":
         return f"inhibited by {by['labels'].get('alertname') or 'the alert ' + by['fingerprint']}"
-    who = f" by {by['createdBy']}" if by["createdBy"] else ""
-    why = f" ({by['comment']})" if by["comment"] else ""
-    return f"{'acknowledged' if 'acknowledgedAt' in by else 'silenced'}{who}{why}"
+    return _silenced(by["createdBy"], by["comment"], is_acknowledged="acknowledgedAt" in by)
+
+
+def _silenced(created_by: str, comment: str, *, is_acknowledged: bool) -> str:
+    who, why = f" by {created_by}" if created_by else "", f" ({comment})" if comment else ""
+    return f"{'acknowledged' if is_acknowledged else 'silenced'}{who}{why}"
 
 
 def _ns(text: str) -> int:

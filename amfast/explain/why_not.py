@@ -10,7 +10,6 @@ from collections.abc import Collection, Sequence
 
 from amfast.explain.explanation import Explanation, Group, Integration, Past, PastMute, PastRoute
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, UNANSWERED, listed, moment
-from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 
@@ -123,6 +122,8 @@ def _mutes_of(past: Past) -> list[str]:
         before_ns, after_ns = _time_beside(past, [mute])
         since = f" from {moment(mute.began_ns or 0)}" if before_ns else ""
         until = f" until {moment(mute.ends_ns or 0)}" if after_ns else ""
+        if mute.ends_ns is not None and not mute.is_end_known:
+            until = " until a time that the node no longer knows"
         mutes.append(words + since + until)
     return mutes
 
@@ -130,7 +131,7 @@ def _mutes_of(past: Past) -> list[str]:
 def _time_beside(past: Past, mutes: Collection[PastMute]) -> tuple[int, int]:
     """For how long the last firing is known to have lasted before the first of some mutes, and after the last."""
     before_ns = min(mute.began_ns or 0 for mute in mutes) - past.arrived_ns
-    ended_ns = max((mute.ends_ns or NEVER_NS) if mute.is_end_known else NEVER_NS for mute in mutes)
+    ended_ns = max(mute.known_end_ns for mute in mutes)
     return before_ns if before_ns > ARRIVAL_NS else 0, max((past.ends_at_ns or 0) - ended_ns, 0)
 
 

@@ -65,7 +65,7 @@ class Inhibitor:
         self._clock = clock
         self._on_forgotten = on_forgotten
         self._later = later
-        self._rules = rules
+        self.rules = rules
         self._sides = RuleSides(rules)
         self._equals = [Equal(names) for names in self._sides.equals]
         self._sources: LargeDict[int, Source] = LargeDict()
@@ -305,7 +305,7 @@ class Inhibitor:
                 found = targets.found = self._firing_against(targets, now_ns)
             if found[0] < first:
                 first, source = found
-        return None if source is None else (self._rules[first], source.alert)
+        return None if source is None else (self.rules[first], source.alert)
 
     def _firing_against(self, targets: Targets, now_ns: int) -> Found:
         """Find the first rule and its source for targets that agree in some equal labels."""

@@ -53,8 +53,9 @@ def test_a_source_that_comes_back_between_two_flushes_goes_on_inhibiting(nodes: 
     assert "Nobody was notified that it fired: it was inhibited by RackDown." in text(nodes)
 
 
-def test_a_second_source_goes_on_inhibiting(nodes: Nodes) -> None:
-    nodes.post(PAGE, ends_in_s=900)
+@pytest.mark.parametrize("for_s", [270, 900])
+def test_a_second_source_goes_on_inhibiting(nodes: Nodes, for_s: int) -> None:
+    nodes.post(PAGE, ends_in_s=for_s)
     nodes.post(RACK | {"rack": "1"}, ends_in_s=120)
     nodes.pass_s(100)
     nodes.post(RACK | {"rack": "2"}, ends_in_s=2000)
@@ -83,3 +84,40 @@ def test_the_time_after_a_silence_may_be_too_short_for_an_escalation(nodes: Node
     nodes.silence("instance=a", for_s=600)
     fire(nodes, SLOW | {"instance": "a"}, 1200)
     assert "until 09:10:30Z, and the rest of its time was less than the min_age of 15m." in text(nodes)
+
+
+def test_a_silence_that_takes_over_between_two_flushes_is_named(nodes: Nodes) -> None:
+    nodes.post(RACK, ends_in_s=120)
+    nodes.silence("instance=a", from_s=100, for_s=600)
+    fire(nodes, PAGE, 270)
+    assert "RackDown until 08:02:30Z and silenced by ops@example.org (node drain) from 08:02:10Z." in text(
+        nodes
+    )
+
+
+def test_an_inhibition_does_not_reach_over_a_long_pause_of_its_source(nodes: Nodes) -> None:
+    nodes.pass_s(3600)
+    nodes.post(SLOW | {"instance": "a"})
+    fire(nodes, RACK, 100)
+    nodes.pass_s(600)
+    fire(nodes, RACK, 60)
+    assert "it was inhibited by RackDown from 09:00:30Z until 09:02:10Z" in text(nodes)
+
+
+def test_an_inhibition_whose_rule_was_removed_does_not_last_beyond_the_page(nodes: Nodes) -> None:
+    nodes.post(RACK, PAGE, ends_in_s=2000)
+    nodes.pass_s(400)
+    nodes.config = CONFIG.replace("alertname=RackDown", "alertname=Other")
+    nodes.reload()
+    assert "it was inhibited by RackDown from 08:00:30Z." in text(nodes)
+
+
+def test_a_silence_that_the_node_has_forgotten_is_not_said_to_have_lasted(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.silence("instance=a", for_s=60)
+        fire(nodes, PAGE, 270)
+        nodes.restart(0)
+        nodes.crash(0)
+        nodes.pass_s(6 * 86_400)
+        nodes.start(0)
+        assert "(node drain) until a time that the node no longer knows." in text(nodes)

@@ -1,0 +1,122 @@
+"""Finds when the inhibitions of a page of the history have ended.
+
+An entry names one source, such as ``RackDown{rack="7"}``. The sentences name it only as RackDown, and another alert of
+that name may have taken over before the next flush. So the course of all these alerts is read together.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import suppress
+from itertools import zip_longest
+from typing import Any, Final, NamedTuple
+
+from amfast.config.types import InhibitRule
+from amfast.history.query import HistoryQuery, NoHistory, TooMuch
+from amfast.matching.budget import Budget, OverBudgetError
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.model.entry_kinds import CHANGES
+from amfast.model.labels import make_labels
+from amfast.model.members import NONSENSE
+from amfast.model.timestamp import parse_rfc3339
+
+AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
+
+_SOURCES_MAX: Final = 100
+_SEARCHES_MAX: Final = 10
+"""One request searches the history so often, for the sources of the latest entries."""
+_PAGE_SIZE: Final = 1000
+
+
+class SourceChange(NamedTuple):
+    """A moment at which the first of some sources began to fire, or the last one ended."""
+
+    at_ns: int
+    is_end: bool
+
+
+class Sources:
+    """The courses of the sources that one request has looked up."""
+
+    def __init__(self, ask: AskHistory, rules: Sequence[InhibitRule]) -> None:
+        self._ask = ask
+        self._rules = rules
+        self._matchers_of: dict[str, tuple[Matcher, ...]] = {}
+        self._courses: dict[tuple[Matcher, ...], Sequence[SourceChange]] = {}
+
+    def course_of(self, fingerprint: str) -> Sequence[SourceChange]:
+        """The latest changes of a source, from a start on and the earliest first; none if they are not known."""
+        return self._courses.get(self._matchers_of.get(fingerprint, ()), ())
+
+    async def look_up(self, entries: Sequence[Any]) -> None:
+        """Read the courses of the sources that some entries name."""
+        inhibitions = (entry for entry in entries if entry["event"] == "inhibited" and entry["alerts"])
+        by_source = {entry["by"]["fingerprint"]: entry for entry in inhibitions if entry["by"]["labels"]}
+        new = [source for source in by_source if source not in self._matchers_of][:_SOURCES_MAX]
+        self._matchers_of |= {source: tuple(self._matchers(by_source[source])) for source in new}
+        wanted = [
+            matchers
+            for matchers in dict.fromkeys(self._matchers_of.values())
+            if matchers not in self._courses
+        ]
+        wanted = wanted[: _SEARCHES_MAX - len(self._courses)]
+        self._courses |= dict(zip(wanted, await asyncio.gather(*map(self._read, wanted)), strict=True))
+
+    def _matchers(self, entry: Any) -> list[Matcher]:  # noqa: ANN401 - JSON
+        """Select the alerts that have the name of an entry's source and inhibit the same, or else only that one."""
+        source, target = make_labels(entry["by"]["labels"]), make_labels(entry["alerts"][0]["labels"])
+        budget = Budget()
+        with suppress(OverBudgetError):
+            for rule in self._rules if "alertname" in source else ():
+                if (
+                    rule.name == entry["by"]["rule"]
+                    and all(source.get(name) == target.get(name) for name in rule.equal)
+                    and all(matcher.matches_labels(source, budget) for matcher in rule.source)
+                    and all(matcher.matches_labels(target, budget) for matcher in rule.target)
+                ):
+                    names = "alertname", *rule.equal
+                    return [
+                        *(Matcher(MatchType.EQUAL, name, source.get(name, "")) for name in names),
+                        *rule.source,
+                    ]
+        return [Matcher(MatchType.EQUAL, *label) for label in source.items()]
+
+    async def _read(self, matchers: Sequence[Matcher]) -> Sequence[SourceChange]:
+        try:
+            query = HistoryQuery(matchers, kinds=CHANGES, limit=_PAGE_SIZE, alerts=_PAGE_SIZE)
+            return list(_course(json.loads(await self._ask(query))["entries"]))
+        except (NoHistory, TooMuch, *NONSENSE):
+            return ()
+
+
+def _course(entries: Sequence[Any]) -> Iterator[SourceChange]:
+    """The changes in entries that come the latest first."""
+    firing: set[str] = set()
+    for entry in reversed(entries):
+        fingerprints = {alert["fingerprint"] for alert in entry["alerts"]}
+        if entry["event"] == "fired":
+            if not firing:
+                yield SourceChange(parse_rfc3339(entry["at"]).ns, is_end=False)
+            firing |= fingerprints
+        elif firing and not (firing := firing - fingerprints):
+            yield SourceChange(
+                max(parse_rfc3339(alert["endsAt"]).ns for alert in entry["alerts"]), is_end=True
+            )
+
+
+def end_of(course: Sequence[SourceChange], found_ns: int, interval_ns: int, next_ns: int) -> int | None:
+    """When an inhibition has ended that a flush has found; None if it has not, or that is not known.
+
+    A source may end and come back between two flushes, which leaves no new entry of the inhibited alert. So the
+    inhibition goes on over a pause that is shorter than the interval, up to the alert's next entry at ``next_ns``.
+    """
+    starts = [place for place, change in enumerate(course) if not change.is_end and change.at_ns <= found_ns]
+    if not starts:
+        return None
+    later = course[starts[-1] + 1 :]
+    for end, start in zip_longest(later[::2], later[1::2]):
+        if start is None or start.at_ns >= min(end.at_ns + interval_ns, next_ns):
+            return int(end.at_ns)
+    return None
