@@ -25,6 +25,7 @@ from amfast.model.cluster_health import (
 )
 from amfast.model.metric import Measured
 from amfast.model.timestamp import NS
+from amfast.notify.failed_addresses import failed_addresses
 from amfast.notify.failing import named_integrations, untried_outage
 from amfast.notify.failure_log import LoggedOutage, SetAside
 from amfast.runtime.clock import Clock
@@ -149,13 +150,19 @@ class Health:
             yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
 
     def _untried(self) -> Iterator[str]:
-        in_force = self._in_force
+        in_force, failing = self._in_force, self._in_force.failing()
         for receiver in filter(in_force.is_used, (receiver.name for receiver in in_force.config.receivers)):
             for name, _, attempts in named_integrations(receiver, in_force.integrations(receiver)):
                 if outage := untried_outage(in_force.nflog, name, attempts):
                     yield (
                         f"{receiver}/{name[1]}[{name[2]}] {_since_outage(outage)}; "
                         f"amfast-tool receivers retest {receiver} tries it. The error was: {outage.error}"
+                    )
+                for address in () if name in failing else failed_addresses(in_force.nflog, name, attempts):
+                    yield (
+                        f"{receiver}/{name[1]}[{name[2]}] has delivered nothing to the address for {address.labels} "
+                        f"since that failed; amfast-tool receivers retest {receiver} tries it. "
+                        f"The error was: {address.error}"
                     )
 
     def _flaws(self) -> Iterator[str]:
@@ -181,9 +188,6 @@ def _since_outage(outage: LoggedOutage) -> str:
     """What is not known of an integration whose outage is set aside."""
     if outage.set_aside is SetAside.CUT_OFF:
         return "has delivered nothing since a node could reach neither it nor its peers"
-    if outage.set_aside is SetAside.OTHER_ADDRESS:
-        group = outage.group_key[outage.group_key.rfind(":{") + 1 :][:_ERROR_CHARS_MAX]
-        return f"has refused the group {group} and has since delivered only others, whose address may differ"
     return "has delivered nothing since it failed with other settings"
 
 

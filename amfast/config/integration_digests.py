@@ -11,6 +11,7 @@ from typing import Final
 
 from amfast.config.files import read_secret
 from amfast.config.kinds import JoinedName, Secret
+from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
 
@@ -35,6 +36,12 @@ def address_digest(config: IntegrationConfig) -> str:
     keys = [*_ADDRESS_KEYS, *RECIPIENT_KEYS, *_ACCOUNT_KEYS]
     values = [getattr(config, key + ending, None) for key in keys for ending in ("", "_file")]
     return _digest([config.kind, _plain(values)])
+
+
+def address_templates(config: IntegrationConfig) -> list[str]:
+    """The templates that choose where the messages go, or to whom."""
+    values = (str(_plain(getattr(config, key, ""))) for key in (*_ADDRESS_KEYS, *RECIPIENT_KEYS))
+    return [value for value in values if TEMPLATE_MARK in value]
 
 
 def name_digest(receiver: str, kind: str) -> str:

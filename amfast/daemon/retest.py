@@ -15,11 +15,12 @@ from amfast.events import Delivered, GroupInfo, Recording, warning_details
 from amfast.model.entry_kinds import TEST_REASON
 from amfast.model.labels import Labels, format_labels, make_labels
 from amfast.model.notification import Notification, NotifyError
-from amfast.notify.attempts import Attempt
+from amfast.notify.attempts import Attempt, Attempts
 from amfast.notify.dedup import FIRST
 from amfast.notify.delivery import Delivery
-from amfast.notify.failing import IntegrationName, has_one_address, untried_outage
-from amfast.notify.failure_log import end_outage, logged_outage
+from amfast.notify.failed_addresses import failed_addresses, forget_address
+from amfast.notify.failing import IntegrationName, failing, has_one_address, note_overdue, untried_outage
+from amfast.notify.failure_log import LoggedOutage, end_outage, logged_outage
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.template.data import data_in_steps
@@ -51,37 +52,60 @@ class Retests:
         # Wrong labels are refused before anything is sent.
         sample_alerts.alerts_of(sample_alerts.body_of(labels, {}), self._clock.now_ns())
         async with self._turn:
-            failing, retests = self._coordinator.failing(), []
+            retests = []
             for delivery in self._coordinator.deliveries(receiver):
                 name = receiver, delivery.integration.kind, delivery.integration.index
-                if name in failing or untried_outage(self._coordinator.nflog, name, delivery.attempts):
+                if self._needs_test(name, delivery.attempts):
                     retests.append(self._retest(name, delivery, labels))
             return await asyncio.gather(*retests)
 
+    def _needs_test(self, name: IntegrationName, attempts: Attempts) -> bool:
+        nflog = self._coordinator.nflog
+        return bool(
+            failing(nflog, name, attempts, self._clock)
+            or untried_outage(nflog, name, attempts)
+            or failed_addresses(nflog, name, attempts)
+        )
+
     async def _retest(self, name: IntegrationName, delivery: Delivery, labels: Labels) -> Retested:
-        nflog, key = self._coordinator.nflog, (b"", *name)
-        if (outage := logged_outage(nflog, key)) is None:
+        nflog, key, attempts = self._coordinator.nflog, (b"", *name), delivery.attempts
+        addresses = failed_addresses(nflog, name, attempts)
+        address = next((one for one in addresses if _agrees(one.group_key, labels)), None)
+        if (failure := address or logged_outage(nflog, key) or next(iter(addresses), None)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
         # Where templates choose the address, the test goes the way of the notification that has failed.
-        is_fixed = has_one_address(delivery.attempts, delivery.destination)
+        is_fixed = has_one_address(attempts, delivery.destination)
         if not is_fixed:
-            labels = make_labels({**sample_alerts.labels_in_key(outage.group_key), **labels})
+            labels = make_labels({**sample_alerts.labels_in_key(failure.group_key), **labels})
         body = sample_alerts.body_of(labels, {})
-        route = self._route_of(name[0], outage.group_key, labels)
+        route = self._route_of(name[0], failure.group_key, labels)
         if error := await self._send(name[0], route, delivery, body):
+            now_ns = self._clock.now_ns()
+            outage = LoggedOutage(
+                now_ns, 0, delivery.integration.send_resolved, error, group_key=failure.group_key
+            )
+            note_overdue(nflog, name, attempts, outage, now_ns)
             return Retested(*name[1:], error)
         end_outage(nflog, key)
-        warnings = [delivery.attempts.flaw]
+        if address is not None:
+            forget_address(nflog, name, attempts, address.labels)
+        warnings = [attempts.flaw]
         if not is_fixed:
             warnings.append(
                 f"templates choose its address, and only that of a TestAlert with {format_labels(labels)} was tried"
             )
+        if left := ", ".join(one.labels for one in addresses if one is not address):
+            warnings.append(f"the address for {left} has failed too, so repeat the retest")
         if delivery.integration.send_resolved:
             await self._clock.sleep(_PAUSE_S)
             resolved = sample_alerts.resolved(body, self._clock.now_ns())
             if error := await self._send(name[0], route, delivery, resolved):
                 warnings.append(f"its resolution has failed, so close its incident by hand: {error}")
-        error = f"the test alert has arrived, but {_OVERDUE}" if name in self._coordinator.failing() else ""
+        error = (
+            f"the test alert has arrived, but {_OVERDUE}"
+            if failing(nflog, name, attempts, self._clock)
+            else ""
+        )
         return Retested(*name[1:], error, "; ".join(filter(None, warnings)))
 
     def _route_of(self, receiver: str, group_key: str, labels: Labels) -> Route:
@@ -139,3 +163,10 @@ class Retests:
             data = await in_steps(data_in_steps(notification, route_labels_rendered=False), self._clock.pause)
             notification.route_labels, _ = templates.route_labels(data)
         return notification
+
+
+def _agrees(group_key: str, labels: Labels) -> bool:
+    """Whether none of some labels has another value in the key of a group."""
+    return all(
+        labels.get(name, value) == value for name, value in sample_alerts.labels_in_key(group_key).items()
+    )

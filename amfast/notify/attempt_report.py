@@ -8,13 +8,13 @@ from typing import Final
 from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
 from amfast.events import NotNotified
 from amfast.model.notification import FailureReason, Integration, Notification, NotifyError
-from amfast.model.pace import DestinationOf
 from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
+from amfast.notify.failed_addresses import note_delivered_group, note_failed_address
 from amfast.notify.failing import note_overdue, outage_of, was_sent
-from amfast.notify.failure_log import note_delivery
+from amfast.notify.failure_log import end_outage
 from amfast.notify.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
@@ -29,19 +29,17 @@ class AttemptReport:
     def __init__(
         self,
         integration: Integration,
-        destination: DestinationOf,
         attempts: Attempts,
         context: DeliveryContext,
         flush: Flush,
     ) -> None:
         self._integration = integration
-        self._destination = destination
         self._attempts = attempts
         self._context = context
         self._flush = flush
         self._counts = context.counts.of(integration.kind, flush.receiver)
         self._key = flush.group_key.encode(), flush.receiver, integration.kind, integration.index
-        """Names the integration's outage. That of a fallback has the fallback's own name."""
+        """Names the group, and the integration's outage. That of a fallback has the fallback's own name."""
         self.attempt = Attempt()
         self._logged_error = ""
         self.is_failing = False
@@ -78,7 +76,8 @@ class AttemptReport:
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""
         self.attempt.error, self._attempts.flaw = "", notification.trouble
-        note_delivery(self._context.nflog, self._key)
+        end_outage(self._context.nflog, self._key)
+        note_delivered_group(self._context.nflog, self._key[1:], self._attempts, notification.group_labels)
         log = self._context.log
         if notification.trouble:
             attrs = {**self._log_fields(), "err": notification.trouble}
@@ -118,9 +117,10 @@ class AttemptReport:
         entry = nflog.peek(due.key)
         if entry is None or entry is due.entry or not was_sent(entry, self._attempts):
             down_ns = began_ns if is_down and entry is due.entry else 0
-            outage = outage_of(self._attempts, self._destination, due.key, self.attempt)
+            outage = outage_of(self._attempts, due.key, self.attempt)
             outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
+            note_failed_address(nflog, self._key[1:], self._attempts, self._flush.group_labels, outage)
 
     def paused(self, error: NotifyError) -> None:
         """Report that an error has paused the whole destination."""

@@ -103,7 +103,7 @@ def was_sent(entry: EntryFields, attempts: Attempts) -> bool:
     return bool(entry.firing) or attempts.config is None or attempts.config.send_resolved
 
 
-def outage_of(attempts: Attempts, destination: DestinationOf, key: Key, attempt: Attempt) -> LoggedOutage:
+def outage_of(attempts: Attempts, key: Key, attempt: Attempt) -> LoggedOutage:
     """The outage that a failed attempt would begin, still without its times."""
     return LoggedOutage(
         since_ns=0,
@@ -111,7 +111,6 @@ def outage_of(attempts: Attempts, destination: DestinationOf, key: Key, attempt:
         send_resolved=attempts.config is None or attempts.config.send_resolved,
         error=attempt.error,
         group_key=key[0].decode(errors="replace"),
-        is_templated=not has_one_address(attempts, destination),
         is_unreached=attempt.is_unreached,
     )
 
@@ -165,7 +164,7 @@ def note_abandoned(
     is_of_service = attempt.outage is not None or attempt.is_misdirected
     if not (is_left_to_peer or is_of_network or (is_of_service and has_one_address(attempts, destination))):
         began_ns = now_ns
-    outage = outage_of(attempts, destination, key, attempt)
+    outage = outage_of(attempts, key, attempt)
     overdue_ns = zero_ns + attempt.first_began_us * 1000
     note_overdue(nflog, name, attempts, outage._replace(since_ns=began_ns, overdue_ns=overdue_ns), now_ns)
 

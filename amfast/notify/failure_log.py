@@ -22,8 +22,8 @@ from amfast.notify.receiver_data import texts_in, with_texts
 from amfast.notify.writer import writer_of
 
 _KEPT_NS: Final = 86_400 * 10**9
-_OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
-_ALL_GROUPS: Final = b"(all groups)"
+OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
+ALL_GROUPS: Final = b"(all groups)"
 _FAILING: Final = " (failing)"
 _OUTAGE: Final = " (outage)"
 _DIGITS_MAX: Final = 20
@@ -41,8 +41,6 @@ class SetAside(StrEnum):
     """Some node has got other settings. The outage still holds where its own are in force."""
     REMOVED = "removed"
     """The same, but another integration has only moved to the index."""
-    OTHER_ADDRESS = "other address"
-    """Templates choose the address, and another group than the one that was refused has been delivered."""
     CUT_OFF = "cut off"
     """The node that got no answer could not reach its peers either, so its own network may have been the cause."""
 
@@ -72,15 +70,8 @@ class LoggedOutage(NamedTuple):
     """Since when its notification was overdue, if other groups have succeeded between then and ``since_ns``."""
     address: str = ""
     """See :func:`amfast.config.integration_digests.address_digest`."""
-    is_templated: bool = False
-    """Whether templates choose the address of the integration."""
     is_unreached: bool = False
     """Whether it began without any answer of the service."""
-
-    @property
-    def is_refusal(self) -> bool:
-        """Whether the service has refused for good, and was not down."""
-        return not (self.down_ns or self.is_unreached)
 
     @property
     def is_of_other_settings(self) -> bool:
@@ -107,14 +98,13 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
         set_aside=_SET_ASIDE.get(texts["aside"], SetAside.CHANGED) if "aside" in texts else None,
         overdue_ns=_since_ns(texts, "overdue") or 0,
         address=texts.get("address", ""),
-        is_templated="templated" in texts,
         is_unreached="unreached" in texts,
     )
 
 
 def outage_of_entry(entry: EntryFields) -> Key | None:
     """The key that names the outage of an entry; None for the entry of a group."""
-    is_outage = entry[0] == _ALL_GROUPS and entry.receiver.endswith(_OUTAGE)
+    is_outage = entry[0] == ALL_GROUPS and entry.receiver.endswith(_OUTAGE)
     return (b"", entry.receiver.removesuffix(_OUTAGE), entry[2], entry[3]) if is_outage else None
 
 
@@ -132,11 +122,10 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
         "overdue": str(outage.overdue_ns or ""),
         "aside": outage.set_aside or "",
         "address": outage.address,
-        "templated": "true" if outage.is_templated else "",
         "unreached": "true" if outage.is_unreached else "",
     }
     texts |= {name: str(text) for name, text in optional.items() if text}
-    nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+    nflog.record(_outage_key(key), (), (), OUTAGE_KEPT_NS, with_texts(b"", texts))
 
 
 def set_outage_aside(nflog: NotificationLog, key: Key, outage: LoggedOutage, why: SetAside) -> None:
@@ -171,20 +160,9 @@ def has_ended_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int
 
 
 def end_outage(nflog: NotificationLog, key: Key) -> None:
-    """Note that an integration works, or is gone."""
+    """Note that an integration has taken a message, or is gone."""
     if logged_outage(nflog, key) is not None:
-        nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS)
-
-
-def note_delivery(nflog: NotificationLog, key: Key) -> None:
-    """Note that an integration has taken a message of the group in the key."""
-    if (outage := logged_outage(nflog, key)) is None:
-        return
-    is_other_group = key[0].decode(errors="replace")[:_KEY_CHARS_MAX] != outage.group_key
-    if not (outage.is_templated and outage.is_refusal and is_other_group) or outage.is_of_other_settings:
-        end_outage(nflog, key)
-    elif outage.set_aside is None:
-        set_outage_aside(nflog, key, outage, SetAside.OTHER_ADDRESS)
+        nflog.record(_outage_key(key), (), (), OUTAGE_KEPT_NS)
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
@@ -196,7 +174,7 @@ def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
         and (entry.firing or outage.send_resolved)
         and entry.timestamp_ns > max(outage.since_ns, outage.down_ns)
     ):
-        note_delivery(nflog, entry[:4])
+        end_outage(nflog, entry[:4])
 
 
 # The failure of one group's notification
@@ -257,7 +235,7 @@ def _key_of(key: Key) -> Key:
 
 
 def _outage_key(key: Key) -> Key:
-    return _ALL_GROUPS, key[1] + _OUTAGE, key[2], key[3]
+    return ALL_GROUPS, key[1] + _OUTAGE, key[2], key[3]
 
 
 def _since_ns(texts: Mapping[str, str], name: str = "since") -> int | None:

@@ -82,7 +82,7 @@ class Outgoing:
         self.flush = flush
         self.due = due
         self.notification = notification
-        self._report = AttemptReport(self._integration, destination, attempts, context, flush)
+        self._report = AttemptReport(self._integration, attempts, context, flush)
         self._error: NotifyError | None = None
         """The error of the last attempt that has ended."""
         self._ticket = Ticket(self._destination.pace, reserves=RESERVES_OF_OLD_NEWS)

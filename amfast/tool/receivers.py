@@ -109,6 +109,8 @@ def retest(options: RetestOptions, call: Call) -> int:
         call.api.restart_timeout()
         answer = call.api.post(f"/receivers/retest?{urlencode([('receiver', name), *labels])}", {})
         with formats.expected():
+            if options.is_for_all and not answer["integrations"]:
+                continue
             results[name] = answer["integrations"]
             lines = [
                 f"{name}/{tried['name']}[{tried['index']}]: {_outcome(tried)}" for tried in results[name]
@@ -123,17 +125,17 @@ def retest(options: RetestOptions, call: Call) -> int:
 
 
 def _to_retest(options: RetestOptions, call: Call) -> list[str]:
-    """The names of the receivers. All are checked before anybody is paged. Raises AmfastError."""
+    """The names of the receivers, of which the node tries those that need it.
+
+    All are checked before anybody is paged. Raises AmfastError.
+    """
     with formats.expected():
-        is_failing = {
-            receiver["name"]: any("failingSince" in status for status in receiver.get("integrations", ()))
-            for receiver in call.api.get("/receivers")
-        }
+        known = dict.fromkeys(receiver["name"] for receiver in call.api.get("/receivers"))
     # The health names an integration, as in pager/webhook[0].
-    names = [name if name in is_failing else name.rpartition("/")[0] or name for name in options.names]
-    if unknown := [name for name in names if name not in is_failing]:
+    names = [name if name in known else name.rpartition("/")[0] or name for name in options.names]
+    if unknown := [name for name in names if name not in known]:
         raise AmfastError(f"there is no receiver {', '.join(map(repr, unknown))}")
-    return list(dict.fromkeys(names)) or [name for name, fails in is_failing.items() if fails]
+    return list(dict.fromkeys(names) or known)
 
 
 def _outcome(tried: Mapping[str, str]) -> str:

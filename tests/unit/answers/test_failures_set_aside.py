@@ -5,6 +5,8 @@ import pytest
 from tests.support.nodes import Nodes
 from tests.unit.answers.test_failing import ALERT, CONFIG, failing, lose_a_page, retest
 
+UNDELIVERED = 'page/webhook[0] has delivered nothing to the address for {i="%s"} since that failed'
+
 
 def warnings(nodes, node=0):
     return [warning["text"].partition(";")[0] for warning in nodes.get("cluster", node)["warnings"]]
@@ -39,10 +41,12 @@ def test_a_delivery_to_another_templated_address_leaves_a_warning(count, is_rete
         nodes.post({"i": "other"}, ends_in_s=100)
         nodes.pass_s(900)
         assert failing(nodes) == []
-        assert warnings(nodes) == [
-            'page/webhook[0] has refused the group {i="page"} and has since delivered only others, '
-            "whose address may differ"
-        ]
+        nodes.receivers["other"].mode = "fails"
+        nodes.post({"i": "other"})
+        nodes.pass_s(35)
+        nodes.receivers["other"].mode = "well"
+        nodes.pass_s(100)
+        assert warnings(nodes) == [UNDELIVERED % "page"]
         retest(nodes, "page") if is_retested else nodes.post({"i": "page"})
         nodes.pass_s(60)
         assert warnings(nodes) == []
@@ -93,3 +97,28 @@ def test_a_failure_of_a_lonely_node_stays_if_the_service_has_answered_or_the_pee
             nodes.start(1)
         nodes.pass_s(120)
         assert failing(nodes) == [0]
+
+
+def test_each_retest_takes_the_next_address_that_has_failed():
+    config = CONFIG.replace("http://page/", "http://{{ .GroupLabels.i }}/").replace("[i]", "[i, host]")
+    with Nodes(config, 1, "page other") as nodes:
+        for name in ("page", "other"):
+            nodes.receivers[name].mode = "fails"
+            nodes.post({"i": name, "host": "a"}, {"i": name, "host": "b"}, ends_in_s=100)
+            nodes.pass_s(900)
+        nodes.receivers["page"].mode = "well"
+        (tried,) = retest(nodes, "page")[1]["integrations"]
+        assert tried["warning"].endswith('the address for {i="other"} has failed too, so repeat the retest')
+        assert warnings(nodes) == [UNDELIVERED % "other"]
+        assert "503" in retest(nodes, "page")[1]["integrations"][0]["error"]
+        assert failing(nodes) == [0]
+
+
+def test_a_retest_that_fails_with_new_settings_begins_a_failure():
+    with Nodes(CONFIG, 2) as nodes:
+        lose_a_page(nodes)
+        nodes.config = CONFIG.replace("page/'", "page/', max_alerts: 50")
+        nodes.reload()
+        retest(nodes, "page")
+        nodes.pass_s(5)
+        assert (failing(nodes, 1), warnings(nodes, 1)) == ([0], [])
