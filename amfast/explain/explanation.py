@@ -240,6 +240,7 @@ class PastMute(NamedTuple):
     ends_ns: int | None = None
     is_end_known: bool = False
     """Otherwise there is none, or it is that which a silence had at the flush, and may have been changed since."""
+    has_pauses: bool = False
 
     @property
     def known_end_ns(self) -> int:

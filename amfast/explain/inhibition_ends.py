@@ -20,7 +20,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.entry_kinds import CHANGES
 from amfast.model.labels import make_labels
 from amfast.model.members import NONSENSE
-from amfast.model.timestamp import parse_rfc3339
+from amfast.model.timestamp import NS, parse_rfc3339
 
 AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
 
@@ -28,6 +28,7 @@ _SOURCES_MAX: Final = 100
 _SEARCHES_MAX: Final = 10
 """One request searches the history so often, for the sources of the latest entries."""
 _PAGE_SIZE: Final = 1000
+_MOMENT_NS: Final = 2 * NS
 
 
 class SourceChange(NamedTuple):
@@ -106,17 +107,26 @@ def _course(entries: Sequence[Any]) -> Iterator[SourceChange]:
             )
 
 
-def end_of(course: Sequence[SourceChange], found_ns: int, interval_ns: int, next_ns: int) -> int | None:
-    """When an inhibition has ended that a flush has found; None if it has not, or that is not known.
+class Inhibition(NamedTuple):
+    """How an inhibition has gone on after the flush that has found it."""
 
-    A source may end and come back between two flushes, which leaves no new entry of the inhibited alert. So the
-    inhibition goes on over a pause that is shorter than the interval, up to the alert's next entry at ``next_ns``.
+    ends_ns: int | None = None
+    """None if it has not ended, or that is not known."""
+    has_pauses: bool = False
+
+
+def inhibition_from(
+    course: Sequence[SourceChange], found_ns: int, interval_ns: int, next_ns: int
+) -> Inhibition:
+    """Follow an inhibition up to the next entry of the inhibited alert, which is at ``next_ns``.
+
+    A source may end and come back between two flushes, which leaves no such entry. So the inhibition goes on over a
+    pause that is shorter than the interval.
     """
     starts = [place for place, change in enumerate(course) if not change.is_end and change.at_ns <= found_ns]
-    if not starts:
-        return None
-    later = course[starts[-1] + 1 :]
+    later, has_pauses = course[starts[-1] + 1 :] if starts else (), False
     for end, start in zip_longest(later[::2], later[1::2]):
         if start is None or start.at_ns >= min(end.at_ns + interval_ns, next_ns):
-            return int(end.at_ns)
-    return None
+            return Inhibition(end.at_ns, has_pauses)
+        has_pauses |= start.at_ns > end.at_ns + _MOMENT_NS
+    return Inhibition(None, has_pauses)

@@ -7,7 +7,7 @@ from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import LastNotification, Past, PastMute, PastRoute
-from amfast.explain.inhibition_ends import SourceChange, end_of
+from amfast.explain.inhibition_ends import Inhibition, SourceChange, inhibition_from
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
@@ -33,7 +33,7 @@ class Mention(NamedTuple):
     """The silence of the entry as it is now, unless the node has forgotten it. Its end may have changed since."""
     source: Sequence[SourceChange] = ()
     """See :meth:`amfast.explain.inhibition_ends.Sources.course_of`."""
-    inhibited_until_ns: int | None = None
+    inhibition: Inhibition = Inhibition()
 
     @property
     def kind(self) -> str:
@@ -91,8 +91,10 @@ def _with_ends_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
     found: list[Mention] = []
     next_ns = paged_ns = NEVER_NS
     for mention in mentions:
-        ends_ns = end_of(mention.source, mention.at_ns + _BATCH_NS, interval_ns, next_ns)
-        found.append(mention._replace(inhibited_until_ns=ends_ns) if (ends_ns or 0) <= paged_ns else mention)
+        inhibition = inhibition_from(mention.source, mention.at_ns + _BATCH_NS, interval_ns, next_ns)
+        found.append(
+            mention._replace(inhibition=inhibition) if (inhibition.ends_ns or 0) <= paged_ns else mention
+        )
         if mention.kind == "inhibited":
             next_ns = _ns(mention.entry["by"].get("startsAt", mention.entry["at"])) - NS
         elif mention.kind == "ended":
@@ -271,15 +273,17 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         # An inhibition has the start of its source, which may be older than the rule.
         has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
-        ends_ns = _ns(by["endsAt"]) if "endsAt" in by else mention.inhibited_until_ns
+        ends_ns = _ns(by["endsAt"]) if "endsAt" in by else mention.inhibition.ends_ns
         if mention.silence is not None:
             ends_ns = mention.silence.ends_at_ns
         was_over = ends_ns is not None and ends_ns <= past.arrived_ns
         if mention.at_ns < past.since_ns - _BATCH_NS or is_too_late:
             continue
         mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
-        is_end_known = mention.silence is not None or mention.inhibited_until_ns is not None
-        times = PastMute(mention.at_ns, _ns(start) if start else None, ends_ns, is_end_known)
+        is_end_known = mention.silence is not None or mention.inhibition.ends_ns is not None
+        times = PastMute(
+            mention.at_ns, _ns(start) if start else None, ends_ns, is_end_known, mention.inhibition.has_pauses
+        )
         is_of_last_firing = mention.at_ns >= past.arrived_ns - _BATCH_NS
         if not (is_of_last_firing and was_over):
             key, of_firing = (mute, times.began_ns), past.mutes if is_of_last_firing else past.mutes_earlier
@@ -307,7 +311,8 @@ def add_taking_over(past: Past, silences: Iterable[Silence]) -> None:
 def _joined(first: PastMute, second: PastMute) -> PastMute:
     """Two mutes with the same words, such as a silence and its copy, last until the later end."""
     last = max(first, second, key=lambda mute: mute.ends_ns or NEVER_NS)
-    return first._replace(ends_ns=last.ends_ns, is_end_known=last.is_end_known)
+    has_pauses = first.has_pauses or second.has_pauses or first.known_end_ns + NS < (second.began_ns or 0)
+    return first._replace(ends_ns=last.ends_ns, is_end_known=last.is_end_known, has_pauses=has_pauses)
 
 
 def _notification(mention: Mention) -> LastNotification:

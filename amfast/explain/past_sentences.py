@@ -9,7 +9,16 @@ from typing import Final, NamedTuple
 from amfast.explain.evidence import hole_in, period_of
 from amfast.explain.explanation import Explanation, LastNotification, Past, PastMute
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, ON_TIME_NS, UNANSWERED, listed, moment, notified_at
+from amfast.explain.wording import (
+    ARRIVAL_NS,
+    LISTED_MAX,
+    ON_AND_OFF,
+    ON_TIME_NS,
+    UNANSWERED,
+    listed,
+    moment,
+    notified_at,
+)
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.incident import QUIET_S
@@ -233,7 +242,8 @@ def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> lis
 
 
 def _period(mute: PastMute) -> str:
-    since = "" if mute.began_ns is None else f" from {moment(mute.began_ns)}"
+    since = ON_AND_OFF if mute.has_pauses else ""
+    since += "" if mute.began_ns is None else f" from {moment(mute.began_ns)}"
     return f"{since} until {moment(mute.ends_ns or 0)}" if mute.is_end_known else since
 
 

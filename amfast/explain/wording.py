@@ -14,6 +14,7 @@ ON_TIME_NS: Final = 20 * NS
 """A notification that comes this long after it was due, as after a peer wait, needs no reason."""
 LISTED_MAX: Final = 5
 NO_NEWS: Final = "without send_resolved, the node still took the alert for notified"
+ON_AND_OFF: Final = " on and off"
 UNANSWERED: Final = "an attempt without an answer may have arrived"
 _CUT: Final = " in a cut message, which may only have counted this alert"
 _CHANGED: Final = " (this integration was changed or moved since, so that may have gone to another address)"

@@ -50,7 +50,7 @@ def test_a_source_that_comes_back_between_two_flushes_goes_on_inhibiting(nodes: 
     fire(nodes, RACK, 60)
     nodes.pass_s(60)
     nodes.post(RACK, ends_in_s=2000)
-    assert "Nobody was notified that it fired: it was inhibited by RackDown." in text(nodes)
+    assert "Nobody was notified that it fired: it was inhibited by RackDown on and off." in text(nodes)
 
 
 @pytest.mark.parametrize("for_s", [270, 900])
