@@ -13,7 +13,7 @@ from amfast.cluster.roster import STARTED, Roster
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 
-_NOTICED_NS: Final = 60 * NS
+_NOTICED_NS: Final = 30 * NS
 """A node that is cut off has given up all members within this time."""
 
 

@@ -248,7 +248,7 @@ class App:
         await changes.recall()
         self._folder.on_taken = partial(self._begin_writing, changes)
         if (peer := self._peer) is not None:
-            Isolation(peer.roster, self._clock, partial(coordinator.excuse_unreached, peer.name))
+            Isolation(peer.roster, self._clock, coordinator.excuse_unreached)
 
     async def _serve(self) -> None:
         await self._server.start()

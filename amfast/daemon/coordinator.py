@@ -225,9 +225,10 @@ class Coordinator:
         }
         await in_steps(follow_moves(self.nflog, used, since_ns), self._parts.clock.pause)
 
-    def excuse_unreached(self, node: str, since_ns: int) -> None:
+    def excuse_unreached(self, since_ns: int) -> None:
         """See :func:`amfast.notify.outage_changes.excuse_unreached`."""
-        excuse_unreached(self.nflog, self.failing(), node, since_ns)
+        for receiver in self.config.receivers:
+            excuse_unreached(self.nflog, receiver.name, self.integrations(receiver.name), since_ns)
 
     async def renew_outages(self) -> None:
         """Keep the entries of the failing integrations from expiring."""

@@ -74,6 +74,8 @@ class Attempts:
         """When these settings took the integration's kind and index from others; 0 if they have not."""
         self.has_moved = False
         """Whether it had another index of its receiver before that."""
+        self.failed_ns = 0
+        """The wall time at which a notification of this node was last found overdue."""
         self.flaw = ""
         """What did not work of the last notification that was delivered, such as a recipient who was refused."""
         self._last: Attempt | None = None

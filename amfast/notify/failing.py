@@ -78,8 +78,10 @@ def _outage_in_force(
     outage = logged_outage(nflog, (b"", *name))
     if outage is None or outage.set_aside is None:
         return outage
+    if outage.set_aside is SetAside.CUT_OFF:
+        return outage if outage.is_of_peer and attempts.failed_ns >= outage.since_ns else None
     has_its_settings = attempts.config is not None and outage.settings == settings_digest(attempts.config)
-    return outage if outage.is_of_other_settings and has_its_settings else None
+    return outage if has_its_settings else None
 
 
 def untried_outage(nflog: NotificationLog, name: IntegrationName, attempts: Attempts) -> LoggedOutage | None:
@@ -120,7 +122,8 @@ def note_overdue(
 ) -> None:
     """Begin an outage, unless it is known or a success has followed the failure."""
     key = b"", *name
-    known = _outage_in_force(nflog, name, attempts)
+    known, logged = _outage_in_force(nflog, name, attempts), logged_outage(nflog, key)
+    attempts.failed_ns = now_ns
     # A time in the future comes from a wrong clock, and must not put off the fallback.
     if known is not None and max(known.since_ns, known.down_ns) <= now_ns:
         if known.down_ns or not new.down_ns:
@@ -128,6 +131,8 @@ def note_overdue(
         new = new._replace(since_ns=known.since_ns, overdue_ns=known.overdue_ns)
     elif has_ended_since(nflog, key, new.since_ns, now_ns):
         return
+    elif logged is not None and 0 < logged.down_ns <= now_ns and logged.set_aside is SetAside.CUT_OFF:
+        new = new._replace(down_ns=logged.down_ns)
     if (config := attempts.config) is not None:
         new = new._replace(settings=settings_digest(config), address=address_digest(config))
     write_outage(nflog, key, new)

@@ -42,7 +42,10 @@ class SetAside(StrEnum):
     REMOVED = "removed"
     """The same, but another integration has only moved to the index."""
     CUT_OFF = "cut off"
-    """The node that got no answer could not reach its peers either, so its own network may have been the cause."""
+    """The node that got no answer could not reach its peers either, so its own network may have been the cause.
+
+    The outage still holds at any other node that has failed too.
+    """
 
 
 _SET_ASIDE: Final = {why.value: why for why in SetAside}
@@ -72,6 +75,7 @@ class LoggedOutage(NamedTuple):
     """See :func:`amfast.config.integration_digests.address_digest`."""
     is_unreached: bool = False
     """Whether it began without any answer of the service."""
+    is_of_peer: bool = False
 
     @property
     def is_of_other_settings(self) -> bool:
@@ -99,6 +103,7 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
         overdue_ns=_since_ns(texts, "overdue") or 0,
         address=texts.get("address", ""),
         is_unreached="unreached" in texts,
+        is_of_peer=nflog.is_of_peer(entry),
     )
 
 
@@ -129,8 +134,9 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
 
 
 def set_outage_aside(nflog: NotificationLog, key: Key, outage: LoggedOutage, why: SetAside) -> None:
-    """Keep an outage only as a warning. It no longer shortens the time of a fallback."""
-    write_outage(nflog, key, outage._replace(down_ns=0, set_aside=why))
+    """Keep an outage only as a warning. Only new settings also stop the clock of a fallback."""
+    down_ns = outage.down_ns if why is SetAside.CUT_OFF else 0
+    write_outage(nflog, key, outage._replace(down_ns=down_ns, set_aside=why))
 
 
 def renew_outage(nflog: NotificationLog, key: Key, now_ns: int) -> None:

@@ -6,7 +6,7 @@ settings that have failed, and follows that to another place.
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterable, Mapping, Sequence
+from collections.abc import Generator, Mapping, Sequence
 
 from amfast.config.integration_digests import address_digest, settings_digest
 from amfast.notify.attempts import Known
@@ -100,13 +100,12 @@ def _outages_and_names(
     return outages, names
 
 
-def excuse_unreached(
-    nflog: NotificationLog, names: Iterable[IntegrationName], node: str, since_ns: int
-) -> None:
-    """Set aside the outages that a node has begun without an answer, since a time at which it was cut off."""
-    for key in [(b"", *name) for name in names]:
-        outage = logged_outage(nflog, key)
-        if outage is None or outage.set_aside or outage.node != node:
+def excuse_unreached(nflog: NotificationLog, receiver: str, known: Sequence[Known], since_ns: int) -> None:
+    """Set aside the outages that this node has begun since it was cut off, unless the service has answered it."""
+    for name, _, attempts in named_integrations(receiver, known):
+        outage = logged_outage(nflog, (b"", *name))
+        if outage is None or outage.set_aside or outage.is_of_peer or attempts.last is None:
             continue
-        if outage.is_unreached and (outage.overdue_ns or outage.since_ns) >= since_ns:
-            set_outage_aside(nflog, key, outage, SetAside.CUT_OFF)
+        is_unreached = outage.is_unreached and attempts.last.is_unreached
+        if is_unreached and (outage.overdue_ns or outage.since_ns) >= since_ns:
+            set_outage_aside(nflog, (b"", *name), outage, SetAside.CUT_OFF)

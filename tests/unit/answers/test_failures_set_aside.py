@@ -122,3 +122,30 @@ def test_a_retest_that_fails_with_new_settings_begins_a_failure():
         retest(nodes, "page")
         nodes.pass_s(5)
         assert (failing(nodes, 1), warnings(nodes, 1)) == ([0], [])
+
+
+@pytest.mark.parametrize("count", [2, 3])
+@pytest.mark.parametrize("lonely", [0, 1])
+def test_a_failure_stays_that_both_sides_of_a_partition_have_seen(count, lonely):
+    with Nodes(CONFIG, count) as nodes:
+        heal = nodes.cut_off(lonely)
+        nodes.pass_s(600)
+        lose_a_page(nodes, "refuses")
+        heal()
+        nodes.pass_s(300)
+        assert [problem["kind"] for problem in nodes.get("cluster")["problems"]] == ["receiver"]
+
+
+def test_the_return_of_a_node_does_not_put_off_the_fallback():
+    config = CONFIG.replace("]}]", "]}, {name: other, webhook_configs: [{url: 'http://other/'}]}]")
+    with Nodes(config, 2, "page other", "receivers: {page: {fallback: other, fallback_after: 10m}}") as nodes:
+        heal, nodes.receivers["page"].mode = nodes.cut_off(0), "refuses"
+        nodes.post(ALERT, ends_in_s=100, only=0)
+        nodes.pass_s(50)
+        nodes.silence("i=a", for_s=9000)
+        nodes.pass_s(200)
+        heal()
+        nodes.pass_s(600)
+        nodes.post({"i": "b"})
+        nodes.pass_s(120)
+        assert [message.receiver for message in nodes.notified if message.firing] == ["other"]
