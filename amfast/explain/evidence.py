@@ -14,7 +14,7 @@ from typing import Any, Final
 
 from amfast.config.types import InhibitRule
 from amfast.explain.explanation import Past
-from amfast.explain.inhibition_ends import AskHistory, Sources
+from amfast.explain.inhibition_times import AskHistory, Sources
 from amfast.explain.past import Mention, past_of
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType

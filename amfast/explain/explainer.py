@@ -24,7 +24,7 @@ from amfast.explain.evidence import Evidence, Inquiry
 from amfast.explain.explanation_json import as_json
 from amfast.explain.fallback import failure_of, fallback_of
 from amfast.explain.forecast import Forecast, due_us
-from amfast.explain.inhibition_ends import AskHistory
+from amfast.explain.inhibition_times import AskHistory
 from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns

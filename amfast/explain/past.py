@@ -7,7 +7,7 @@ from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import LastNotification, Past, PastMute, PastRoute
-from amfast.explain.inhibition_ends import Inhibition, SourceChange, inhibition_from
+from amfast.explain.inhibition_times import Inhibition, SourceChange, inhibition_from
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
@@ -32,7 +32,7 @@ class Mention(NamedTuple):
     silence: Silence | None = None
     """The silence of the entry as it is now, unless the node has forgotten it. Its end may have changed since."""
     source: Sequence[SourceChange] = ()
-    """See :meth:`amfast.explain.inhibition_ends.Sources.course_of`."""
+    """See :meth:`amfast.explain.inhibition_times.Sources.course_of`."""
     inhibition: Inhibition = Inhibition()
 
     @property
@@ -51,7 +51,7 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 
 def past_of(mentions: Sequence[Mention]) -> Past:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
-    past, older = _last_incident(_with_ends_of_inhibitions(_with_own_ends(mentions)))
+    past, older = _last_incident(_with_times_of_inhibitions(_with_own_ends(mentions)))
     for _ in range(_INCIDENTS_MAX):
         if not older or past.was_notified:
             break
@@ -82,8 +82,8 @@ def _with_own_ends(mentions: Sequence[Mention]) -> list[Mention]:
     return found[::-1]
 
 
-def _with_ends_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
-    """Give each inhibition the end of its source, unless a page shows that it was over before, as after a reload."""
+def _with_times_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
+    """Give each inhibition the times of its source. A page may show that it was over before, as after a reload."""
     routes = (
         route for mention in mentions if mention.kind == "fired" for route in mention.alert.get("routes", ())
     )
@@ -92,9 +92,9 @@ def _with_ends_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
     next_ns = paged_ns = NEVER_NS
     for mention in mentions:
         inhibition = inhibition_from(mention.source, mention.at_ns + _BATCH_NS, interval_ns, next_ns)
-        found.append(
-            mention._replace(inhibition=inhibition) if (inhibition.ends_ns or 0) <= paged_ns else mention
-        )
+        if (inhibition.ends_ns or 0) > paged_ns:
+            inhibition = Inhibition(inhibition.began_ns)
+        found.append(mention._replace(inhibition=inhibition))
         if mention.kind == "inhibited":
             next_ns = _ns(mention.entry["by"].get("startsAt", mention.entry["at"])) - NS
         elif mention.kind == "ended":
@@ -281,9 +281,8 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
             continue
         mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
         is_end_known = mention.silence is not None or mention.inhibition.ends_ns is not None
-        times = PastMute(
-            mention.at_ns, _ns(start) if start else None, ends_ns, is_end_known, mention.inhibition.has_pauses
-        )
+        start_ns = max(_ns(start), mention.inhibition.began_ns) if start else None
+        times = PastMute(mention.at_ns, start_ns, ends_ns, is_end_known, mention.inhibition.has_pauses)
         is_of_last_firing = mention.at_ns >= past.arrived_ns - _BATCH_NS
         if not (is_of_last_firing and was_over):
             key, of_firing = (mute, times.began_ns), past.mutes if is_of_last_firing else past.mutes_earlier

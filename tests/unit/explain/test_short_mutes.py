@@ -121,3 +121,13 @@ def test_a_silence_that_the_node_has_forgotten_is_not_said_to_have_lasted(tmp_pa
         nodes.pass_s(6 * 86_400)
         nodes.start(0)
         assert "(node drain) until a time that the node no longer knows." in text(nodes)
+
+
+def test_an_inhibition_does_not_begin_with_a_source_of_another_name(tmp_path: Path) -> None:
+    config = CONFIG.replace("alertname=RackDown", "alertname=~.*Full")
+    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post({"alertname": "DiskFull"}, ends_in_s=200)
+        nodes.pass_s(100)
+        nodes.post({"alertname": "MemoryFull"}, ends_in_s=400)
+        nodes.post(PAGE, ends_in_s=2000)
+        assert "it was inhibited by MemoryFull from 08:02:10Z until 08:08:50Z." in text(nodes)

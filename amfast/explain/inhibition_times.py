@@ -1,4 +1,4 @@
-"""Finds when the inhibitions of a page of the history have ended.
+"""Finds when the inhibitions of a page of the history have begun and ended.
 
 An entry names one source, such as ``RackDown{rack="7"}``. The sentences name it only as RackDown, and another alert of
 that name may have taken over before the next flush. So the course of all these alerts is read together.
@@ -108,8 +108,10 @@ def _course(entries: Sequence[Any]) -> Iterator[SourceChange]:
 
 
 class Inhibition(NamedTuple):
-    """How an inhibition has gone on after the flush that has found it."""
+    """When alerts of one name have inhibited, around the flush that has found it."""
 
+    began_ns: int = 0
+    """The entry has an earlier start if an alert of another name has inhibited before."""
     ends_ns: int | None = None
     """None if it has not ended, or that is not known."""
     has_pauses: bool = False
@@ -124,9 +126,11 @@ def inhibition_from(
     pause that is shorter than the interval.
     """
     starts = [place for place, change in enumerate(course) if not change.is_end and change.at_ns <= found_ns]
-    later, has_pauses = course[starts[-1] + 1 :] if starts else (), False
+    if not starts:
+        return Inhibition()
+    began_ns, later, has_pauses = course[starts[-1]].at_ns, course[starts[-1] + 1 :], False
     for end, start in zip_longest(later[::2], later[1::2]):
         if start is None or start.at_ns >= min(end.at_ns + interval_ns, next_ns):
-            return Inhibition(end.at_ns, has_pauses)
+            return Inhibition(began_ns, end.at_ns, has_pauses)
         has_pauses |= start.at_ns > end.at_ns + _MOMENT_NS
-    return Inhibition(None, has_pauses)
+    return Inhibition(began_ns, None, has_pauses)
