@@ -23,11 +23,13 @@ from amfast.model.cluster_health import (
     MemberHealth,
     Report,
 )
+from amfast.model.labels import format_labels
 from amfast.model.metric import Measured
 from amfast.model.timestamp import NS
-from amfast.notify.failed_addresses import failed_addresses
-from amfast.notify.failing import named_integrations, untried_outage
-from amfast.notify.failure_log import LoggedOutage, SetAside
+from amfast.notify.delivery import Delivery
+from amfast.notify.failing import IntegrationName, named_integrations, untried_outage
+from amfast.notify.failure_log import SetAside
+from amfast.notify.nflog import NotificationLog
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 
@@ -37,6 +39,7 @@ ASKED_MAX: Final = 64
 LISTED_MAX: Final = 50
 """A report lists at most this many failing integrations, and as many absent peers and warnings."""
 _ERROR_CHARS_MAX: Final = 300
+_LABELS_CHARS_MAX: Final = 150
 _WARNING_CHARS_MAX: Final = 400
 _REPORT_BYTES_MAX: Final = 512 << 10
 _REPEATED_NS: Final = 300 * NS
@@ -152,17 +155,12 @@ class Health:
     def _untried(self) -> Iterator[str]:
         in_force, failing = self._in_force, self._in_force.failing()
         for receiver in filter(in_force.is_used, (receiver.name for receiver in in_force.config.receivers)):
-            for name, _, attempts in named_integrations(receiver, in_force.integrations(receiver)):
-                if outage := untried_outage(in_force.nflog, name, attempts):
+            for delivery in in_force.deliveries(receiver):
+                name = receiver, delivery.integration.kind, delivery.integration.index
+                for since, error in () if name in failing else _undelivered(in_force.nflog, name, delivery):
                     yield (
-                        f"{receiver}/{name[1]}[{name[2]}] {_since_outage(outage)}; "
-                        f"amfast-tool receivers retest {receiver} tries it. The error was: {outage.error}"
-                    )
-                for address in () if name in failing else failed_addresses(in_force.nflog, name, attempts):
-                    yield (
-                        f"{receiver}/{name[1]}[{name[2]}] has delivered nothing to the address for {address.labels} "
-                        f"since that failed; amfast-tool receivers retest {receiver} tries it. "
-                        f"The error was: {address.error}"
+                        f"{receiver}/{name[1]}[{name[2]}] has delivered nothing {since}; "
+                        f"amfast-tool receivers retest {receiver} tries it. The error was: {error}"
                     )
 
     def _flaws(self) -> Iterator[str]:
@@ -184,11 +182,21 @@ class Health:
             yield FailingIntegration(receiver, f"{kind}[{index}]", error, for_ms, service)
 
 
-def _since_outage(outage: LoggedOutage) -> str:
-    """What is not known of an integration whose outage is set aside."""
-    if outage.set_aside is SetAside.CUT_OFF:
-        return "has delivered nothing since a node could reach neither it nor its peers"
-    return "has delivered nothing since it failed with other settings"
+def _undelivered(
+    nflog: NotificationLog, name: IntegrationName, delivery: Delivery
+) -> Iterator[tuple[str, str]]:
+    """The failures of an integration that have ended without proof: the words for each, and its error."""
+    if outage := untried_outage(nflog, name, delivery.attempts):
+        is_of_network = outage.set_aside is SetAside.CUT_OFF
+        why = (
+            "a node could reach neither it nor its peers"
+            if is_of_network
+            else "it failed with other settings"
+        )
+        yield f"since {why}", outage.error
+    for address in delivery.failed_addresses.listed() if delivery.failed_addresses else ():
+        labels = format_labels(address.labels)[:_LABELS_CHARS_MAX]
+        yield f"to the address for {labels} since that failed", address.error
 
 
 def _of_each_service(failing: Sequence[FailingIntegration]) -> tuple[FailingIntegration, ...]:

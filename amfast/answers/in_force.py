@@ -8,6 +8,7 @@ from typing import Protocol
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.notify.attempts import Known
+from amfast.notify.delivery import Delivery
 from amfast.notify.failing import Failing, IntegrationName
 from amfast.notify.nflog import NotificationLog
 
@@ -36,6 +37,8 @@ class InForce(Protocol):
 
     @property
     def nflog(self) -> NotificationLog: ...
+
+    def deliveries(self, receiver: str, /) -> Sequence[Delivery]: ...
 
     def is_used(self, receiver: str, /) -> bool: ...
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import fields, is_dataclass
 from typing import Final
@@ -40,8 +40,16 @@ def address_digest(config: IntegrationConfig) -> str:
 
 def address_templates(config: IntegrationConfig) -> list[str]:
     """The templates that choose where the messages go, or to whom."""
-    values = (str(_plain(getattr(config, key, ""))) for key in (*_ADDRESS_KEYS, *RECIPIENT_KEYS))
-    return [value for value in values if TEMPLATE_MARK in value]
+    values = [_plain(getattr(config, key, "")) for key in (*_ADDRESS_KEYS, *RECIPIENT_KEYS)]
+    return [text for text in _texts_in(values) if TEMPLATE_MARK in text]
+
+
+def _texts_in(value: object) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, list | tuple):
+        for item in value:
+            yield from _texts_in(item)
 
 
 def name_digest(receiver: str, kind: str) -> str:

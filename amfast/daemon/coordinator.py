@@ -16,7 +16,7 @@ from amfast.client.http import HttpClient
 from amfast.config.integration_digests import service_digest
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
-from amfast.config.types import Config, Receiver
+from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.daemon.config_warnings import Findings, examine
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
@@ -36,6 +36,7 @@ from amfast.mute.intervals import NamedIntervals
 from amfast.notify.attempts import Known, carried_over, note_changes
 from amfast.notify.delivery import Delivery, Target
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.failed_addresses import FailedAddresses
 from amfast.notify.failing import (
     Failing,
     IntegrationName,
@@ -52,7 +53,7 @@ from amfast.notify.stages import Stage
 from amfast.notify.traced import TracedPipeline
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.backlogs import backlogs
-from amfast.receivers.destinations import destination_of
+from amfast.receivers.destinations import address_of, destination_of
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
@@ -461,7 +462,12 @@ class Coordinator:
                 self._parts.log.error("A receiver cannot be built", extra=failed)  # noqa: TRY400
                 raise
             targets[receiver.name] = [
-                target(integration, attempts, destination_of(its_config, templates, receiver))
+                target(
+                    integration,
+                    attempts,
+                    destination_of(its_config, templates, receiver),
+                    failed_addresses=self._failed_addresses(its_config, templates),
+                )
                 for integration, (its_config, attempts) in zip(
                     integrations, known[receiver.name], strict=True
                 )
@@ -487,6 +493,10 @@ class Coordinator:
             if one.name in targets
         }
         return pipelines, sum(map(len, targets.values()))
+
+    def _failed_addresses(self, config: IntegrationConfig, templates: Renderer) -> FailedAddresses | None:
+        digest_of = address_of(config, templates)
+        return None if digest_of is None else FailedAddresses(self.nflog, config, digest_of)
 
     def _warn(self, new: Prepared, findings: Findings) -> None:
         """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""

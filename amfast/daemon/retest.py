@@ -15,10 +15,10 @@ from amfast.events import Delivered, GroupInfo, Recording, warning_details
 from amfast.model.entry_kinds import TEST_REASON
 from amfast.model.labels import Labels, format_labels, make_labels
 from amfast.model.notification import Notification, NotifyError
-from amfast.notify.attempts import Attempt, Attempts
+from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import FIRST
 from amfast.notify.delivery import Delivery
-from amfast.notify.failed_addresses import failed_addresses, forget_address
+from amfast.notify.failed_addresses import FailedAddress
 from amfast.notify.failing import IntegrationName, failing, has_one_address, note_overdue, untried_outage
 from amfast.notify.failure_log import LoggedOutage, end_outage, logged_outage
 from amfast.runtime.clock import Clock
@@ -55,46 +55,50 @@ class Retests:
             retests = []
             for delivery in self._coordinator.deliveries(receiver):
                 name = receiver, delivery.integration.kind, delivery.integration.index
-                if self._needs_test(name, delivery.attempts):
+                if self._needs_test(name, delivery):
                     retests.append(self._retest(name, delivery, labels))
             return await asyncio.gather(*retests)
 
-    def _needs_test(self, name: IntegrationName, attempts: Attempts) -> bool:
-        nflog = self._coordinator.nflog
+    def _needs_test(self, name: IntegrationName, delivery: Delivery) -> bool:
+        nflog, attempts = self._coordinator.nflog, delivery.attempts
         return bool(
             failing(nflog, name, attempts, self._clock)
             or untried_outage(nflog, name, attempts)
-            or failed_addresses(nflog, name, attempts)
+            or _addresses(delivery)
         )
 
-    async def _retest(self, name: IntegrationName, delivery: Delivery, labels: Labels) -> Retested:
+    async def _retest(self, name: IntegrationName, delivery: Delivery, given: Labels) -> Retested:
         nflog, key, attempts = self._coordinator.nflog, (b"", *name), delivery.attempts
-        addresses = failed_addresses(nflog, name, attempts)
-        address = next((one for one in addresses if _agrees(one.group_key, labels)), None)
+        addresses = _addresses(delivery)
+        address = next((one for one in addresses if _agree(one.labels, given)), None)
         if (failure := address or logged_outage(nflog, key) or next(iter(addresses), None)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
-        # Where templates choose the address, the test goes the way of the notification that has failed.
         is_fixed = has_one_address(attempts, delivery.destination)
-        if not is_fixed:
-            labels = make_labels({**sample_alerts.labels_in_key(failure.group_key), **labels})
-        body = sample_alerts.body_of(labels, {})
+        labels = (
+            given if is_fixed else make_labels({**sample_alerts.labels_in_key(failure.group_key), **given})
+        )
         route = self._route_of(name[0], failure.group_key, labels)
+        is_same_address = True
+        if address is not None:
+            labels, is_same_address = await self._labels_for(address, name[0], route, delivery, labels)
+        body = sample_alerts.body_of(labels, {})
         if error := await self._send(name[0], route, delivery, body):
-            now_ns = self._clock.now_ns()
-            outage = LoggedOutage(
-                now_ns, 0, delivery.integration.send_resolved, error, group_key=failure.group_key
-            )
+            now_ns, send_resolved = self._clock.now_ns(), delivery.integration.send_resolved
+            outage = LoggedOutage(now_ns, 0, send_resolved, error, group_key=failure.group_key)
             note_overdue(nflog, name, attempts, outage, now_ns)
             return Retested(*name[1:], error)
         end_outage(nflog, key)
-        if address is not None:
-            forget_address(nflog, name, attempts, address.labels)
         warnings = [attempts.flaw]
         if not is_fixed:
+            tried = format_labels(labels)
             warnings.append(
-                f"templates choose its address, and only that of a TestAlert with {format_labels(labels)} was tried"
+                f"templates choose its address, and only that of a TestAlert with {tried} was tried"
             )
-        if left := ", ".join(one.labels for one in addresses if one is not address):
+        if address is not None and delivery.failed_addresses is not None and not is_same_address:
+            # Nothing else could end its warning.
+            delivery.failed_addresses.forget(address.digest)
+            warnings.append("labels alone do not lead to the address that has failed, so check that by hand")
+        if left := ", ".join(format_labels(one.labels) for one in _addresses(delivery)):
             warnings.append(f"the address for {left} has failed too, so repeat the retest")
         if delivery.integration.send_resolved:
             await self._clock.sleep(_PAUSE_S)
@@ -107,6 +111,24 @@ class Retests:
             else ""
         )
         return Retested(*name[1:], error, "; ".join(filter(None, warnings)))
+
+    async def _labels_for(
+        self, address: FailedAddress, receiver: str, route: Route, delivery: Delivery, labels: Labels
+    ) -> tuple[Labels, bool]:
+        """Add as few labels of a failed notification as lead to its address, and say whether any do.
+
+        A test should not look like the real alert, so its name is taken last.
+        """
+        unnamed = {name: value for name, value in address.labels.items() if name != "alertname"}
+        for more in ({}, unnamed, address.labels):
+            tried = make_labels({**more, **labels})
+            notification = await self._notification(receiver, route, sample_alerts.body_of(tried, {}))
+            if (
+                delivery.failed_addresses
+                and delivery.failed_addresses.digest_of(notification) == address.digest
+            ):
+                return tried, True
+        return make_labels({**unnamed, **labels}), False
 
     def _route_of(self, receiver: str, group_key: str, labels: Labels) -> Route:
         """The route of the group that has failed, unless the given labels contradict its key."""
@@ -137,6 +159,8 @@ class Retests:
         if attempt.error:
             return attempt.error
         attempts.flaw = notification.trouble
+        if delivery.failed_addresses is not None:
+            delivery.failed_addresses.note_delivery(notification)
         if (keep := self._recording.keep) is not None:
             group = GroupInfo(_GROUP_KEY, notification.group_labels, receiver, name=(_GROUP_KEY, ()))
             whom, alerts = (integration.kind, integration.index), notification.alerts
@@ -165,8 +189,10 @@ class Retests:
         return notification
 
 
-def _agrees(group_key: str, labels: Labels) -> bool:
-    """Whether none of some labels has another value in the key of a group."""
-    return all(
-        labels.get(name, value) == value for name, value in sample_alerts.labels_in_key(group_key).items()
-    )
+def _addresses(delivery: Delivery) -> list[FailedAddress]:
+    return [] if delivery.failed_addresses is None else delivery.failed_addresses.listed()
+
+
+def _agree(labels: Labels, others: Labels) -> bool:
+    """Whether no label has two values."""
+    return all(others.get(name, value) == value for name, value in labels.items())

@@ -12,7 +12,7 @@ from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
-from amfast.notify.failed_addresses import note_delivered_group, note_failed_address
+from amfast.notify.failed_addresses import FailedAddresses
 from amfast.notify.failing import note_overdue, outage_of, was_sent
 from amfast.notify.failure_log import end_outage
 from amfast.notify.outage import Outage
@@ -30,11 +30,15 @@ class AttemptReport:
         self,
         integration: Integration,
         attempts: Attempts,
+        failed_addresses: FailedAddresses | None,
         context: DeliveryContext,
         flush: Flush,
     ) -> None:
         self._integration = integration
         self._attempts = attempts
+        self._failed_addresses = failed_addresses
+        self._notification: Notification | None = None
+        """That of the last attempt."""
         self._context = context
         self._flush = flush
         self._counts = context.counts.of(integration.kind, flush.receiver)
@@ -53,7 +57,7 @@ class AttemptReport:
     def begin(self, notification: Notification) -> None:
         """Report that an attempt begins."""
         self._counts.requests += 1
-        self.is_unanswered = True
+        self.is_unanswered, self._notification = True, notification
         entry = self._context.nflog.peek(self._key)
         self.attempt.entry_ns = 0 if entry is None else entry.timestamp_ns
         now_us = self._context.clock.monotonic_us()
@@ -77,7 +81,8 @@ class AttemptReport:
         """Report a success, and how long the notification has waited for its destination."""
         self.attempt.error, self._attempts.flaw = "", notification.trouble
         end_outage(self._context.nflog, self._key)
-        note_delivered_group(self._context.nflog, self._key[1:], self._attempts, notification.group_labels)
+        if self._failed_addresses is not None:
+            self._failed_addresses.note_delivery(notification)
         log = self._context.log
         if notification.trouble:
             attrs = {**self._log_fields(), "err": notification.trouble}
@@ -120,7 +125,8 @@ class AttemptReport:
             outage = outage_of(self._attempts, due.key, self.attempt)
             outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
-            note_failed_address(nflog, self._key[1:], self._attempts, self._flush.group_labels, outage)
+            if self._failed_addresses is not None and self._notification is not None:
+                self._failed_addresses.note_failure(self._notification, outage.group_key, why)
 
     def paused(self, error: NotifyError) -> None:
         """Report that an error has paused the whole destination."""

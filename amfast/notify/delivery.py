@@ -18,6 +18,7 @@ from amfast.notify.acknowledged import reminders, with_acknowledged
 from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.failed_addresses import FailedAddresses
 from amfast.notify.failing import note_abandoned
 from amfast.notify.missed import (
     AS_FALLBACK,
@@ -92,6 +93,7 @@ class Target(NamedTuple):
     """Whether its messages list only what has changed."""
     key_suffix: str = ""
     """Its messages have this behind the key of their group."""
+    failed_addresses: FailedAddresses | None = None
 
 
 class Delivery:
@@ -104,7 +106,8 @@ class Delivery:
         self.logged_as = target.logged_as
         self.only_changes = target.only_changes
         self._key_suffix = target.key_suffix
-        self._channel = Channel(integration, self.destination, self.attempts)
+        self.failed_addresses = target.failed_addresses
+        self._channel = Channel(integration, self.destination, self.attempts, self.failed_addresses)
         self._context = context
         self.on_lost: OnLost | None = None
         self.stands_in_for: Sequence[Delivery] = ()

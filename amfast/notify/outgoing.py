@@ -14,6 +14,7 @@ from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue
+from amfast.notify.failed_addresses import FailedAddresses
 from amfast.notify.line import Ticket
 from amfast.notify.missed import note_too_large
 from amfast.notify.outbox import DeferredError, Retrying, Waiting
@@ -53,6 +54,8 @@ class Channel(NamedTuple):
     integration: Integration
     destination: DestinationOf
     attempts: Attempts
+    failed_addresses: FailedAddresses | None = None
+    """None if the integration has only one address."""
 
 
 class Failure(NamedTuple):
@@ -76,13 +79,13 @@ class Outgoing:
     def __init__(
         self, channel: Channel, context: DeliveryContext, flush: Flush, due: Due, notification: Notification
     ) -> None:
-        self._integration, destination, attempts = channel
+        self._integration, destination, attempts, failed_addresses = channel
         self._destination = destination if isinstance(destination, Destination) else destination(notification)
         self._context = context
         self.flush = flush
         self.due = due
         self.notification = notification
-        self._report = AttemptReport(self._integration, attempts, context, flush)
+        self._report = AttemptReport(self._integration, attempts, failed_addresses, context, flush)
         self._error: NotifyError | None = None
         """The error of the last attempt that has ended."""
         self._ticket = Ticket(self._destination.pace, reserves=RESERVES_OF_OLD_NEWS)

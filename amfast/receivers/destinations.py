@@ -7,9 +7,10 @@ import math
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Final
+from typing import Final, TypeVar
 
 from amfast.config.http import HttpConfig
+from amfast.config.integration_digests import address_templates
 from amfast.config.kinds import Secret
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig, Receiver
@@ -22,6 +23,8 @@ from amfast.runtime.slices import completed
 from amfast.template import data as seen
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
+
+T = TypeVar("T")
 
 _DIGEST_BYTES: Final = 8
 _ALERTS_SEEN: Final = 100
@@ -45,6 +48,14 @@ def destination_of(
     if config.kind == "webhook" and own is not None and own.rates:
         return partial(_rendered, partial(_without_query, make), texts, templates)
     return partial(_rendered, make, texts, templates)
+
+
+def address_of(config: IntegrationConfig, templates: Renderer) -> Callable[[Notification], str] | None:
+    """Return what gives a digest of a notification's address and recipients; None if no template chooses them."""
+    texts = address_templates(config)
+    return (
+        partial(_rendered, lambda rendered: _digest(*rendered)[:4].hex(), texts, templates) if texts else None
+    )
 
 
 def _without_query(make: Callable[[Sequence[str]], Destination], texts: Sequence[str]) -> Destination:
@@ -74,11 +85,11 @@ def _texts(key: str, value: object) -> Iterator[str]:
 
 
 def _rendered(
-    make: Callable[[Sequence[str]], Destination],
+    make: Callable[[Sequence[str]], T],
     texts: Sequence[str],
     templates: Renderer,
     notification: Notification,
-) -> Destination:
+) -> T:
     """Templates that fail count as one destination, which errs on the slow side."""
 
     def render(data: seen.Data) -> list[str]:

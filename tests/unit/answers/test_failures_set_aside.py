@@ -149,3 +149,31 @@ def test_the_return_of_a_node_does_not_put_off_the_fallback():
         nodes.post({"i": "b"})
         nodes.pass_s(120)
         assert [message.receiver for message in nodes.notified if message.firing] == ["other"]
+
+
+@pytest.mark.parametrize(
+    ("host", "dead", "other"),
+    [
+        ('or .CommonLabels.team "other"', {"team": "page"}, {"team": "other"}),
+        (".RouteLabels.host", {"team": "page", "i": "a"}, {"team": "other", "i": "a"}),
+        (".CommonLabels.alertname", {"alertname": "page"}, {"alertname": "other"}),
+    ],
+)
+@pytest.mark.parametrize("is_retested", [False, True])
+def test_an_address_is_known_by_what_its_template_gives_also_after_a_rename(host, dead, other, is_retested):
+    config = CONFIG.replace("http://page/", f"http://{{{{ {host} }}}}/")
+    config = config.replace("30s}", "30s, labels: {host: '{{ .CommonLabels.team }}'}}")
+    with Nodes(config, 1, "page other") as nodes:
+        nodes.receivers["page"].mode = "fails"
+        for labels in (dead, other):
+            nodes.post(labels, ends_in_s=100)
+            nodes.pass_s(900)
+        nodes.config = config.replace(": page", ": oncall")
+        nodes.reload()
+        (warning,) = warnings(nodes)
+        assert '="page"' in warning
+        nodes.receivers["page"].mode = "well"
+        nodes.notified.clear()
+        retest(nodes, "oncall") if is_retested else nodes.post(dead | {"i": "new"})
+        nodes.pass_s(60)
+        assert (nodes.notified[0].receiver, warnings(nodes)) == ("page", [])
