@@ -58,10 +58,11 @@ class ClusterHistory:
             for node, (since_ns, *_) in counts.items()
         }
         period = Span(question.since_ns, question.until_ns)
-        more = {"coverage": coverage_of(counted, unasked, period, now_ns).as_json()}
+        covered = coverage_of(counted, unasked, period, now_ns)
+        more = {"coverage": covered.as_json()}
         if self._name:
             more["cluster"] = coverage(self._name, counts, unasked)
-        return merged(question, list(counts.values())) | more
+        return merged(question, list(counts.values()), covered.since_ns) | more
 
     async def _ask(self, requests: dict[str, bytes]) -> Replies:
         own = requests.pop(self._name, None)

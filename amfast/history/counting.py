@@ -232,15 +232,19 @@ def counts_in(question: Counting, reply: bytes) -> Counts:
     )
 
 
-def merged(question: Counting, counts: Sequence[Counts]) -> dict[str, object]:
-    """Return the JSON for a cluster. Only failures are recorded by one node; of all else, the highest number counts."""
+def merged(question: Counting, counts: Sequence[Counts], covered_ns: int = 0) -> dict[str, object]:
+    """Return the JSON for a cluster. Only failures are recorded by one node; of all else, the highest number counts.
+
+    A record is whole only from ``covered_ns`` on, although it may have older notifications of peers.
+    """
+    known_ns = max(covered_ns, min(its.since_ns for its in counts))
     noises: dict[str, Noise] = {}
     for one in (noise for its in counts for noise in its.noisiest):
         noises[one.alertname] = Noise(one.alertname, *map(max, one[1:], noises.get(one.alertname, one)[1:]))
     return {
         "since": format_ms(Time(question.since_ns)),
         "until": format_ms(Time(question.until_ns)),
-        "knownSince": format_ms(Time(min(question.until_ns, *(its.since_ns for its in counts)))),
+        "knownSince": format_ms(Time(min(question.until_ns, known_ns))),
         **{name: _series(name, question, counts) for name in SERIES},
         "noisiest": [one._asdict() for one in _worst(noises.values())],
         "groups": {

@@ -96,3 +96,12 @@ def test_a_node_that_stops_counting_says_how_far_back_it_has_come(
 def test_a_malformed_reply_is_nonsense(reply: bytes) -> None:
     with pytest.raises(NONSENSE):
         counting.counts_in(Counting((), 0, 1, 1, ["a"]), reply)
+
+
+def test_a_notification_that_a_new_node_inherits_does_not_make_its_time_known(nodes: Nodes) -> None:
+    flap(nodes, 3)
+    for node in range(3):
+        nodes.replace(node)
+        nodes.pass_s(60)
+    found = nodes.get("history/counts?since=1h")
+    assert found["knownSince"] == found["coverage"]["since"]
