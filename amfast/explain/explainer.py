@@ -462,7 +462,10 @@ class _Explainer:
                 has_alert and integration.send_resolved and not (is_on_its_way or delivery.only_changes)
             )
             has_resolution = last is not None and about.is_over
-            if has_resolution or not self._log_is_proof(about, key, route, pipeline, is_followed=is_followed):
+            # The log does not have an attempt that has ended without an answer.
+            may_have_arrived = about.is_over and delivery.attempts.unanswered_ns > (about.since_ns or 0)
+            is_proof = self._log_is_proof(about, key, route, pipeline, is_followed=is_followed)
+            if has_resolution or may_have_arrived or not is_proof:
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
@@ -480,7 +483,8 @@ class _Explainer:
             last=last,
             next=coming,
             attempt=self._attempt(delivery.attempts.of(group_key), self._logged(key).writer.at_ns),
-            has_waited=about.hash in self._parts.nflog.unannounced.of(key),
+            has_waited=about.hash in self._parts.nflog.unannounced.of(key)
+            and not (about.doubt and delivery.attempts.failed_ns > (about.since_ns or 0)),
             is_refusing=queue is not None and queue.is_dead,
             is_waiting=queue is not None and not queue.is_dead,
             paused_until_ns=self._wall_ns(queue.paused_until_us) if queue and is_paused else None,

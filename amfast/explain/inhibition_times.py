@@ -18,7 +18,7 @@ from amfast.history.query import HistoryQuery, NoHistory, TooMuch
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.entry_kinds import CHANGES
-from amfast.model.labels import make_labels
+from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
 from amfast.model.timestamp import NS, parse_rfc3339
 
@@ -38,34 +38,38 @@ class SourceChange(NamedTuple):
     is_end: bool
 
 
+class _Kin(NamedTuple):
+    """Selects the alerts that inhibit in the way of one source."""
+
+    matchers: tuple[Matcher, ...]
+    unless: tuple[Matcher, ...] | None = None
+    """An alert on both sides of a rule is not inhibited by those that are on both sides too."""
+
+
 class Sources:
     """The courses of the sources that one request has looked up."""
 
     def __init__(self, ask: AskHistory, rules: Sequence[InhibitRule]) -> None:
         self._ask = ask
         self._rules = rules
-        self._matchers_of: dict[str, tuple[Matcher, ...]] = {}
-        self._courses: dict[tuple[Matcher, ...], Sequence[SourceChange]] = {}
+        self._kin: dict[str, _Kin] = {}
+        self._courses: dict[_Kin | None, Sequence[SourceChange]] = {}
 
     def course_of(self, fingerprint: str) -> Sequence[SourceChange]:
         """The latest changes of a source, from a start on and the earliest first; none if they are not known."""
-        return self._courses.get(self._matchers_of.get(fingerprint, ()), ())
+        return self._courses.get(self._kin.get(fingerprint), ())
 
     async def look_up(self, entries: Sequence[Any]) -> None:
         """Read the courses of the sources that some entries name."""
         inhibitions = (entry for entry in entries if entry["event"] == "inhibited" and entry["alerts"])
         by_source = {entry["by"]["fingerprint"]: entry for entry in inhibitions if entry["by"]["labels"]}
-        new = [source for source in by_source if source not in self._matchers_of][:_SOURCES_MAX]
-        self._matchers_of |= {source: tuple(self._matchers(by_source[source])) for source in new}
-        wanted = [
-            matchers
-            for matchers in dict.fromkeys(self._matchers_of.values())
-            if matchers not in self._courses
-        ]
+        new = [source for source in by_source if source not in self._kin][:_SOURCES_MAX]
+        self._kin |= {source: self._kin_of(by_source[source]) for source in new}
+        wanted = [kin for kin in dict.fromkeys(self._kin.values()) if kin not in self._courses]
         wanted = wanted[: _SEARCHES_MAX - len(self._courses)]
         self._courses |= dict(zip(wanted, await asyncio.gather(*map(self._read, wanted)), strict=True))
 
-    def _matchers(self, entry: Any) -> list[Matcher]:  # noqa: ANN401 - JSON
+    def _kin_of(self, entry: Any) -> _Kin:  # noqa: ANN401 - JSON
         """Select the alerts that have the name of an entry's source and inhibit the same, or else only that one."""
         source, target = make_labels(entry["by"]["labels"]), make_labels(entry["alerts"][0]["labels"])
         budget = Budget()
@@ -74,22 +78,35 @@ class Sources:
                 if (
                     rule.name == entry["by"]["rule"]
                     and all(source.get(name) == target.get(name) for name in rule.equal)
-                    and all(matcher.matches_labels(source, budget) for matcher in rule.source)
-                    and all(matcher.matches_labels(target, budget) for matcher in rule.target)
+                    and _fulfils(source, rule.source, budget)
+                    and _fulfils(target, rule.target, budget)
                 ):
-                    names = "alertname", *rule.equal
-                    return [
-                        *(Matcher(MatchType.EQUAL, name, source.get(name, "")) for name in names),
-                        *rule.source,
-                    ]
-        return [Matcher(MatchType.EQUAL, *label) for label in source.items()]
+                    same = (
+                        Matcher(MatchType.EQUAL, name, source.get(name, ""))
+                        for name in ("alertname", *rule.equal)
+                    )
+                    return _Kin(
+                        (*same, *rule.source), rule.target if _fulfils(target, rule.source, budget) else None
+                    )
+        return _Kin(tuple(Matcher(MatchType.EQUAL, *label) for label in source.items()))
 
-    async def _read(self, matchers: Sequence[Matcher]) -> Sequence[SourceChange]:
+    async def _read(self, kin: _Kin) -> Sequence[SourceChange]:
         try:
-            query = HistoryQuery(matchers, kinds=CHANGES, limit=_PAGE_SIZE, alerts=_PAGE_SIZE)
-            return list(_course(json.loads(await self._ask(query))["entries"]))
-        except (NoHistory, TooMuch, *NONSENSE):
+            query = HistoryQuery(kin.matchers, kinds=CHANGES, limit=_PAGE_SIZE, alerts=_PAGE_SIZE)
+            entries, budget = json.loads(await self._ask(query))["entries"], Budget()
+            for entry in entries if kin.unless is not None else ():
+                entry["alerts"] = [
+                    alert
+                    for alert in entry["alerts"]
+                    if not _fulfils(alert["labels"], kin.unless or (), budget)
+                ]
+            return list(_course([entry for entry in entries if entry["alerts"]]))
+        except (NoHistory, TooMuch, OverBudgetError, *NONSENSE):
             return ()
+
+
+def _fulfils(labels: Labels, matchers: Sequence[Matcher], budget: Budget) -> bool:
+    return all(matcher.matches_labels(labels, budget) for matcher in matchers)
 
 
 def _course(entries: Sequence[Any]) -> Iterator[SourceChange]:

@@ -43,7 +43,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         yield from _page(about, past, notified)
     integrations = [(group, one) for group in about.groups for one in group.integrations]
     unrecorded = {
-        (group.receiver, one.name): _Unrecorded(why_not(about, past, group, one), one.doubt)
+        (group.receiver, one.name): _unrecorded(about, why_not(about, past, group, one), one.doubt)
         for group, one in integrations
         if (one.has_missed or one.doubt or was_no_news(about, past, group, one))
         and not (one.next and one.next.fires)
@@ -273,6 +273,13 @@ class _Unrecorded(NamedTuple):
 
     reason: str
     doubt: str
+
+
+def _unrecorded(about: Explanation, reason: str, doubt: str) -> _Unrecorded:
+    """The notification log may prove that nothing was sent, while only the history could say why."""
+    if about.doubt and not (reason or doubt):
+        reason = f"the reason is not known, as {about.doubt}"
+    return _Unrecorded(reason, doubt)
 
 
 def may_others_know(about: Explanation) -> bool:

@@ -76,6 +76,8 @@ class Attempts:
         """Whether it had another index of its receiver before that."""
         self.failed_ns = 0
         """The wall time at which a notification of this node was last found overdue."""
+        self.unanswered_ns = 0
+        """The wall time at which an attempt of this node has last ended without an answer, and may have arrived."""
         self.flaw = ""
         """What did not work of the last notification that was delivered, such as a recipient who was refused."""
         self._last: Attempt | None = None

@@ -131,3 +131,12 @@ def test_an_inhibition_does_not_begin_with_a_source_of_another_name(tmp_path: Pa
         nodes.post({"alertname": "MemoryFull"}, ends_in_s=400)
         nodes.post(PAGE, ends_in_s=2000)
         assert "it was inhibited by MemoryFull from 08:02:10Z until 08:08:50Z." in text(nodes)
+
+
+def test_an_alert_on_both_sides_of_a_rule_is_not_its_own_source(tmp_path: Path) -> None:
+    config = CONFIG.replace("[alertname=RackDown]", "[severity=~critical|page]")
+    config = config.replace("target_matchers: [alertname=HostDown]", "target_matchers: [severity=page]")
+    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post({"alertname": "HostDown", "severity": "critical"}, ends_in_s=60)
+        fire(nodes, PAGE, 270)
+        assert f"it was inhibited by HostDown until 08:01:30Z, and {BETWEEN_FLUSHES}" in text(nodes)
