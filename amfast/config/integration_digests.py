@@ -16,12 +16,12 @@ from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
 
 _ADDRESS_KEYS: Final = ("api_url", "url", "webhook_url", "smarthost")
-RECIPIENT_KEYS: Final = (
+_RECIPIENT_KEYS: Final = (
     *("to", "channel", "room_id", "routing_key", "responders", "project"),
     *("to_user", "to_party", "to_tag", "topic_arn", "target_arn", "phone_number"),
+    *("service_key", "api_key", "user_key", "chat_id", "channel_id"),
 )
 """These keys of integrations choose among the recipients behind one destination."""
-_ACCOUNT_KEYS: Final = ("service_key", "api_key", "user_key", "chat_id", "channel_id")
 _HOST: Final = re.compile(r"://(?:[^/?#]*@)?([^/?#]*)")
 _DIGITS: Final = 8
 
@@ -33,14 +33,14 @@ def settings_digest(config: IntegrationConfig) -> str:
 
 def address_digest(config: IntegrationConfig) -> str:
     """Changes only with the keys that say where the messages go, and to whom."""
-    keys = [*_ADDRESS_KEYS, *RECIPIENT_KEYS, *_ACCOUNT_KEYS]
+    keys = *_ADDRESS_KEYS, *_RECIPIENT_KEYS
     values = [getattr(config, key + ending, None) for key in keys for ending in ("", "_file")]
     return _digest([config.kind, _plain(values)])
 
 
 def address_templates(config: IntegrationConfig) -> list[str]:
     """The templates that choose where the messages go, or to whom."""
-    values = [_plain(getattr(config, key, "")) for key in (*_ADDRESS_KEYS, *RECIPIENT_KEYS)]
+    values = [_plain(getattr(config, key, "")) for key in (*_ADDRESS_KEYS, *_RECIPIENT_KEYS)]
     return [text for text in _texts_in(values) if TEMPLATE_MARK in text]
 
 

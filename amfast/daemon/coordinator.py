@@ -16,7 +16,7 @@ from amfast.client.http import HttpClient
 from amfast.config.integration_digests import service_digest
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
-from amfast.config.types import Config, IntegrationConfig, Receiver
+from amfast.config.types import Config, Receiver
 from amfast.daemon.config_warnings import Findings, examine
 from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
@@ -30,6 +30,7 @@ from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.model.notification import WITH_ONE_INCIDENT, Notification
+from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
@@ -444,6 +445,7 @@ class Coordinator:
         """Make a pipeline for each receiver that can be notified, and count all their integrations."""
         used = {route.options.receiver for route in root.walk()} | config.notified_without_route
         targets: dict[str, list[Target]] = {}
+        sharers: dict[str, list[str]] = {}
         pause = self._parts.context.clock.pause
         pipeline = Pipeline if config.tracing is None else TracedPipeline
         for receiver in config.receivers:
@@ -466,7 +468,9 @@ class Coordinator:
                     integration,
                     attempts,
                     destination_of(its_config, templates, receiver),
-                    failed_addresses=self._failed_addresses(its_config, templates),
+                    failed_addresses=self._failed_addresses(
+                        address_of(its_config, templates), receiver.name, sharers
+                    ),
                 )
                 for integration, (its_config, attempts) in zip(
                     integrations, known[receiver.name], strict=True
@@ -494,9 +498,14 @@ class Coordinator:
         }
         return pipelines, sum(map(len, targets.values()))
 
-    def _failed_addresses(self, config: IntegrationConfig, templates: Renderer) -> FailedAddresses | None:
-        digest_of = address_of(config, templates)
-        return None if digest_of is None else FailedAddresses(self.nflog, config, digest_of)
+    def _failed_addresses(
+        self, address: TemplatedAddress | None, receiver: str, sharers: dict[str, list[str]]
+    ) -> FailedAddresses | None:
+        """``sharers`` collects the receivers by the names of their templated addresses."""
+        if address is None:
+            return None
+        sharers.setdefault(address.name, []).append(receiver)
+        return FailedAddresses(self.nflog, self._parts.clock, address, receiver, sharers[address.name])
 
     def _warn(self, new: Prepared, findings: Findings) -> None:
         """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""

@@ -83,9 +83,11 @@ class Retests:
             labels, is_same_address = await self._labels_for(address, name[0], route, delivery, labels)
         body = sample_alerts.body_of(labels, {})
         if error := await self._send(name[0], route, delivery, body):
-            now_ns, send_resolved = self._clock.now_ns(), delivery.integration.send_resolved
-            outage = LoggedOutage(now_ns, 0, send_resolved, error, group_key=failure.group_key)
-            note_overdue(nflog, name, attempts, outage, now_ns)
+            # That one of many addresses is still dead is no news, and it keeps its warning.
+            if address is None or untried_outage(nflog, name, attempts):
+                now_ns, send_resolved = self._clock.now_ns(), delivery.integration.send_resolved
+                outage = LoggedOutage(now_ns, 0, send_resolved, error, group_key=failure.group_key)
+                note_overdue(nflog, name, attempts, outage, now_ns)
             return Retested(*name[1:], error)
         end_outage(nflog, key)
         warnings = [attempts.flaw]
@@ -95,11 +97,10 @@ class Retests:
                 f"templates choose its address, and only that of a TestAlert with {tried} was tried"
             )
         if address is not None and delivery.failed_addresses is not None and not is_same_address:
-            # Nothing else could end its warning.
             delivery.failed_addresses.forget(address.digest)
             warnings.append("labels alone do not lead to the address that has failed, so check that by hand")
         if left := ", ".join(format_labels(one.labels) for one in _addresses(delivery)):
-            warnings.append(f"the address for {left} has failed too, so repeat the retest")
+            warnings.append(f"the address for {left} has failed too, which a further retest tries")
         if delivery.integration.send_resolved:
             await self._clock.sleep(_PAUSE_S)
             resolved = sample_alerts.resolved(body, self._clock.now_ns())

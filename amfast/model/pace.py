@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from amfast.model.notification import Notification
 from amfast.model.rate import Rate
 
-__all__ = ["UNPACED", "Destination", "DestinationOf", "Pace", "Rate"]
+__all__ = ["UNPACED", "Destination", "DestinationOf", "Pace", "Rate", "TemplatedAddress"]
 
 
 class Pace(NamedTuple):
@@ -42,3 +42,16 @@ class Destination(NamedTuple):
 
 DestinationOf = Destination | Callable[[Notification], Destination]
 """The destination of an integration. It is a function if templates choose it."""
+
+
+class TemplatedAddress(NamedTuple):
+    """How templates choose where the messages of an integration go, or to whom."""
+
+    kind: str
+    name: str
+    """A digest of the settings that make the address."""
+    digest_of: Callable[[Notification], str]
+    """Gives a digest of the address of a notification."""
+    words: frozenset[str]
+    """The words of the templates, among which are the names of the labels that they read."""
+    chooses_host: bool

@@ -71,11 +71,15 @@ class AttemptReport:
         attempt.outage = None if is_own_error else outage
         attempt.is_misdirected = error is not None and error.is_misdirected
         attempt.is_unreached = error is None or error.is_unreached
+        if error is not None and self._failed_addresses is not None and self._notification is not None:
+            self._failed_addresses.note_failure(self._notification, error)
         attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(attempt.took_us / 1e6)
         self._counts.failed_requests += not is_delivered
         self.is_unanswered = error is None and not is_delivered
         attempt.may_have_arrived |= self.is_unanswered or (error is not None and error.may_have_arrived)
+        if attempt.may_have_arrived:
+            self._attempts.unanswered_ns = self._context.clock.now_ns()
 
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""
@@ -125,8 +129,6 @@ class AttemptReport:
             outage = outage_of(self._attempts, due.key, self.attempt)
             outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
-            if self._failed_addresses is not None and self._notification is not None:
-                self._failed_addresses.note_failure(self._notification, outage.group_key, why)
 
     def paused(self, error: NotifyError) -> None:
         """Report that an error has paused the whole destination."""

@@ -1,31 +1,33 @@
-"""Remembers which addresses of an integration have failed, where templates choose the address.
+"""Remembers which addresses of an integration have refused a message, where templates choose the address.
 
 Say that Slack has ``channel: '#{{ .CommonLabels.team }}'``, and ``#db`` was archived. The next message to ``#web`` ends
-the integration's outage, but shows nothing of ``#db``. So that address stays in an entry of the notification log until
-a message reaches it, and the health warns of it. The entry is named by a digest of the templates, not by a receiver, so
-it needs no care when the integration moves.
+the integration's outage, but shows nothing of ``#db``. So that address stays in an entry of the notification log, and
+the health warns of it. The entry is named by a digest of the templates, so it needs no care when the integration moves.
 """
 
 from __future__ import annotations
 
 import json
-import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from itertools import islice
 from typing import Final, NamedTuple
 
-from amfast.config.integration_digests import address_digest, address_templates
-from amfast.config.types import IntegrationConfig
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
-from amfast.model.notification import Notification
-from amfast.notify.failure_log import ALL_GROUPS, OUTAGE_KEPT_NS
+from amfast.model.notification import Notification, NotifyError
+from amfast.model.pace import TemplatedAddress
+from amfast.model.timestamp import NS
+from amfast.notify.failure_log import ALL_GROUPS
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.runtime.clock import Clock
 
-ADDRESSES_MAX: Final = 8
-"""An integration remembers so many addresses, those that have failed first."""
+ADDRESSES_MAX: Final = 16
+"""An integration remembers so many addresses, those that have failed last."""
+KEPT_NS: Final = 3 * 86_400 * NS
+"""An address may have come from a wrong label, and never be used again. So it is forgotten after this time."""
+_RENEWED_NS: Final = 3600 * NS
 _CHARS_MAX: Final = 300
 _LABELS_MAX: Final = 20
 _ALERTS_SEEN: Final = 100
@@ -39,47 +41,70 @@ class FailedAddress(NamedTuple):
     """The labels that have chosen it, as far as that can be told."""
     group_key: str
     error: str
+    receiver: str
+    at_ns: int
 
 
 class FailedAddresses:
-    """Those of one integration, at any node. ``digest_of`` renders the address of a notification."""
+    """Those of one integration, at any node. ``sharers`` are the receivers that have the same templates."""
 
     def __init__(
-        self, nflog: NotificationLog, config: IntegrationConfig, digest_of: Callable[[Notification], str]
+        self,
+        nflog: NotificationLog,
+        clock: Clock,
+        address: TemplatedAddress,
+        receiver: str,
+        sharers: Sequence[str],
     ) -> None:
         self._nflog = nflog
-        self._key = ALL_GROUPS, f"{address_digest(config)} (addresses)", config.kind, 0
-        self._words = frozenset(re.findall(r"\w+", " ".join(address_templates(config))))
-        self.digest_of = digest_of
+        self._clock = clock
+        self._address = address
+        self._receiver = receiver
+        self._sharers = sharers
+        self._key = ALL_GROUPS, f"{address.name} (addresses)", address.kind, 0
+        self.digest_of = address.digest_of
 
     def listed(self) -> list[FailedAddress]:
-        """The addresses, the earliest first. What a peer has written in another form is left out."""
-        entry, addresses = self._nflog.peek(self._key), []
-        for digest, text in texts_in(entry.receiver_data).items() if entry else ():
-            with suppress(*NONSENSE):
-                labels, group_key, error = json.loads(text)
-                names = {str(name): str(value) for name, value in labels.items()}
-                addresses.append(FailedAddress(digest, make_labels(names), str(group_key), str(error)))
-        return addresses[:ADDRESSES_MAX]
+        """The addresses, the earliest first. Those of a receiver that was renamed go to the first of the sharers."""
+        return [
+            address
+            for address in self._of_all_sharers()
+            if self._receiver == (address.receiver if address.receiver in self._sharers else self._sharers[0])
+        ]
 
-    def note_failure(self, notification: Notification, group_key: str, error: str) -> None:
-        """Remember the address of a notification."""
-        if len(known := self.listed()) >= ADDRESSES_MAX:
+    def note_failure(self, notification: Notification, error: NotifyError) -> None:
+        """Remember the address of a notification, if the error is of that address and not of the whole service."""
+        if error.retry and not (error.is_unreached and self._address.chooses_host):
             return
-        if (digest := self.digest_of(notification)) not in (address.digest for address in known):
-            labels = self._choosing_labels(notification)
-            self._write([*known, FailedAddress(digest, labels, group_key[:_CHARS_MAX], error[:_CHARS_MAX])])
+        digest, known, now_ns = self.digest_of(notification), self._of_all_sharers(), self._clock.now_ns()
+        if any(address.digest == digest and address.at_ns > now_ns - _RENEWED_NS for address in known):
+            return
+        texts = notification.group_key[:_CHARS_MAX], str(error)[:_CHARS_MAX], self._receiver
+        new = FailedAddress(digest, self._choosing_labels(notification), *texts, now_ns)
+        self._write([*(address for address in known if address.digest != digest), new][-ADDRESSES_MAX:])
 
     def note_delivery(self, notification: Notification) -> None:
         """Forget the address of a notification."""
-        if self.listed():
+        if self._of_all_sharers():
             self.forget(self.digest_of(notification))
 
     def forget(self, digest: str) -> None:
         """Forget an address, if it is known."""
-        known = self.listed()
+        known = self._of_all_sharers()
         if len(others := [address for address in known if address.digest != digest]) < len(known):
             self._write(others)
+
+    def _of_all_sharers(self) -> list[FailedAddress]:
+        """What a peer has written in another form is left out."""
+        entry, addresses = self._nflog.peek(self._key), []
+        for digest, text in islice(texts_in(entry.receiver_data).items(), ADDRESSES_MAX) if entry else ():
+            with suppress(*NONSENSE):
+                labels, group_key, error, receiver, at_ns = json.loads(text)
+                labels = make_labels({str(name): str(value) for name, value in labels.items()})
+                addresses.append(
+                    FailedAddress(digest, labels, str(group_key), str(error), str(receiver), int(at_ns))
+                )
+        return [address for address in addresses if address.at_ns > self._clock.now_ns() - KEPT_NS]
 
     def _choosing_labels(self, notification: Notification) -> Labels:
         """Of the labels that the alerts have in common, those that the templates name, or else all."""
@@ -89,9 +114,9 @@ class FailedAddresses:
             for name, value in first.items()
             if len(name + value) <= _CHARS_MAX and all(labels.get(name) == value for labels in others)
         }
-        named = {name: value for name, value in common.items() if name in self._words}
+        named = {name: value for name, value in common.items() if name in self._address.words}
         return make_labels(dict(islice((named or common).items(), _LABELS_MAX)))
 
     def _write(self, addresses: list[FailedAddress]) -> None:
-        texts = {one.digest: json.dumps([dict(one.labels), one.group_key, one.error]) for one in addresses}
-        self._nflog.record(self._key, (), (), OUTAGE_KEPT_NS, with_texts(b"", texts))
+        texts = {one.digest: json.dumps([dict(one.labels), *one[2:]]) for one in addresses}
+        self._nflog.record(self._key, (), (), KEPT_NS, with_texts(b"", texts))

@@ -18,8 +18,7 @@ from functools import partial
 from typing import NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.config.integration_digests import RECIPIENT_KEYS, address_digest, settings_digest
-from amfast.config.template_marks import TEMPLATE_MARK
+from amfast.config.integration_digests import address_digest, address_templates, settings_digest
 from amfast.config.types import IntegrationConfig
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.attempts import Attempt, Attempts, Known
@@ -176,8 +175,9 @@ def note_abandoned(
 
 def has_one_address(attempts: Attempts, destination: DestinationOf) -> bool:
     """Whether no template chooses where the messages of an integration go, or to whom."""
-    recipients = [getattr(attempts.config, key, "") for key in RECIPIENT_KEYS]
-    return isinstance(destination, Destination) and TEMPLATE_MARK not in repr(recipients)
+    return isinstance(destination, Destination) and not (
+        attempts.config and address_templates(attempts.config)
+    )
 
 
 def named_integrations(

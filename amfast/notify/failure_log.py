@@ -22,7 +22,7 @@ from amfast.notify.receiver_data import texts_in, with_texts
 from amfast.notify.writer import writer_of
 
 _KEPT_NS: Final = 86_400 * 10**9
-OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
+_OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
 ALL_GROUPS: Final = b"(all groups)"
 _FAILING: Final = " (failing)"
 _OUTAGE: Final = " (outage)"
@@ -130,7 +130,7 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
         "unreached": "true" if outage.is_unreached else "",
     }
     texts |= {name: str(text) for name, text in optional.items() if text}
-    nflog.record(_outage_key(key), (), (), OUTAGE_KEPT_NS, with_texts(b"", texts))
+    nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
 
 
 def set_outage_aside(nflog: NotificationLog, key: Key, outage: LoggedOutage, why: SetAside) -> None:
@@ -168,7 +168,7 @@ def has_ended_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int
 def end_outage(nflog: NotificationLog, key: Key) -> None:
     """Note that an integration has taken a message, or is gone."""
     if logged_outage(nflog, key) is not None:
-        nflog.record(_outage_key(key), (), (), OUTAGE_KEPT_NS)
+        nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS)
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:

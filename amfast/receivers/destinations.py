@@ -4,20 +4,21 @@ from __future__ import annotations
 
 import hashlib
 import math
+import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Final, TypeVar
 
 from amfast.config.http import HttpConfig
-from amfast.config.integration_digests import address_templates
+from amfast.config.integration_digests import address_digest, address_templates
 from amfast.config.kinds import Secret
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig, Receiver
 from amfast.config.url import Url
 from amfast.model.news import Listing
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.pace import Destination, DestinationOf, Pace, Rate
+from amfast.model.pace import Destination, DestinationOf, Pace, Rate, TemplatedAddress
 from amfast.receivers.notifier import secrets_of, text_in_file
 from amfast.runtime.slices import completed
 from amfast.template import data as seen
@@ -27,6 +28,7 @@ from amfast.template.rendering import Renderer
 T = TypeVar("T")
 
 _DIGEST_BYTES: Final = 8
+_TEMPLATED_HOST: Final = re.compile(r"(?:\w+://)?[^/]*\{\{")
 _ALERTS_SEEN: Final = 100
 """A template that picks its destination by ``.Alerts`` sees only so many here, as this is done without a pause."""
 _RAISED_FROM: Final = 1.2
@@ -50,11 +52,17 @@ def destination_of(
     return partial(_rendered, make, texts, templates)
 
 
-def address_of(config: IntegrationConfig, templates: Renderer) -> Callable[[Notification], str] | None:
-    """Return what gives a digest of a notification's address and recipients; None if no template chooses them."""
-    texts = address_templates(config)
-    return (
-        partial(_rendered, lambda rendered: _digest(*rendered)[:4].hex(), texts, templates) if texts else None
+def address_of(config: IntegrationConfig, templates: Renderer) -> TemplatedAddress | None:
+    """Return how templates choose the address of an integration; None if it has only one."""
+    texts = [*address_templates(config), *_texts("url_file", getattr(config, "url_file", ""))]
+    if not (texts := [text for text in texts if TEMPLATE_MARK in text]):
+        return None
+    return TemplatedAddress(
+        config.kind,
+        address_digest(config),
+        digest_of=partial(_rendered, lambda rendered: _digest(*rendered)[:4].hex(), texts, templates),
+        words=frozenset(re.findall(r"\w+", " ".join(texts))),
+        chooses_host=any(map(_TEMPLATED_HOST.match, texts)) and config.kind == "webhook",
     )
 
 

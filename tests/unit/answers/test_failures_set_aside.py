@@ -103,15 +103,19 @@ def test_each_retest_takes_the_next_address_that_has_failed():
     config = CONFIG.replace("http://page/", "http://{{ .GroupLabels.i }}/").replace("[i]", "[i, host]")
     with Nodes(config, 1, "page other") as nodes:
         for name in ("page", "other"):
-            nodes.receivers[name].mode = "fails"
+            nodes.receivers[name].mode = "refuses"
             nodes.post({"i": name, "host": "a"}, {"i": name, "host": "b"}, ends_in_s=100)
             nodes.pass_s(900)
         nodes.receivers["page"].mode = "well"
         (tried,) = retest(nodes, "page")[1]["integrations"]
-        assert tried["warning"].endswith('the address for {i="other"} has failed too, so repeat the retest')
+        assert tried["warning"].endswith(
+            'the address for {i="other"} has failed too, which a further retest tries'
+        )
         assert warnings(nodes) == [UNDELIVERED % "other"]
-        assert "503" in retest(nodes, "page")[1]["integrations"][0]["error"]
-        assert failing(nodes) == [0]
+        assert "refused" in retest(nodes, "page")[1]["integrations"][0]["error"]
+        assert (failing(nodes), warnings(nodes)) == ([], [UNDELIVERED % "other"])
+        nodes.pass_s(3 * 86_400)
+        assert warnings(nodes) == []
 
 
 def test_a_retest_that_fails_with_new_settings_begins_a_failure():
@@ -164,7 +168,7 @@ def test_an_address_is_known_by_what_its_template_gives_also_after_a_rename(host
     config = CONFIG.replace("http://page/", f"http://{{{{ {host} }}}}/")
     config = config.replace("30s}", "30s, labels: {host: '{{ .CommonLabels.team }}'}}")
     with Nodes(config, 1, "page other") as nodes:
-        nodes.receivers["page"].mode = "fails"
+        nodes.receivers["page"].mode = "refuses"
         for labels in (dead, other):
             nodes.post(labels, ends_in_s=100)
             nodes.pass_s(900)
@@ -177,3 +181,26 @@ def test_an_address_is_known_by_what_its_template_gives_also_after_a_rename(host
         retest(nodes, "oncall") if is_retested else nodes.post(dead | {"i": "new"})
         nodes.pass_s(60)
         assert (nodes.notified[0].receiver, warnings(nodes)) == ("page", [])
+
+
+def test_an_outage_of_the_whole_service_leaves_no_warning_of_its_addresses():
+    with Nodes(CONFIG.replace("page/'", "page/{{ .GroupLabels.i }}'"), 3) as nodes:
+        lose_a_page(nodes)
+        nodes.receivers["page"].mode = "well"
+        nodes.post({"i": "b"})
+        nodes.pass_s(60)
+        assert (failing(nodes), warnings(nodes)) == ([], [])
+
+
+def test_only_the_receiver_that_has_failed_is_warned_of_an_address():
+    hook = "webhook_configs: [{url: 'http://{{ .GroupLabels.i }}/'}]"
+    config = f"""
+route: {{receiver: first, group_by: [i], group_wait: 1s, routes: [{{matchers: [to=page], receiver: page}}]}}
+receivers: [{{name: first, {hook}}}, {{name: page, {hook}}}]
+"""
+    with Nodes(config, 1, "page other") as nodes:
+        nodes.receivers["page"].mode = "refuses"
+        for host in ("page", "other"):
+            nodes.post({"i": host, "to": "page"}, ends_in_s=100)
+            nodes.pass_s(900)
+        assert warnings(nodes) == [UNDELIVERED % "page"]
