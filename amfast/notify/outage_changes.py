@@ -21,6 +21,7 @@ from amfast.notify.failure_log import (
     write_outage,
 )
 from amfast.notify.nflog import NotificationLog
+from amfast.notify.pending_resolved import Key
 from amfast.runtime.slices import portions
 
 
@@ -64,25 +65,51 @@ def follow_moves(
     left = [(name, one) for name, one in outages.items() if one.is_of_other_settings or name not in present]
     by_settings = {outage.settings: (name, outage) for name, outage in left}
     by_address = {outage.address: (name, outage) for name, outage in left}
+    followed = set()
     for name, (config, attempts) in present.items() if left else ():
         yield
         if name in with_past and attempts.changed_ns < since_ns:
             continue
         with_same_settings = by_settings.get(settings_digest(config))
-        found, key = with_same_settings or by_address.get(address_digest(config)), (b"", *name)
-        if found is None or found[0] == name:
-            if attempts.has_moved and (own := logged_outage(nflog, key)) and own.is_of_other_settings:
-                set_outage_aside(nflog, key, own, SetAside.REMOVED)
-            continue
-        old_name, outage = found
-        if with_same_settings:
-            write_outage(
-                nflog, key, outage._replace(set_aside=None) if outage.is_of_other_settings else outage
-            )
-        elif logged_outage(nflog, key) is None:
-            set_outage_aside(nflog, key, outage, SetAside.CHANGED)
-        if old_name not in present:
-            end_outage(nflog, (b"", *old_name))
+        found = with_same_settings or by_address.get(address_digest(config))
+        if found is not None and found[0] != name:
+            _take_over(nflog, (b"", *name), found[1], has_its_settings=with_same_settings is not None)
+            followed.add(found[0])
+    for name, outage in left:
+        if name in present:
+            _leave_to_successor(nflog, (b"", *name), outage, present[name], is_followed=name in followed)
+        elif name in followed:
+            end_outage(nflog, (b"", *name))
+        yield
+
+
+def _take_over(nflog: NotificationLog, key: Key, outage: LoggedOutage, *, has_its_settings: bool) -> None:
+    known = logged_outage(nflog, key)
+    if has_its_settings:
+        write_outage(nflog, key, outage._replace(set_aside=None) if outage.is_of_other_settings else outage)
+    elif known is None or known.is_of_other_settings:
+        set_outage_aside(nflog, key, outage, SetAside.CHANGED)
+
+
+def _leave_to_successor(
+    nflog: NotificationLog, key: Key, outage: LoggedOutage, successor: Known, *, is_followed: bool
+) -> None:
+    """The integration in the place of one that has failed is either another, or the same with new settings.
+
+    The latter lends the outage its address, by which it is found after a further move.
+    """
+    config, attempts = successor
+    is_untouched = logged_outage(nflog, key) == outage and outage.set_aside is SetAside.CHANGED
+    if (
+        not is_untouched
+        or outage.settings == settings_digest(config)
+        or outage.address == address_digest(config)
+    ):
+        return
+    if is_followed or attempts.has_moved:
+        set_outage_aside(nflog, key, outage, SetAside.REMOVED)
+    else:
+        write_outage(nflog, key, outage._replace(address=address_digest(config)))
 
 
 def _outages_and_names(

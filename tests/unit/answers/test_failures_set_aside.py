@@ -2,6 +2,7 @@
 
 import pytest
 
+from amfast.client.errors import HttpError
 from tests.support.nodes import Nodes
 from tests.unit.answers.test_failing import ALERT, CONFIG, failing, lose_a_page, retest
 
@@ -52,16 +53,14 @@ def test_a_delivery_to_another_templated_address_leaves_a_warning(count, is_rete
         assert warnings(nodes) == []
 
 
-@pytest.mark.parametrize("off_s", [420, 430, 900])
 @pytest.mark.parametrize("interval", ["30s", "5m"])
-@pytest.mark.parametrize("is_resolved", [False, True])
-def test_a_node_that_was_off_the_network_leaves_no_working_pager_failing(off_s, interval, is_resolved):
+def test_a_pager_is_not_failing_for_a_resolution_that_the_peers_of_a_cut_off_node_have_delivered(interval):
     with Nodes(CONFIG.replace("30s", interval), 3) as nodes:
         nodes.post(ALERT, ends_in_s=240)
         nodes.pass_s(60)
         heal, nodes.receivers["page"].cut_off = nodes.cut_off(2), {2}
-        nodes.post(ALERT, began_s=60, ends_in_s=0 if is_resolved else 9000, only=0)
-        nodes.pass_s(off_s)
+        nodes.post(ALERT, began_s=60, ends_in_s=0, only=0)
+        nodes.pass_s(900)
         heal()
         nodes.receivers["page"].cut_off = set()
         nodes.pass_s(900)
@@ -204,3 +203,42 @@ receivers: [{{name: first, {hook}}}, {{name: page, {hook}}}]
             nodes.post({"i": host, "to": "page"}, ends_in_s=100)
             nodes.pass_s(900)
         assert warnings(nodes) == [UNDELIVERED % "page"]
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize(
+    ("old", "new", "name"),
+    [
+        (": page", ": oncall", "oncall/webhook[0]"),
+        ("[{url", "[{url: 'http://other/'}, {url", "page/webhook[1]"),
+    ],
+)
+def test_the_warning_of_new_settings_follows_them_through_a_second_edit(old, new, name, is_restarted):
+    with Nodes(CONFIG, 1, "page other") as nodes:
+        lose_a_page(nodes)
+        for config in (mended := CONFIG.replace("page/'", "page/new'"), mended.replace(old, new)):
+            nodes.config = config
+            nodes.restart(0) if is_restarted else nodes.reload()
+            nodes.pass_s(30)
+        assert warnings(nodes) == [f"{name} has delivered nothing since it failed with other settings"]
+
+
+def test_a_pager_that_only_one_node_could_not_reach_is_not_failing_although_nothing_was_ever_due(monkeypatch):
+    async def take(node, body):
+        if node == 2 and not is_back:
+            raise HttpError("cannot connect: network is unreachable")
+        return await real_take(node, body)
+
+    with Nodes(CONFIG, 3) as nodes:
+        is_back, real_take = False, nodes.receivers["page"].take
+        monkeypatch.setattr(nodes.receivers["page"], "take", take)
+        nodes.post(ALERT, ends_in_s=240)
+        nodes.pass_s(60)
+        heal = nodes.cut_off(2)
+        nodes.post(ALERT, began_s=60, only=0)
+        nodes.pass_s(420)
+        heal()
+        nodes.pass_s(20)
+        is_back = True
+        nodes.pass_s(900)
+        assert (len(nodes.notified), failing(nodes)) == (1, [])

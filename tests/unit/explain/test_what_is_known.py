@@ -465,8 +465,9 @@ def test_a_node_that_was_away_when_an_alert_was_resolved_names_the_time_that_the
 def test_without_a_history_a_page_that_got_no_answer_is_not_denied() -> None:
     with Nodes(CONFIG, 1, "chat pager lead") as nodes:
         nodes.receivers["pager"].mode = "hangs"
-        fire(nodes, PAGE, 100)
-        nodes.pass_s(240)
-        assert not any(
-            "Nobody" in sentence or "its notification waited" in sentence for sentence in said(nodes)
+        fire(nodes, PAGE, 400)
+        nodes.pass_s(260)
+        assert (
+            "It is not known whether anybody was notified that it fired: the history is switched off."
+            in said(nodes)
         )

@@ -98,10 +98,13 @@ def test_a_malformed_reply_is_nonsense(reply: bytes) -> None:
         counting.counts_in(Counting((), 0, 1, 1, ["a"]), reply)
 
 
-def test_a_notification_that_a_new_node_inherits_does_not_make_its_time_known(nodes: Nodes) -> None:
-    flap(nodes, 3)
-    for node in range(3):
-        nodes.replace(node)
-        nodes.pass_s(60)
-    found = nodes.get("history/counts?since=1h")
-    assert found["knownSince"] == found["coverage"]["since"]
+def test_a_notification_that_a_new_node_inherits_does_not_make_its_time_known(tmp_path: Path) -> None:
+    with Nodes(CONFIG.replace("false", "true"), 2).with_histories(tmp_path) as nodes:
+        for name in ("Early", "Late"):
+            nodes.post({"alertname": name}, ends_in_s=600)
+            nodes.pass_s(1800)
+        for node in range(2):
+            nodes.replace(node)
+            nodes.pass_s(120)
+        found = nodes.get("history/counts?since=2h")
+    assert (sum(found["notified"]), found["knownSince"][11:19]) == (2, "09:00:30")
