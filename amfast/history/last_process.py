@@ -7,6 +7,7 @@ the latest alerts, which their senders post again, and has others as firing whos
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import Final
 
 from amfast.history.batch import Changes
@@ -36,7 +37,8 @@ class LastProcess:
         if not (self._starts_ns or self._over or self._revived_ends_ns):
             return found
         begun = zip(numbers(found.began), numbers(found.since), strict=True)
-        found = with_begun(found, [at for at, start in enumerate(begun) if self._is_new_start(*start)])
+        is_new = partial(self._is_new_start, is_restored=found.is_restored)
+        found = with_begun(found, [at for at, start in enumerate(begun) if is_new(*start)])
         ended = list(zip(*map(numbers, (found.ended, found.ended_at, found.reported_at)), strict=False))
         new_ends = [end for end in ended if self._is_new_end(*end)]
         if len(new_ends) == len(ended):
@@ -49,11 +51,13 @@ class LastProcess:
         if now_ns > self._until_ns:
             self._starts_ns, self._over, self._revived_ends_ns = {}, {}, {}
 
-    def _is_new_start(self, alert: int, start_ns: int) -> bool:
-        if (over := self._over.get(alert)) is not None and over[0] == start_ns:
+    def _is_new_start(self, alert: int, start_ns: int, *, is_restored: bool) -> bool:
+        """The file of alerts may have a firing from before the last one that was recorded."""
+        if (over := self._over.get(alert)) is not None and start_ns <= over[0]:
             self._revived_ends_ns[alert] = over[1]
             return False
-        return self._starts_ns.pop(alert, None) != start_ns
+        recorded_ns = self._starts_ns.pop(alert, None)
+        return recorded_ns is None or (start_ns > recorded_ns if is_restored else start_ns != recorded_ns)
 
     def _is_new_end(self, alert: int, end_ns: int, reported_ns: int) -> bool:
         """A revived alert expires, or its sender repeats the end. Any other end shows that it has fired again."""

@@ -150,3 +150,17 @@ def test_a_node_that_has_missed_a_resolution_does_not_make_an_expiry_of_it(tmp_p
         nodes.start(0)
         nodes.pass_s(4000)
         assert "to 08:11:30Z, when its sender resolved it" in text(nodes)
+
+
+def test_an_alert_that_came_back_just_before_a_kill_has_no_third_firing(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(35)
+    nodes.post(PAGE, ends_in_s=0, began_s=35)
+    nodes.pass_s(10)
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(10)
+    nodes.crash(0)
+    nodes.pass_s(100)
+    nodes.start(0)
+    nodes.pass_s(30)
+    assert changes(nodes) == ["fired", "ended", "fired"]
