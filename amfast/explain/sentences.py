@@ -41,7 +41,10 @@ _ENDED: Final = {"sender": "Resolved by its sender", "expiry": "Expired", None: 
 
 def sentences(about: Explanation) -> list[str]:
     """All sentences, the most important first."""
-    return list(dict.fromkeys(_all(replace(about, groups=with_twins_joined(about.groups)))))
+    said = list(dict.fromkeys(_all(replace(about, groups=with_twins_joined(about.groups)))))
+    # One that only names the end of the alert is left out if another begins with that.
+    beginnings = {f"{one.partition('; ')[0]}." for one in said if "; " in one}
+    return [one for one in said if one not in beginnings]
 
 
 def _all(about: Explanation) -> Iterator[str]:
