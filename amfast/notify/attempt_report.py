@@ -72,7 +72,7 @@ class AttemptReport:
         attempt.is_misdirected = error is not None and error.is_misdirected
         attempt.is_unreached = error is None or error.is_unreached
         if error is not None and self._failed_addresses is not None and self._notification is not None:
-            self._failed_addresses.note_failure(self._notification, error)
+            self._failed_addresses.note_failure(self._notification, error, is_refusal=outage is None)
         attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(attempt.took_us / 1e6)
         self._counts.failed_requests += not is_delivered

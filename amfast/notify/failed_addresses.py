@@ -72,9 +72,9 @@ class FailedAddresses:
             if self._receiver == (address.receiver if address.receiver in self._sharers else self._sharers[0])
         ]
 
-    def note_failure(self, notification: Notification, error: NotifyError) -> None:
+    def note_failure(self, notification: Notification, error: NotifyError, *, is_refusal: bool) -> None:
         """Remember the address of a notification, if the error is of that address and not of the whole service."""
-        if error.retry and not (error.is_unreached and self._address.chooses_host):
+        if error.is_too_many or not (is_refusal or self._address.chooses_host):
             return
         digest, known, now_ns = self.digest_of(notification), self._of_all_sharers(), self._clock.now_ns()
         if any(address.digest == digest and address.at_ns > now_ns - _RENEWED_NS for address in known):

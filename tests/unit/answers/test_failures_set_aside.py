@@ -1,8 +1,12 @@
 """A failure that ends without proof that its cause is gone leaves a warning."""
 
 import pytest
+from aiosmtplib import SMTPResponseException
 
 from amfast.client.errors import HttpError
+from amfast.config.addresses import HostPort
+from amfast.receivers.mail.errors import refusal
+from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 from tests.unit.answers.test_failing import ALERT, CONFIG, failing, lose_a_page, retest
 
@@ -242,3 +246,22 @@ def test_a_pager_that_only_one_node_could_not_reach_is_not_failing_although_noth
         is_back = True
         nodes.pass_s(900)
         assert (len(nodes.notified), failing(nodes)) == (1, [])
+
+
+def test_a_templated_mailbox_that_does_not_exist_keeps_a_warning_although_mail_retries_it(monkeypatch):
+    class Server:
+        async def send(self, _config, mail):
+            if "gone@" in str(mail):
+                raise refusal(HostPort("mail", "25"), "the mail", SMTPResponseException(550, "no such user"))
+            return {}
+
+    clients = Node.clients
+    monkeypatch.setattr(Node, "clients", lambda node, process: (clients(node, process)[0], Server()))
+    mail = "{to: '{{ .GroupLabels.i }}@example.org', from: a@example.org, smarthost: 'mail:25'}"
+    with Nodes(
+        CONFIG.replace("webhook_configs: [{url: 'http://page/'}]", f"email_configs: [{mail}]")
+    ) as nodes:
+        for mailbox in ("gone", "other"):
+            nodes.post({"i": mailbox}, ends_in_s=100)
+            nodes.pass_s(900)
+        assert warnings(nodes) == [(UNDELIVERED % "gone").replace("webhook", "email")]
