@@ -126,6 +126,8 @@ class NotNotified:
     """Whether the request has left the node and got no answer."""
     details: bytes = b""
     """See :attr:`Delivered.details`."""
+    is_partial: bool = False
+    """Whether some of its recipients have got the message."""
 
 
 @dataclass(frozen=True, slots=True)

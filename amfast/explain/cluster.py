@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from amfast.explain.explanation import Attempt
 from amfast.explain.sentences import attempt_elsewhere
-from amfast.explain.wording import UNANSWERED
+from amfast.explain.wording import UNANSWERED, denial_of, doubt_of
 from amfast.matching.matcher import Matcher
 from amfast.model.timestamp import parse_rfc3339
 
@@ -48,7 +48,9 @@ def merged(
             elif has_all and theirs["state"] == "resolved" and theirs["fingerprint"] in remembered:
                 # This node has read the history of the whole cluster, and the other has not.
                 total += 1
-                known[theirs["fingerprint"]] = remembered[theirs["fingerprint"]] | {"node": name}
+                alert = known[theirs["fingerprint"]] = remembered[theirs["fingerprint"]] | {"node": name}
+                attempts = list(_attempts(alert, node, theirs))
+                alert["sentences"] = [*alert["sentences"], *attempts]
             elif has_all:
                 total += 1
                 sentences = [
@@ -68,9 +70,14 @@ def merged(
 
 
 def _differences(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
-    """Yield sentences on what another node knows of an alert, and add its attempts to the integrations."""
+    """Yield sentences on what another node knows of an alert."""
     if (theirs["state"] == "firing") != (alert["state"] == "firing"):
         yield f"At {node} it {'still fires' if theirs['state'] == 'firing' else 'has ended'}."
+    yield from _attempts(alert, node, theirs)
+
+
+def _attempts(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
+    """Yield sentences on the attempts of another node, and add those to the integrations."""
     integrations = dict(_integrations(alert))
     for key, one in _integrations(theirs):
         if (attempt := one["attempt"]) is None:
@@ -80,6 +87,8 @@ def _differences(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: 
             integrations[key].setdefault("otherAttempts", []).append(attempt | {"node": node})
             if attempt["underWay"] and alert["state"] == "firing":
                 _doubt(alert, integrations[key], its_name)
+            elif attempt["underWay"]:
+                _doubt_past(alert, integrations[key], its_name)
         began_ns, next_ns = (
             text and parse_rfc3339(text).ns for text in (attempt["startedAt"], attempt["next"])
         )
@@ -96,6 +105,17 @@ def _doubt(alert: Any, integration: Any, name: str) -> None:  # noqa: ANN401 - J
     integration["notKnown"] = UNANSWERED
     integration["sentence"] = f"It is not known whether {name} has been notified: {UNANSWERED}."
     alert["sentences"] = [integration["sentence"] if text == denial else text for text in alert["sentences"]]
+
+
+def _doubt_past(alert: Any, integration: Any, name: str) -> None:  # noqa: ANN401 - JSON
+    """The same for an alert that is over. The history has an attempt only when that has ended."""
+    for place, text in enumerate(alert["sentences"]):
+        for whom in (None, name):
+            if text.startswith(denial_of(whom)):
+                alert["sentences"][place], integration["notKnown"] = (
+                    f"{doubt_of(whom)}: {UNANSWERED}.",
+                    UNANSWERED,
+                )
 
 
 def _integrations(alert: Any) -> Iterator[tuple[tuple[str, ...], Any]]:  # noqa: ANN401 - JSON

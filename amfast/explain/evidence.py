@@ -19,7 +19,7 @@ from amfast.explain.past import Mention, past_of
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.coverage import Coverage, Gap
-from amfast.model.entry_kinds import OF_FLUSHES
+from amfast.model.entry_kinds import OF_FLUSHES, TEST_REASON
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
@@ -54,6 +54,8 @@ class Evidence:
     """Of the entries up to this time, or of their alerts, some are not on the page."""
     interruptions: list[tuple[int, str]] = field(default_factory=list)
     """When a node has ended or begun, with words for that."""
+    retests: list[tuple[int, str]] = field(default_factory=list)
+    """When a made-up alert with the labels was sent as firing, and to which receiver. The latest is first."""
 
     def is_too_short(self, since_ns: int) -> bool:
         """Whether the page may lack entries of an incident that is known back to a time."""
@@ -163,6 +165,8 @@ def _evidence_in(
         if entry["event"] in _INTERRUPTIONS:
             evidence.interruptions.append((at_ns, _interruption(entry)))
             continue
+        if entry.get("reason") == TEST_REASON and entry["firing"]:
+            evidence.retests.append((at_ns, entry["group"]["receiver"]["name"]))
         if entry["event"] == "reloaded" and entry["changed"]:
             reloads_ns.append(at_ns)
         if entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0)) > len(entry["alerts"]):

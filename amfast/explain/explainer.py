@@ -123,7 +123,7 @@ async def explain(
             near = await near_labels(
                 labels, parts.store, (of_alert for of_alert, _ in recent.alerts.values()), parts.clock
             )
-            unknown = ex.Unknown(near, parts.store.limited_ns)
+            unknown = ex.Unknown(near, parts.store.limited_ns, tuple((await inquiry.of_all()).retests))
             explanations = [replace(await explainer.explanation(labels, None), unknown=unknown)]
         if parts.routing.dispatcher is dispatcher:  # otherwise a reload has replaced the groups
             return count, explanations
@@ -258,7 +258,9 @@ class _Explainer:
         Nor does the log say what has held up a page.
         """
         integrations = [integration for group in groups for integration in group.integrations]
-        if any(integration.doubt for integration in integrations):
+        if any(integration.doubt for integration in integrations) or any(
+            group.is_restored for group in groups
+        ):
             return True
         if any(integration.last and integration.last.has_only_changes for integration in integrations):
             return True
@@ -378,11 +380,11 @@ class _Explainer:
         deliveries = pipeline.deliveries if isinstance(pipeline, Pipeline) else ()
         options, values = route.options, route.group_values(about.labels)
         coming: Sequence[ex.NextNotification | None] = [None] * len(deliveries)
-        has_alert, is_restored, held_until_us = False, False, None
+        has_alert, is_restored, held_until_us, foreseen_until_ns = False, False, None, None
         if about.is_there and group is not None and isinstance(pipeline, Pipeline) and deliveries:
             forecast = self._forecast(about, group, pipeline)
             coming = await forecast.next_notifications(about.hash)
-            dry_run = forecast.dry_run
+            dry_run, foreseen_until_ns = forecast.dry_run, forecast.given_up_ns if None in coming else None
             await dry_run.inspect()
             has_alert = dry_run.has(about.hash)
             is_restored = about.hash in dry_run.restored
@@ -403,6 +405,7 @@ class _Explainer:
             is_there=group is not None,
             has_alert=has_alert,
             is_restored=is_restored,
+            foreseen_until_ns=foreseen_until_ns,
             held_until_ns=self._wall_ns(held_until_us),
             flushed_at_ns=None if group is None else self._wall_ns(group.flushed_us),
             is_flushing=group is not None and group.is_flushing,

@@ -212,6 +212,8 @@ class Group:
     """The time intervals that mute the route for all the time that an alert fired that is over."""
     would_notify_ns: int | None = None
     """The first notification of an alert that begins at another time; None if none was found."""
+    foreseen_until_ns: int | None = None
+    """An integration without a next notification may have one after this time; None if none can."""
     key: str = ""
     """Its key in the notification log, which the groups of twin routes share."""
 
@@ -275,6 +277,8 @@ class Past:
     resolved: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of its resolution after these. The log keeps an alert that later messages leave out."""
     errors: dict[tuple[str, str], str] = field(default_factory=dict)
+    partly_notified: dict[tuple[str, str], str] = field(default_factory=dict)
+    """Those of the errors with which some recipients have got the message."""
     errors_earlier: dict[tuple[str, str], str] = field(default_factory=dict)
     """The last error of each integration in the earlier firings of the same incident."""
     errors_before_page: dict[tuple[str, str], str] = field(default_factory=dict)
@@ -341,6 +345,8 @@ class Unknown:
     """Labels of alerts that are spelt like the given ones."""
     limited_ns: int = 0
     """When the limit per alertname has last dropped an alert, of which no record is kept; 0 if it never has."""
+    retests: tuple[tuple[int, str], ...] = ()
+    """See :attr:`amfast.explain.evidence.Evidence.retests`."""
 
 
 class Member(NamedTuple):

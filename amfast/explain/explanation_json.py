@@ -64,6 +64,7 @@ def _group(about: ex.Explanation, group: ex.Group) -> dict[str, object]:
     return {
         "fallback": group.fallback and _fallback(group.fallback),
         "flushing": group.is_flushing,
+        "foreseenUntil": _time(group.foreseen_until_ns),
         "groupInterval": format_duration(group.group_interval_ns),
         "groupWait": format_duration(group.group_wait_ns),
         "id": group.id if group.is_there else None,

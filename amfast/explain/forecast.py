@@ -67,7 +67,7 @@ class Forecast:
         self._next_ns = now_ns if group.is_flushing else self._due_ns()
 
     async def next_notifications(self, alert_hash: int) -> list[NextNotification | None]:
-        """Each integration's next notification of an alert; None if none is due."""
+        """Each integration's next notification of an alert; None if none is due, or by :attr:`given_up_ns`."""
         found: list[NextNotification | None] = [None] * len(self._deliveries)
         for number in range(self._flushes_max):
             if number == len(self._flushes) and not await self._flush():
@@ -85,6 +85,12 @@ class Forecast:
             if None not in found:
                 break
         return found
+
+    @property
+    def given_up_ns(self) -> int | None:
+        """The time of the last flush that was run, if later ones may notify but are too many; else None."""
+        is_given_up = len(self._flushes) >= self._flushes_max and self._next_ns is not None
+        return self._flushes[-1].at_ns if is_given_up else None
 
     async def first_firing_ns(self) -> int | None:
         """The time of the first notification that has any alert as firing; None if none is due."""

@@ -206,6 +206,8 @@ def _note(past: Past, mention: Mention) -> None:
         _note_resolution(past, mention)
     elif mention.kind == "failed":
         past.errors.setdefault(_integration(mention), _error(mention))
+        if entry.get("partly"):
+            past.partly_notified.setdefault(_integration(mention), _error(mention))
         if entry.get("mayHaveArrived"):
             past.unanswered.add(_integration(mention))
     else:

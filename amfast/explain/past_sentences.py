@@ -15,6 +15,8 @@ from amfast.explain.wording import (
     ON_AND_OFF,
     ON_TIME_NS,
     UNANSWERED,
+    denial_of,
+    doubt_of,
     listed,
     moment,
     notified_at,
@@ -48,6 +50,10 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         if (one.has_missed or one.doubt or was_no_news(about, past, group, one))
         and not (one.next and one.next.fires)
     }
+    for name, error in past.partly_notified.items():
+        if name not in past.notified:
+            unrecorded.pop(name, None)
+            yield f"{'/'.join(name)} was notified only in part ({error})."
     still_open = past.still_open & {
         (group.receiver, one.name) for group, one in integrations if one.send_resolved
     }
@@ -289,16 +295,15 @@ def may_others_know(about: Explanation) -> bool:
     has_fallen_back = any(one.last and (one.last.fires or about.past is None) for one in fallbacks)
     past = about.past or Past()
     routed = {(group.receiver, one.name) for group in about.groups for one in group.integrations}
-    return has_fallen_back or bool(past.notified) or not past.unanswered <= routed
+    return has_fallen_back or bool(past.notified or past.partly_notified) or not past.unanswered <= routed
 
 
 def _not_notified(name: str | None, lack: _Unrecorded) -> str:
     """Without a name, this is said of everybody."""
     if lack.doubt:
         known = f" No notification is recorded: {lack.reason}." if lack.reason else ""
-        return f"It is not known whether {name or 'anybody'} was notified that it fired: {lack.doubt}.{known}"
-    who = "Nobody was" if name is None else f"{name} was not"
-    return f"{who} notified that it fired: {lack.reason or _NO_REASON}."
+        return f"{doubt_of(name)}: {lack.doubt}.{known}"
+    return f"{denial_of(name)}: {lack.reason or _NO_REASON}."
 
 
 def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:

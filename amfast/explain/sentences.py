@@ -76,6 +76,8 @@ def _groups(about: Explanation) -> Iterator[str]:
     for group in about.groups:
         if group.is_restored:
             yield "This node has not received it since it started."
+            if about.state == "firing" and (ends_ns := (about.past or Past()).ends_at_ns) is not None:
+                yield f"The history has its end at {moment(ends_ns)}, which the node had not saved before it stopped."
         if about.state == "absent":
             yield _where_to(about, group)
         elif not group.integrations:
@@ -128,7 +130,9 @@ def sentence(about: Explanation, group: Group, one: Integration) -> str:
 def _which_alert(about: Explanation) -> Iterator[str]:
     past, unknown = about.past, about.unknown
     if unknown is not None:
-        nor = "" if about.coverage is None else ", and the history has none"
+        for at_ns, receiver in unknown.retests[:LISTED_MAX]:
+            yield f"A retest has sent a made-up alert with these labels to {receiver} at {moment(at_ns)}."
+        nor = "" if about.coverage is None or unknown.retests else ", and the history has none"
         yield f"This node knows no alert with these labels{nor}."
         if about.coverage is not None:
             yield "One that has reached the node only after its end leaves no entry."
@@ -241,6 +245,11 @@ def _firing(about: Explanation, group: Group, one: Integration, name: str) -> st
     if last is not None and one.doubt:
         then = "" if coming is None else f" Its next notification is at {_when(coming)}."
         return f"It is not known whether {name} has been notified: {one.doubt}.{then}"
+    if coming is None and group.foreseen_until_ns is not None and about.inhibited is None:
+        was = name if last is None else f"{name} was notified{notified_at(last)}, and"
+        return (
+            f"{was} gets nothing of it by {moment(group.foreseen_until_ns)}; the node has not looked further."
+        )
     if coming is None:
         return "" if last is None else f"{name} was notified{notified_at(last)}."
     trouble = _trouble(about, group, one)

@@ -38,6 +38,16 @@ def notified_at(last: LastNotification, what: str = "") -> str:
     return f"{when}{what}{but}"
 
 
+def denial_of(name: str | None) -> str:
+    """That an integration, or without a name everybody, has not got an alert that is over."""
+    return f"{'Nobody was' if name is None else f'{name} was not'} notified that it fired"
+
+
+def doubt_of(name: str | None) -> str:
+    """That this is not known."""
+    return f"It is not known whether {name or 'anybody'} was notified that it fired"
+
+
 def moment(time_ns: int) -> str:
     """A time to the second, in the form of the API."""
     return format_nano(Time(time_ns // NS * NS))

@@ -105,6 +105,8 @@ class EventFormatter:
             }
             if event.may_have_arrived:
                 members["mayHaveArrived"] = True
+            if event.is_partial:
+                members["partly"] = True
             more_details = event.details.decode(errors="replace")
         details = f",{write(members)[1:-1]}{more_details}"
         self._rows.append(Row(at_ns, kind, group, details, firing, resolved))

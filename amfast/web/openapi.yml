@@ -942,6 +942,7 @@ components:
         annotationsOf: {type: string, enum: [start], description: "The annotations that were sent are not known, and those with which each alert began are shown."}
         waitedSeconds: {type: integer, description: "How long the notification has waited in line, from ten seconds on."}
         onlyChanges: {type: boolean, description: The message has listed only those of these alerts that had changed.}
+        partly: {type: boolean, description: Some recipients have got the message.}
         mayHaveArrived: {type: boolean, description: The attempt has left the node and got no answer.}
         triesAgain: {type: boolean, description: It is false if the node gave up until the next flush.}
         by:
@@ -1036,6 +1037,7 @@ components:
         lastFlush: *timeOrNull
         nextFlush: *timeOrNull
         flushing: *boolean
+        foreseenUntil: {<<: *timeOrNull, description: The forecast has stopped at this time.}
         integrations: {type: array, items: {$ref: '#/components/schemas/ExplainedIntegration'}}
         fallback:
           type: [object, 'null']
@@ -1070,7 +1072,7 @@ components:
         notKnown: {<<: *stringOrNull, description: Why there may have been a notification that is not recorded.}
         nextTold:
           type: [object, 'null']
-          description: The next notification about the alert. It is null if none is due.
+          description: The next notification about the alert. It is null if none is due, or none by foreseenUntil.
           required: [at, earliest, reason, state]
           properties: {at: *time, earliest: *time, reason: *string, state: *alertState}
         attempt: {$ref: '#/components/schemas/Attempt'}

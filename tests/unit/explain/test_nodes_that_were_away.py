@@ -164,3 +164,28 @@ def test_an_alert_that_came_back_just_before_a_kill_has_no_third_firing(nodes: N
     nodes.start(0)
     nodes.pass_s(30)
     assert changes(nodes) == ["fired", "ended", "fired"]
+
+
+def test_an_alert_that_is_restored_as_firing_has_the_end_that_the_history_knows(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(35)
+    nodes.post(PAGE, ends_in_s=0, began_s=35)
+    nodes.pass_s(10)
+    nodes.crash(0)
+    nodes.start(0)
+    nodes.pass_s(5)
+    assert "The history has its end at 08:01:05Z" in text(nodes)
+
+
+def test_a_later_node_does_not_deny_the_page_of_a_short_alert_for_whose_answer_the_first_waits(
+    tmp_path: Path,
+) -> None:
+    with Nodes(CONFIG, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "swallows"
+        fire(nodes, PAGE, 40)
+        for _ in range(8):
+            nodes.pass_s(30)
+            for node in range(3):
+                assert "Nobody" not in str(
+                    nodes.get("explain?filter=instance=a", node)["alerts"][0]["sentences"]
+                )

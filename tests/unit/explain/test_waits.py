@@ -85,3 +85,10 @@ def test_a_time_interval_does_not_hide_that_an_escalation_was_never_due(tmp_path
         fire(nodes, SLOW | {"instance": "a"}, 600)
         nodes.pass_s(4000)
         assert "less than the min_age of 15m, and the time interval morning muted its route." in text(nodes)
+
+
+def test_a_forecast_that_stops_says_how_far_it_has_looked(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=7 * 86_400)
+    nodes.post(PAGE, OTHER, ends_in_s=10**6)
+    nodes.pass_s(1200)
+    assert "; the node has not looked further." in text(nodes)
