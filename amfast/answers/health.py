@@ -157,9 +157,9 @@ class Health:
         for receiver in filter(in_force.is_used, (receiver.name for receiver in in_force.config.receivers)):
             for delivery in in_force.deliveries(receiver):
                 name = receiver, delivery.integration.kind, delivery.integration.index
-                for since, error in () if name in failing else _undelivered(in_force.nflog, name, delivery):
+                for words, error in () if name in failing else _undelivered(in_force.nflog, name, delivery):
                     yield (
-                        f"{receiver}/{name[1]}[{name[2]}] has delivered nothing {since}; "
+                        f"{receiver}/{name[1]}[{name[2]}] {words}; "
                         f"amfast-tool receivers retest {receiver} tries it. The error was: {error}"
                     )
 
@@ -193,10 +193,11 @@ def _undelivered(
             if is_of_network
             else "it failed with other settings"
         )
-        yield f"since {why}", outage.error
-    for address in delivery.failed_addresses.listed() if delivery.failed_addresses else ():
-        labels = format_labels(address.labels)[:_LABELS_CHARS_MAX]
-        yield f"to the address for {labels} since that failed", address.error
+        yield f"has delivered nothing since {why}", outage.error
+    if addresses := delivery.failed_addresses.listed() if delivery.failed_addresses else ():
+        labels = format_labels(addresses[0].labels)[:_LABELS_CHARS_MAX]
+        more = f", nor at {len(addresses) - 1} more" if addresses[1:] else ""
+        yield f"has had no success at the address for {labels} since that failed{more}", addresses[0].error
 
 
 def _of_each_service(failing: Sequence[FailingIntegration]) -> tuple[FailingIntegration, ...]:

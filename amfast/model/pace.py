@@ -49,9 +49,11 @@ class TemplatedAddress(NamedTuple):
 
     kind: str
     name: str
-    """A digest of the settings that make the address."""
+    """A digest of the service and the templates."""
     digest_of: Callable[[Notification], str]
     """Gives a digest of the address of a notification."""
     words: frozenset[str]
     """The words of the templates, among which are the names of the labels that they read."""
     chooses_host: bool
+    chooses_account: bool
+    """Whether a template is in a URL or a key, so that other addresses may have other credentials."""

@@ -72,7 +72,9 @@ class AttemptReport:
         attempt.is_misdirected = error is not None and error.is_misdirected
         attempt.is_unreached = error is None or error.is_unreached
         if error is not None and self._failed_addresses is not None and self._notification is not None:
-            self._failed_addresses.note_failure(self._notification, error, is_refusal=outage is None)
+            attempt.on_abandoned = self._failed_addresses.note_failure(
+                self._notification, error, is_refusal=outage is None
+            )
         attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(attempt.took_us / 1e6)
         self._counts.failed_requests += not is_delivered
@@ -203,6 +205,7 @@ class AttemptReport:
                     self.attempt.number,
                     goes_on=is_retried,
                     may_have_arrived=self.is_unanswered or error.may_have_arrived,
+                    is_partial=error.is_partial,
                     details=recording.annotations_sent(due.sent_alerts),
                 )
             )

@@ -46,6 +46,8 @@ class Attempt:
     """See :attr:`amfast.model.notification.NotifyError.is_misdirected`."""
     entry_ns: int = 0
     """The time of the group's entry in the notification log when it began; 0 if there was none."""
+    on_abandoned: Callable[[], None] | None = None
+    """Is called if the notification ends undelivered."""
     is_unreached: bool = True
     """Whether the service has given no answer at all."""
     may_have_arrived: bool = False

@@ -1,4 +1,4 @@
-"""Remembers which addresses of an integration have refused a message, where templates choose the address.
+"""Remembers which addresses of an integration have failed, where templates choose the address.
 
 Say that Slack has ``channel: '#{{ .CommonLabels.team }}'``, and ``#db`` was archived. The next message to ``#web`` ends
 the integration's outage, but shows nothing of ``#db``. So that address stays in an entry of the notification log, and
@@ -8,8 +8,9 @@ the health warns of it. The entry is named by a digest of the templates, so it n
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from itertools import islice
 from typing import Final, NamedTuple
 
@@ -72,20 +73,43 @@ class FailedAddresses:
             if self._receiver == (address.receiver if address.receiver in self._sharers else self._sharers[0])
         ]
 
-    def note_failure(self, notification: Notification, error: NotifyError, *, is_refusal: bool) -> None:
-        """Remember the address of a notification, if the error is of that address and not of the whole service."""
-        if error.is_too_many or not (is_refusal or self._address.chooses_host):
-            return
-        digest, known, now_ns = self.digest_of(notification), self._of_all_sharers(), self._clock.now_ns()
-        if any(address.digest == digest and address.at_ns > now_ns - _RENEWED_NS for address in known):
-            return
-        texts = notification.group_key[:_CHARS_MAX], str(error)[:_CHARS_MAX], self._receiver
-        new = FailedAddress(digest, self._choosing_labels(notification), *texts, now_ns)
-        self._write([*(address for address in known if address.digest != digest), new][-ADDRESSES_MAX:])
+    def note_failure(
+        self, notification: Notification, error: NotifyError, *, is_refusal: bool
+    ) -> Callable[[], None] | None:
+        """Remember the address of a notification that was refused for good.
+
+        Most other errors pass. For one that may yet be of this address, the result is to be called if the notification
+        is given up.
+        """
+        if error.reason == "authError" and not self._address.chooses_account:
+            return None
+        if error.is_too_many or (error.is_unreached and not self._address.chooses_host):
+            return None
+        remember = partial(self._remember, self._failed(notification, str(error)))
+        if is_refusal:
+            remember()
+        return remember
+
+    def _remember(self, new: FailedAddress) -> None:
+        """Add an address, or renew it."""
+        known = self._of_all_sharers()
+        if not any(
+            address.digest == new.digest and address.at_ns > new.at_ns - _RENEWED_NS for address in known
+        ):
+            self._write(
+                [*(address for address in known if address.digest != new.digest), new][-ADDRESSES_MAX:]
+            )
+
+    def _failed(self, notification: Notification, error: str) -> FailedAddress:
+        texts = notification.group_key[:_CHARS_MAX], error[:_CHARS_MAX], self._receiver
+        labels = self._choosing_labels(notification)
+        return FailedAddress(self.digest_of(notification), labels, *texts, self._clock.now_ns())
 
     def note_delivery(self, notification: Notification) -> None:
-        """Forget the address of a notification."""
-        if self._of_all_sharers():
+        """Forget the address of a notification, unless the mail server has refused some of its recipients."""
+        if notification.trouble and self._address.kind == "email":
+            self._remember(self._failed(notification, notification.trouble))
+        elif self._of_all_sharers():
             self.forget(self.digest_of(notification))
 
     def forget(self, digest: str) -> None:

@@ -154,11 +154,11 @@ def note_abandoned(
     """
     now_ns = clock.now_ns()
     zero_ns = now_ns - clock.monotonic_us() * 1000
-    if (
-        not attempt.error
-        or attempt.is_outdated
-        or _is_made_good(nflog, key[1:], attempts, key[0].decode(), attempt)
-    ):
+    if not attempt.error or _is_made_good(nflog, key[1:], attempts, key[0].decode(), attempt):
+        return
+    if attempt.on_abandoned is not None:
+        attempt.on_abandoned()
+    if attempt.is_outdated:
         return
     began_ns = zero_ns + (attempt.began_us or 0) * 1000
     # A peer may have delivered the message, and then have logged the end of its group over that entry.

@@ -115,16 +115,29 @@ def _leave_to_successor(
 def _outages_and_names(
     nflog: NotificationLog,
 ) -> Generator[None, None, tuple[dict[IntegrationName, LoggedOutage], set[IntegrationName]]]:
-    """All outages of the log, and the names of all integrations of which it has any entry."""
-    outages, names = {}, set()
+    """All outages of the log, and the names of all integrations of which it has any entry.
+
+    An outage is ended if a page has followed it, as when Alertmanager has run on the data folder meanwhile.
+    """
+    written_ns: dict[IntegrationName, int] = {}
+    paged_ns: dict[IntegrationName, int] = {}
     for entries in portions(nflog.entries()):
         for entry in entries:
-            key = outage_of_entry(entry)
-            names.add((key or entry)[1:4])
-            if key and (outage := logged_outage(nflog, key)):
-                outages[key[1:]] = outage
+            if key := outage_of_entry(entry):
+                written_ns[key[1:]] = entry.timestamp_ns
+            else:
+                paged_ns[entry[1:4]] = max(
+                    paged_ns.get(entry[1:4], 0), entry.timestamp_ns if entry.firing else 0
+                )
         yield
-    return outages, names
+    outages = {}
+    for name, at_ns in written_ns.items():
+        if at_ns < paged_ns.get(name, 0):
+            end_outage(nflog, (b"", *name))
+        elif outage := logged_outage(nflog, (b"", *name)):
+            outages[name] = outage
+        yield
+    return outages, written_ns.keys() | paged_ns.keys()
 
 
 def excuse_unreached(nflog: NotificationLog, receiver: str, known: Sequence[Known], since_ns: int) -> None:

@@ -11,7 +11,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from amfast.config.http import HttpConfig
-from amfast.config.integration_digests import address_digest, address_templates
+from amfast.config.integration_digests import address_templates, service_digest
 from amfast.config.kinds import Secret
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig, Receiver
@@ -28,6 +28,7 @@ from amfast.template.rendering import Renderer
 T = TypeVar("T")
 
 _DIGEST_BYTES: Final = 8
+_SECRET_KEYS: Final = ("url", "url_file", "api_key", "routing_key", "service_key", "user_key")
 _TEMPLATED_HOST: Final = re.compile(r"(?:\w+://)?[^/]*\{\{")
 _ALERTS_SEEN: Final = 100
 """A template that picks its destination by ``.Alerts`` sees only so many here, as this is done without a pause."""
@@ -54,15 +55,17 @@ def destination_of(
 
 def address_of(config: IntegrationConfig, templates: Renderer) -> TemplatedAddress | None:
     """Return how templates choose the address of an integration; None if it has only one."""
-    texts = [*address_templates(config), *_texts("url_file", getattr(config, "url_file", ""))]
-    if not (texts := [text for text in texts if TEMPLATE_MARK in text]):
+    in_secrets = (text for key in _SECRET_KEYS for text in _texts(key, getattr(config, key, None)))
+    secret_templates = [text for text in in_secrets if TEMPLATE_MARK in text]
+    if not (texts := list(dict.fromkeys([*address_templates(config), *secret_templates]))):
         return None
     return TemplatedAddress(
         config.kind,
-        address_digest(config),
+        _digest(service_digest(config), *texts)[:4].hex(),
         digest_of=partial(_rendered, lambda rendered: _digest(*rendered)[:4].hex(), texts, templates),
         words=frozenset(re.findall(r"\w+", " ".join(texts))),
         chooses_host=any(map(_TEMPLATED_HOST.match, texts)) and config.kind == "webhook",
+        chooses_account=bool(secret_templates),
     )
 
 

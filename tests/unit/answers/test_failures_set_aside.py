@@ -10,7 +10,7 @@ from amfast.sim.contract.node import Node
 from tests.support.nodes import Nodes
 from tests.unit.answers.test_failing import ALERT, CONFIG, failing, lose_a_page, retest
 
-UNDELIVERED = 'page/webhook[0] has delivered nothing to the address for {i="%s"} since that failed'
+UNDELIVERED = 'page/webhook[0] has had no success at the address for {i="%s"} since that failed'
 
 
 def warnings(nodes, node=0):
@@ -186,13 +186,20 @@ def test_an_address_is_known_by_what_its_template_gives_also_after_a_rename(host
         assert (nodes.notified[0].receiver, warnings(nodes)) == ("page", [])
 
 
-def test_an_outage_of_the_whole_service_leaves_no_warning_of_its_addresses():
+@pytest.mark.parametrize(
+    ("mode", "down_s", "count"), [("refuses", 900, 0), ("fails", 20, 0), ("fails", 900, 1)]
+)
+def test_a_passing_error_leaves_a_warning_only_if_a_page_was_lost_and_the_service_has_answered(
+    mode, down_s, count
+):
     with Nodes(CONFIG.replace("page/'", "page/{{ .GroupLabels.i }}'"), 3) as nodes:
-        lose_a_page(nodes)
+        nodes.receivers["page"].mode = mode
+        nodes.post(*({"i": team} for team in "acdefg"), ends_in_s=100)
+        nodes.pass_s(down_s)
         nodes.receivers["page"].mode = "well"
         nodes.post({"i": "b"})
-        nodes.pass_s(60)
-        assert (failing(nodes), warnings(nodes)) == ([], [])
+        nodes.pass_s(900)
+        assert (failing(nodes), len(warnings(nodes))) == ([], count)
 
 
 def test_only_the_receiver_that_has_failed_is_warned_of_an_address():
@@ -248,20 +255,70 @@ def test_a_pager_that_only_one_node_could_not_reach_is_not_failing_although_noth
         assert (len(nodes.notified), failing(nodes)) == (1, [])
 
 
-def test_a_templated_mailbox_that_does_not_exist_keeps_a_warning_although_mail_retries_it(monkeypatch):
+def mail_config(monkeypatch, to, code):
+    """A configuration whose mail server answers with a code for the mailbox "gone"."""
+
     class Server:
         async def send(self, _config, mail):
-            if "gone@" in str(mail):
-                raise refusal(HostPort("mail", "25"), "the mail", SMTPResponseException(550, "no such user"))
-            return {}
+            error = refusal(HostPort("mail", "25"), "the recipient", SMTPResponseException(code, "not now"))
+            return {recipient: error for recipient in mail.recipients if recipient.startswith("gone@")}
 
     clients = Node.clients
     monkeypatch.setattr(Node, "clients", lambda node, process: (clients(node, process)[0], Server()))
-    mail = "{to: '{{ .GroupLabels.i }}@example.org', from: a@example.org, smarthost: 'mail:25'}"
-    with Nodes(
-        CONFIG.replace("webhook_configs: [{url: 'http://page/'}]", f"email_configs: [{mail}]")
-    ) as nodes:
+    mail = f"{{to: '{to}', from: a@example.org, smarthost: 'mail:25'}}"
+    return CONFIG.replace("webhook_configs: [{url: 'http://page/'}]", f"email_configs: [{mail}]")
+
+
+@pytest.mark.parametrize("code", [550, 452])
+@pytest.mark.parametrize("more", ["", ", archive@example.org"])
+def test_a_templated_mailbox_that_has_missed_an_alert_keeps_a_warning(code, more, monkeypatch):
+    with Nodes(mail_config(monkeypatch, "{{ .GroupLabels.i }}@example.org" + more, code)) as nodes:
         for mailbox in ("gone", "other"):
             nodes.post({"i": mailbox}, ends_in_s=100)
             nodes.pass_s(900)
-        assert warnings(nodes) == [(UNDELIVERED % "gone").replace("webhook", "email")]
+        assert (UNDELIVERED % "gone").replace("webhook", "email") in warnings(nodes)
+
+
+def test_a_mail_that_one_of_two_recipients_has_got_is_not_denied(monkeypatch, tmp_path):
+    config = mail_config(monkeypatch, "gone@example.org, archive@example.org", 452)
+    with Nodes(config).with_histories(tmp_path) as nodes:
+        nodes.post(ALERT, ends_in_s=100)
+        nodes.pass_s(900)
+        said = " ".join(nodes.get("explain?filter=i=a")["alerts"][0]["sentences"])
+    assert "page/email[0] was notified only in part (1 of 2 recipients got the mail" in said
+    assert "Nobody" not in said
+
+
+def test_explain_names_the_retest_that_has_sent_a_test_alert(tmp_path):
+    with Nodes(CONFIG).with_histories(tmp_path) as nodes:
+        lose_a_page(nodes)
+        nodes.receivers["page"].mode = "well"
+        retest(nodes, "page")
+        said = nodes.get("explain?filter=alertname=TestAlert")["alerts"][0]["sentences"]
+    assert said[0].startswith("A retest has sent a made-up alert with these labels to page at")
+
+
+def test_a_page_that_another_program_has_logged_ends_a_failure_at_the_next_start():
+    with Nodes(CONFIG) as nodes:
+        lose_a_page(nodes)
+        key, node = (b'{}:{i="b"}', "page", "webhook", 0), nodes.nodes[0]
+        nodes.loop.at(nodes.loop.now_us, node.app.nflog.record, key, (1,), (), 10**14)
+        nodes.pass_s(5)
+        nodes.restart(0)
+        nodes.pass_s(30)
+        assert failing(nodes) == []
+
+
+@pytest.mark.parametrize(("status", "count"), [(401, 0), (404, 1)])
+def test_a_revoked_token_is_not_the_fault_of_a_templated_channel(status, count, monkeypatch):
+    async def answer(*_):
+        return status
+
+    chat = "mattermost_configs: [{webhook_url: 'http://page/', channel: '{{ .GroupLabels.i }}'}]"
+    with Nodes(CONFIG.replace("webhook_configs: [{url: 'http://page/'}]", chat)) as nodes:
+        monkeypatch.setattr(nodes.receivers["page"], "take", answer)
+        lose_a_page(nodes)
+        status = 200
+        nodes.post({"i": "b"})
+        nodes.pass_s(60)
+        assert (nodes.get("cluster")["problems"], len(warnings(nodes))) == ([], count)
