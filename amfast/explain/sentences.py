@@ -116,6 +116,8 @@ def sentence(about: Explanation, group: Group, one: Integration) -> str:
     if about.state == "firing":
         return _firing(about, group, one, name)
     if about.state == "resolved":
+        if not (one.last or one.next):  # The log drops a resolution with the group's next message.
+            one = replace(one, last=(about.past or Past()).resolved.get((group.receiver, one.name)))
         then = "" if one.has_missed and not (one.next or one.last) else f"; {_resolution(one, name)}"
         return f"{_ENDED[about.ended_by]} at {moment(about.ends_at_ns or about.now_ns)}{then}."
     if one.last is None:

@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 
 from amfast.explain.explanation import Explanation, Group, Integration, Past, PastMute, PastRoute
 from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, ON_AND_OFF, UNANSWERED, listed, moment
+from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 
@@ -89,7 +90,19 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
     by_routes = _by_recorded_routes if past.routes else _by_present_route
     reason = by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt))
     rest = "" if reason or integration.doubt else _beside_mutes(past, group)
-    return ", and ".join(filter(None, (_with_mutes(reason, mutes), rest)))
+    return ", and ".join(filter(None, (_with_mutes(reason, mutes), rest))) or _lasting_mutes(past)
+
+
+def _lasting_mutes(past: Past) -> str:
+    """The mutes of earlier firings that are known to have outlasted the last one, for which no flush may have come."""
+    lasting = [
+        words
+        for words, mute in past.mutes_earlier.items()
+        if mute.is_end_known
+        and mute.known_end_ns >= (past.ends_at_ns or NEVER_NS)
+        and not past.acknowledged_earlier
+    ]
+    return f"it was still {listed(lasting[:LISTED_MAX])}" if lasting else ""
 
 
 def _with_old_settings(about: Explanation, integration: Integration) -> str:

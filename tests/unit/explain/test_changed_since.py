@@ -173,3 +173,12 @@ def test_a_short_silence_within_a_long_one_of_the_same_words_does_not_end_the_mu
     fire(nodes, PAGE, 1800)
     nodes.pass_s(4000)
     assert "it was silenced by ops@example.org (node drain)." in text(nodes)
+
+
+def test_a_resolution_is_still_named_after_a_later_message_of_its_group(nodes: Nodes) -> None:
+    nodes.post(OTHER)
+    fire(nodes, PAGE, 100)
+    nodes.pass_s(300)
+    nodes.post(THIRD)
+    nodes.pass_s(300)
+    assert "Resolved by its sender at 08:02:10Z; pager/webhook[0] was notified at 08:06:00Z." in text(nodes)

@@ -140,3 +140,12 @@ def test_an_alert_on_both_sides_of_a_rule_is_not_its_own_source(tmp_path: Path) 
         nodes.post({"alertname": "HostDown", "severity": "critical"}, ends_in_s=60)
         fire(nodes, PAGE, 270)
         assert f"it was inhibited by HostDown until 08:01:30Z, and {BETWEEN_FLUSHES}" in text(nodes)
+
+
+def test_a_short_relapse_is_still_under_the_inhibition_of_the_firing_before(nodes: Nodes) -> None:
+    nodes.post(RACK, ends_in_s=2000)
+    nodes.post(PAGE | {"instance": "b"}, ends_in_s=2000)
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(20)
+    fire(nodes, PAGE, 60)
+    assert "Nobody was notified that it fired: it was still inhibited by RackDown." in text(nodes)
