@@ -38,6 +38,14 @@ def untried(old: Config, new: Config) -> dict[str, str]:
         before, after = _ends(old, roots[0], regions), _ends(new, roots[1], regions)
         search = _Search(regions, [regions.of(target) for target in targets])
         reasons = {name: next(search.reasons(before[name], after[name]), "") for name in {**before, **after}}
+        leads = {receiver.name for receiver in new.receivers if receiver.extra.min_age_ns}
+        pagers = [name for name, reason in reasons.items() if reason and name not in leads]
+        for lead in [name for name in leads if reasons.get(name) == ""]:
+            changed = (
+                name for name in pagers if search.differs_within(after[lead], before[name], after[name])
+            )
+            if (pager := next(changed, None)) is not None:
+                reasons[lead] = f"its escalations go by the routes of {pager}, which differ for its alerts"
     except TooIntricateError:
         reasons = {route.options.receiver: "the routes are too intricate to compare" for route in routes}
     return {name: reason for name, reason in reasons.items() if reason}
@@ -90,6 +98,10 @@ class _Search:
             yield from self._parted(before, after, "would no longer share a group")
         if any(regions.both(end.alerts, target) != NONE for end in after for target in self._inhibited):
             yield "an inhibition rule differs that may mute its alerts"
+
+    def differs_within(self, within: Sequence[_End], before: Sequence[_End], after: Sequence[_End]) -> bool:
+        """Whether an alert that ends at some routes is timed otherwise by those of another receiver."""
+        return self._regions.both(self._union(within), self._timed_otherwise(before, after)) != NONE
 
     def _union(self, ends: Sequence[_End]) -> Region:
         alerts = NONE
