@@ -293,7 +293,7 @@ class Past:
     """By the id of a group, the time intervals that a flush has found to mute it while the alert fired."""
     first_muted: dict[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
     """The same for the whole incident, with the time of the first such flush."""
-    ended_in_line: set[tuple[str, str]] = field(default_factory=set)
+    ended_in_line: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The integrations that got only its resolution, because it ended while the notification waited."""
     told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The last notification of its resolution that each integration has got as a fallback."""

@@ -223,7 +223,7 @@ def _note_resolution(past: Past, mention: Mention) -> None:
     elif mention.kind == "failed":
         past.resolution_errors.setdefault(_integration(mention), _error(mention))
     if ENDED_IN_LINE in mention.entry.get("reason", ""):
-        past.ended_in_line.add(_integration(mention))
+        past.ended_in_line[_integration(mention)] = _notification(mention)
     elif mention.kind == "notified" and AS_FALLBACK in mention.entry.get("reason", ""):
         past.told_of_end.setdefault(_integration(mention), _notification(mention))
 

@@ -49,11 +49,8 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         for group, one in integrations
         if (one.has_missed or one.doubt or was_no_news(about, past, group, one))
         and not (one.next and one.next.fires)
+        and (group.receiver, one.name) not in past.partly_notified
     }
-    for name, error in past.partly_notified.items():
-        if name not in past.notified:
-            unrecorded.pop(name, None)
-            yield f"{'/'.join(name)} was notified only in part ({error})."
     still_open = past.still_open & {
         (group.receiver, one.name) for group, one in integrations if one.send_resolved
     }
@@ -68,6 +65,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         yield _not_notified(None, unrecorded.popitem()[1])
     else:
         yield from (_not_notified("/".join(name), lack) for name, lack in unrecorded.items())
+    yield from _other_messages(about, past)
     yield from _failed_fallbacks(about, past)
     if unnamed_mutes and past.since_ns is not None:
         mutes = listed(unnamed_mutes[:LISTED_MAX])
@@ -77,6 +75,17 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     if past.previous is not None and not past.was_notified:
         yield _previous_incident(past.previous)
     yield from _later_gap(about, past)
+
+
+def _other_messages(about: Explanation, past: Past) -> Iterator[str]:
+    """The messages that are neither a page nor the resolution of one."""
+    for name, error in past.partly_notified.items():
+        if name not in past.notified:
+            yield f"{'/'.join(name)} was notified only in part ({error})."
+    for group in about.groups:
+        for one in group.integrations:
+            if not one.send_resolved and (late := past.ended_in_line.get((group.receiver, one.name))):
+                yield f"{group.receiver}/{one.name} got it as resolved at {moment(late.at_ns or 0)}."
 
 
 def _later_gap(about: Explanation, past: Past) -> Iterator[str]:

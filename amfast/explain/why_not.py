@@ -78,8 +78,10 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
         return _with_mutes(
             f"{integration.name} failed ({error}){_with_old_settings(about, integration)}", mutes
         )
-    if integration.has_waited or (group.receiver, integration.name) in past.ended_in_line:
-        return "it ended while its notification waited in line"
+    if (late := past.ended_in_line.get((group.receiver, integration.name))) or integration.has_waited:
+        is_in_line = integration.is_waiting or (late and late.waited_ns)
+        how = "in line" if is_in_line else "for its turn, or for the service to take messages"
+        return f"it ended while its notification waited {how}"
     if about.past is None and about.state == "resolved" and about.starts_at_ns == about.ends_at_ns:
         return "it was resolved already when it arrived"
     if about.past is None and about.coverage and not about.doubt and _length_ns(about) > ARRIVAL_NS:

@@ -30,7 +30,7 @@ from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import with_texts
 
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"
-ENDED_IN_LINE: Final = ", with alerts that ended while it waited in line"
+ENDED_IN_LINE: Final = ", with alerts that ended while it waited"
 """The history has this after the reason of a notification, and explain looks for it."""
 AS_FALLBACK: Final = ", as the fallback of "
 """The same for a notification of a fallback. The name of the receiver that has failed follows."""

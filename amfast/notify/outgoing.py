@@ -260,7 +260,9 @@ class Outgoing:
                 has_failed = (
                     self._ticket.failures or self._report.is_failing or self._report.attempt.may_have_arrived
                 )
-                self.waited_us = 0 if has_failed or self._ticket.has_outlasted_outage else waited_us
+                # The ticket of a fallback may count from before fallback_after was over.
+                is_other_wait = has_failed or self._ticket.has_outlasted_outage or self.flush.fallback_for
+                self.waited_us = 0 if is_other_wait else waited_us
                 return True
             self._failed_us = self._ticket.began_us
             if not error.is_too_many:

@@ -92,3 +92,15 @@ def test_a_forecast_that_stops_says_how_far_it_has_looked(nodes: Nodes) -> None:
     nodes.post(PAGE, OTHER, ends_in_s=10**6)
     nodes.pass_s(1200)
     assert "; the node has not looked further." in text(nodes)
+
+
+def test_the_time_of_a_fallback_is_no_wait_in_line(tmp_path: Path) -> None:
+    extra = "receivers: {pager: {fallback: lead, fallback_after: 2m}}"
+    with Nodes(CONFIG, 1, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        fire(nodes, PAGE, 50)
+        nodes.pass_s(40)
+        fire(nodes, PAGE, 400)
+        nodes.pass_s(900)
+        assert "lead/webhook[0] was notified" in text(nodes)
+        assert "in line" not in text(nodes)
