@@ -458,6 +458,8 @@ class _Explainer:
             doubt = about.doubt or (
                 UNANSWERED if integration.send_resolved and name in past.unanswered else ""
             )
+        if is_unrecorded and about.is_over and _is_of_earlier_firing(about, last) and _has_unasked(about):
+            doubt = about.doubt  # The member that could not be asked may have a later entry.
         is_unrecorded &= not (last and last.fires)
         if is_unrecorded:
             is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
@@ -649,6 +651,14 @@ def _may_have_moved(name: tuple[str, str], past: ex.Past, changed_ns: int) -> bo
         and (page.at_ns or 0) < changed_ns
         for (receiver, other), page in past.notified.items()
     )
+
+
+def _is_of_earlier_firing(about: _About, last: ex.LastNotification | None) -> bool:
+    return last is not None and last.fires and (last.at_ns or 0) < _last_arrival_ns(about)
+
+
+def _has_unasked(about: _About) -> bool:
+    return bool(about.evidence and about.evidence.coverage and about.evidence.coverage.unasked)
 
 
 def _would_be_recorded(about: _About, resolution: ex.LastNotification) -> bool:

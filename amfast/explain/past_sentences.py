@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import islice
 from typing import Final, NamedTuple
 
 from amfast.explain.evidence import hole_in, period_of
@@ -41,6 +42,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     past = about.past or Past()
     yield from _earlier_expiry(past)
     yield from _late_arrival(about, past)
+    yield from _gap_before_page(about, past)
     for notified in past.notified:
         yield from _page(about, past, notified)
     integrations = [(group, one) for group in about.groups for one in group.integrations]
@@ -113,10 +115,22 @@ def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:
         yield f"It {came} at {moment(past.arrived_ns)}."
 
 
+def _gap_before_page(about: Explanation, past: Past) -> Iterator[str]:
+    """A page that seems late may be a repeat of one that a gap has hidden, or be late because no node ran."""
+    late_ns = [
+        first.at_ns or 0 for name, first in past.notified_first.items() if _was_late(past, name[0], first)
+    ]
+    began_ns = past.incident_began_ns or past.arrived_ns
+    if late_ns and began_ns and about.coverage is not None:
+        for gap in islice(about.coverage.gaps_within(began_ns, max(late_ns)), 1):
+            yield f"Earlier notifications may be missing here: the history has no record {period_of(gap)}."
+
+
 def late_pages(about: Explanation) -> Iterator[str]:
     """What came before the first notifications of an alert that still fires, if those were late."""
     past = about.past or Past()
     yield from _earlier_expiry(past)
+    yield from _gap_before_page(about, past)
     for name, first in past.notified_first.items():
         if _was_late(past, name[0], first) and (facts := _delays(past, name, first)):
             yield f"Before {'/'.join(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."

@@ -189,3 +189,27 @@ def test_a_later_node_does_not_deny_the_page_of_a_short_alert_for_whose_answer_t
                 assert "Nobody" not in str(
                     nodes.get("explain?filter=instance=a", node)["alerts"][0]["sentences"]
                 )
+
+
+def test_a_page_that_is_late_for_a_stop_of_the_only_node_names_the_gap(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(15)
+    nodes.crash(0)
+    nodes.pass_s(1800)
+    nodes.start(0)
+    nodes.post(PAGE, began_s=1815, ends_in_s=600)
+    nodes.pass_s(3000)
+    assert "Earlier notifications may be missing here: the history has no record from" in text(nodes)
+
+
+def test_a_firing_that_was_no_news_is_not_denied_while_a_member_cannot_be_asked(tmp_path: Path) -> None:
+    config = CONFIG.replace('"http://pager/"', '"http://pager/", send_resolved: false')
+    with Nodes(config, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE | {"instance": "b"})
+        fire(nodes, PAGE, 100)
+        nodes.pass_s(400)
+        nodes.cut_off(1)
+        nodes.pass_s(1500)
+        fire(nodes, PAGE, 600)
+        nodes.pass_s(90)
+        assert "node1 could not be asked" in text(nodes)
