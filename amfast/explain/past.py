@@ -14,7 +14,7 @@ from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUS
 from amfast.model.incident import QUIET_S
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED
+from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED, NEVER_CONFIRMED
 
 _QUIET_NS: Final = QUIET_S * NS
 _INCIDENTS_MAX: Final = 20
@@ -329,7 +329,7 @@ def _notification(mention: Mention) -> LastNotification:
 
 
 def _error(mention: Mention) -> str:
-    return str(mention.entry["error"]).removeprefix(f"{NEVER_ARRIVED}: ")
+    return str(mention.entry["error"]).removeprefix(f"{NEVER_ARRIVED}: ").removeprefix(f"{NEVER_CONFIRMED}: ")
 
 
 def _route(route: Any) -> PastRoute:  # noqa: ANN401 - JSON

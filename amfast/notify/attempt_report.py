@@ -19,6 +19,7 @@ from amfast.notify.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
 """A notification that waits this long for its turn is something that people should know of."""
+_NO_ANSWER: Final = "no answer"
 _SHORT_PAUSE_S: Final = 10.0
 """The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
 
@@ -132,6 +133,13 @@ class AttemptReport:
             outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
 
+    def hanging(self, due: Due, *, is_down: bool) -> None:
+        """Report that an attempt is overdue. The history gets that at once, as its end may be minutes away."""
+        self.note_overdue(due, _NO_ANSWER, is_down=is_down)
+        if not (is_down or self.attempt.error or self._logged_error):
+            self._logged_error = _NO_ANSWER
+            self._record(due, NotifyError(_NO_ANSWER, retry=True), is_retried=True)
+
     def paused(self, error: NotifyError) -> None:
         """Report that an error has paused the whole destination."""
         asked = f"{error.after_s:.0f}s"
@@ -159,7 +167,7 @@ class AttemptReport:
         reason: FailureReason = "contextDeadlineExceeded" if is_late else "contextCanceled"
         has_hung = self._has_hung()
         if error is None or not self.is_failing:
-            error = NotifyError("no answer", retry=True, reason=reason)
+            error = NotifyError(_NO_ANSWER, retry=True, reason=reason)
         if has_hung or is_dead:
             self.note_overdue(due, str(error), is_down=has_hung)
         self._count_failure(due, error)

@@ -30,6 +30,8 @@ from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import with_texts
 
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"
+NEVER_CONFIRMED: Final = "never arrived as far as the node knows, and the alerts have resolved meanwhile"
+"""The same after an attempt without an answer."""
 ENDED_IN_LINE: Final = ", with alerts that ended while it waited"
 """The history has this after the reason of a notification, and explain looks for it."""
 AS_FALLBACK: Final = ", as the fallback of "
@@ -154,9 +156,10 @@ def _report(
     why = str(cause)
     context.counts.of(key[2], flush.receiver).failures[cause.reason] += 1
     attrs = {"receiver": flush.receiver, "integration": f"{key[2]}[{key[3]}]", "aggrGroup": flush.group_key}
-    text = "A notification never arrived, and its alerts have resolved"
+    doubt = " as far as the node knows" if cause.may_have_arrived else ""
+    text = f"A notification never arrived{doubt}, and its alerts have resolved"
     context.log.error(text, extra={"attrs": {**attrs, "alerts": len(lost), "err": why}})
     if (keep := context.recording.keep) is not None and flush.group_info is not None:
-        error = f"{NEVER_ARRIVED}: {why}"
+        error = f"{NEVER_CONFIRMED if cause.may_have_arrived else NEVER_ARRIVED}: {why}"
         attempt = flush.group_info, key[2], key[3], tuple(sorted(lost)), (), error, 0
         keep(NotNotified(*attempt, goes_on=False, may_have_arrived=cause.may_have_arrived))

@@ -154,7 +154,7 @@ class Outgoing:
         Unless it ``is_down``, the time of a fallback does not begin.
         """
         if self._report.is_unanswered and self.failed_attempt_us == self._report.attempt.began_us:
-            self._report.note_overdue(self.due, "no answer", is_down=is_down)
+            self._report.hanging(self.due, is_down=is_down)
 
     def failure(self, patience_us: int) -> Failure | None:
         """Why the notification is not delivered; None if a peer has delivered it, or it is too early to say.

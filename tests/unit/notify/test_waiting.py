@@ -13,7 +13,7 @@ from amfast.events import Delivered, NotNotified
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
 from amfast.notify import rate_log
-from amfast.notify.missed import NEVER_ARRIVED
+from amfast.notify.missed import NEVER_ARRIVED, NEVER_CONFIRMED
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import with_texts
 from tests.support.nodes import Nodes
@@ -44,7 +44,9 @@ DOWN = as_text(503, "maintenance")
 def never_arrived(cluster: Cluster) -> list[str]:
     """The groups of which the history says that their notification never arrived."""
     lost = [event for event in cluster.history if isinstance(event, NotNotified)]
-    return sorted(event.group.labels["i"] for event in lost if event.error.startswith(NEVER_ARRIVED))
+    return sorted(
+        event.group.labels["i"] for event in lost if event.error.startswith((NEVER_ARRIVED, NEVER_CONFIRMED))
+    )
 
 
 def test_a_service_that_only_refuses_gets_everything_at_once_for_as_long_as_it_does_not() -> None:
