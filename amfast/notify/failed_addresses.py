@@ -81,7 +81,7 @@ class FailedAddresses:
         Most other errors pass. For one that may yet be of this address, the result is to be called if the notification
         is given up.
         """
-        if error.reason == "authError" and not self._address.chooses_account:
+        if error.is_of_credentials and not self._address.chooses_account:
             return None
         if error.is_too_many or (error.is_unreached and not self._address.chooses_host):
             return None

@@ -61,6 +61,7 @@ def check_status(
     error.is_ambiguous &= status != HTTPStatus.SERVICE_UNAVAILABLE
     error.is_too_large = status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
     error.is_misdirected |= status in _OF_THE_ADDRESS
+    error.is_of_credentials &= status != HTTPStatus.FORBIDDEN
     raise error
 
 

@@ -309,7 +309,7 @@ def test_a_page_that_another_program_has_logged_ends_a_failure_at_the_next_start
         assert failing(nodes) == []
 
 
-@pytest.mark.parametrize(("status", "count"), [(401, 0), (404, 1)])
+@pytest.mark.parametrize(("status", "count"), [(401, 0), (403, 1), (404, 1)])
 def test_a_revoked_token_is_not_the_fault_of_a_templated_channel(status, count, monkeypatch):
     async def answer(*_):
         return status
