@@ -19,6 +19,8 @@ from amfast.notify.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
 """A notification that waits this long for its turn is something that people should know of."""
+_SLOW_US: Final = 60_000_000
+"""A service that is only slow answers within this time, and should leave no failure in the history."""
 _NO_ANSWER: Final = "no answer"
 _SHORT_PAUSE_S: Final = 10.0
 """The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
@@ -134,9 +136,10 @@ class AttemptReport:
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
 
     def hanging(self, due: Due, *, is_down: bool) -> None:
-        """Report that an attempt is overdue. The history gets that at once, as its end may be minutes away."""
+        """Report that an attempt is overdue. The history does not wait for its end, which may be minutes away."""
         self.note_overdue(due, _NO_ANSWER, is_down=is_down)
-        if not (is_down or self.attempt.error or self._logged_error):
+        waited_us = self._context.clock.monotonic_us() - (self.attempt.began_us or 0)
+        if waited_us >= _SLOW_US and not (is_down or self.attempt.error or self._logged_error):
             self._logged_error = _NO_ANSWER
             self._record(due, NotifyError(_NO_ANSWER, retry=True), is_retried=True)
 

@@ -554,10 +554,12 @@ def test_a_failure_follows_its_integration_when_two_before_it_are_removed():
         assert failing(nodes) == [0]
 
 
-def test_the_history_has_an_attempt_that_hangs_as_soon_as_the_health(tmp_path):
+def test_the_history_has_an_attempt_that_hangs_after_a_minute_and_none_that_is_only_slow(tmp_path):
     with Nodes(CONFIG.replace("30s", "5m")).with_histories(tmp_path) as nodes:
         nodes.receivers["page"].mode = "hangs"
         nodes.post(ALERT)
         nodes.pass_s(30)
+        assert nodes.get("history?event=failed")["entries"] == []
+        nodes.pass_s(40)
         (entry,) = nodes.get("history?event=failed")["entries"]
         assert (failing(nodes), entry["error"], entry["mayHaveArrived"]) == ([0], "no answer", True)
