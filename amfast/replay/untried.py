@@ -39,10 +39,10 @@ def untried(old: Config, new: Config) -> dict[str, str]:
         search = _Search(regions, [regions.of(target) for target in targets])
         reasons = {name: next(search.reasons(before[name], after[name]), "") for name in {**before, **after}}
         leads = {receiver.name for receiver in new.receivers if receiver.extra.min_age_ns}
-        pagers = [name for name, reason in reasons.items() if reason and name not in leads]
+        doubted = [name for name, reason in reasons.items() if reason]
         for lead in [name for name in leads if reasons.get(name) == ""]:
             changed = (
-                name for name in pagers if search.differs_within(after[lead], before[name], after[name])
+                name for name in doubted if search.differs_within(after[lead], before[name], after[name])
             )
             if (pager := next(changed, None)) is not None:
                 reasons[lead] = f"its escalations go by the routes of {pager}, which differ for its alerts"
