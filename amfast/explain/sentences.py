@@ -440,10 +440,29 @@ def _where_to(about: Explanation, group: Group) -> str:
         when = f"once its incident has lasted {age}"
         return f"One would be sent to {group.receiver} {when}, unless somebody acknowledges."
     if group.is_there and group.due_at_ns is not None:
-        return (
-            f"One would be sent to {group.receiver} at {moment(group.due_at_ns)}, with others of its group."
-        )
+        return _with_its_group(about, group, group.due_at_ns)
     return f"One would be sent to {group.receiver} {format_duration(group.group_wait_ns)} after it arrives."
+
+
+def _with_its_group(about: Explanation, group: Group, due_ns: int) -> str:
+    """When an alert would be notified that joins a group which has others."""
+    if any(silence.starts_at_ns <= due_ns < silence.ends_at_ns for silence in about.silences):
+        return f"One would be sent to {group.receiver} when nothing mutes it any more."
+    sent = f"One would be sent to {group.receiver} at {moment(due_ns)}, with others of its group"
+    still_firing = [
+        f"{group.receiver}/{one.name}"
+        for one in group.integrations
+        if not one.send_resolved and one.last is not None and one.last.fires
+    ]
+    if not still_firing:
+        return f"{sent}."
+    no_news = f"may reach {listed(still_firing)} only with the next change or repeat of its group"
+    why = "without send_resolved, the node still takes it for notified"
+    return (
+        f"One {no_news}: {why}."
+        if len(still_firing) == len(group.integrations)
+        else f"{sent}, but {no_news}: {why}."
+    )
 
 
 def _would_relapse(about: Explanation, group: Group) -> bool:

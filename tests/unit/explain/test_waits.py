@@ -104,3 +104,15 @@ def test_the_time_of_a_fallback_is_no_wait_in_line(tmp_path: Path) -> None:
         nodes.pass_s(900)
         assert "lead/webhook[0] was notified" in text(nodes)
         assert "in line" not in text(nodes)
+
+
+def test_no_time_is_promised_for_the_return_of_an_alert_that_would_be_no_news(nodes: Nodes) -> None:
+    chat = {"alertname": "HostDown", "instance": "a"}
+    nodes.post(chat | {"instance": "b"})
+    fire(nodes, chat, 100)
+    nodes.pass_s(3600)
+    assert "One may reach chat/webhook[0] only with the next change or repeat of its group" in text(nodes)
+    assert "One would be sent" not in text(nodes)
+    nodes.post(chat)
+    nodes.pass_s(900)
+    assert len(nodes.notified) == 1
