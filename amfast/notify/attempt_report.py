@@ -139,7 +139,10 @@ class AttemptReport:
         """Report that an attempt is overdue. The history does not wait for its end, which may be minutes away."""
         self.note_overdue(due, _NO_ANSWER, is_down=is_down)
         waited_us = self._context.clock.monotonic_us() - (self.attempt.began_us or 0)
-        if waited_us >= _SLOW_US and not (is_down or self.attempt.error or self._logged_error):
+        is_overtaken = self._context.nflog.peek(due.key) is not due.entry
+        if waited_us >= _SLOW_US and not (
+            is_overtaken or is_down or self.attempt.error or self._logged_error
+        ):
             self._logged_error = _NO_ANSWER
             self._record(due, NotifyError(_NO_ANSWER, retry=True), is_retried=True)
 
