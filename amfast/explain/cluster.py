@@ -108,7 +108,7 @@ def _doubt(alert: Any, integration: Any, name: str) -> None:  # noqa: ANN401 - J
 
 
 def _doubt_past(alert: Any, integration: Any, name: str) -> None:  # noqa: ANN401 - JSON
-    """The same for an alert that is over. The history has an attempt only when that has ended."""
+    """Take back the denial of an alert that is over. The history may not have the other node's attempt yet."""
     for place, text in enumerate(alert["sentences"]):
         for whom in (None, name):
             if text.startswith(denial_of(whom)):

@@ -61,7 +61,7 @@ def follow_moves(
         for receiver, known in used.items()
         for name, config, attempts in named_integrations(receiver, known)
     }
-    outages, with_past = yield from _outages_and_names(nflog)
+    outages, with_past = yield from _review_outages(nflog)
     left = [(name, one) for name, one in outages.items() if one.is_of_other_settings or name not in present]
     by_settings = {outage.settings: (name, outage) for name, outage in left}
     by_address = {outage.address: (name, outage) for name, outage in left}
@@ -112,12 +112,12 @@ def _leave_to_successor(
         write_outage(nflog, key, outage._replace(address=address_digest(config)))
 
 
-def _outages_and_names(
+def _review_outages(
     nflog: NotificationLog,
 ) -> Generator[None, None, tuple[dict[IntegrationName, LoggedOutage], set[IntegrationName]]]:
-    """All outages of the log, and the names of all integrations of which it has any entry.
+    """End the outages that a page has followed, as when Alertmanager has run on the data folder meanwhile.
 
-    An outage is ended if a page has followed it, as when Alertmanager has run on the data folder meanwhile.
+    Returns the other outages, and the names of all integrations of which the log has any entry.
     """
     written_ns: dict[IntegrationName, int] = {}
     paged_ns: dict[IntegrationName, int] = {}

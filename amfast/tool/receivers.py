@@ -91,7 +91,9 @@ class RetestOptions:
     names: tuple[str, ...] = words(
         "receiver", "Receivers to try. People are notified, so there is no default."
     )
-    is_for_all: bool = flag("all", "switch", None, "Try every receiver that is failing.")
+    is_for_all: bool = flag(
+        "all", "switch", None, "Try every receiver that is failing, or has a warning of a failure."
+    )
     labels: tuple[str, ...] = flag(
         "label", "strings", None, "Label of the made-up alert, as name=value. May be given several times."
     )
