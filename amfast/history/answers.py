@@ -67,6 +67,8 @@ def answering(
             nodes = [node for node in nodes if all(node != one.node for one in error.unasked)]
     more: dict[str, object] = {"next": following and str(following)}
     period = Span(question.since_ns, question.until_ns)
+    if question.matchers or question.receiver or question.group_id:
+        extents = {node: extent.for_filter() for node, extent in extents.items()}
     more["coverage"] = coverage_of(extents, unasked, period, now_ns).as_json()
     if nodes[0]:
         more["cluster"] = coverage(nodes[0], nodes, unasked)

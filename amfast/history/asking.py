@@ -57,6 +57,8 @@ class ClusterHistory:
             node: extents[node].without_before(since_ns if since_ns > question.since_ns else 0)
             for node, (since_ns, *_) in counts.items()
         }
+        if question.matchers:
+            counted = {node: extent.for_filter() for node, extent in counted.items()}
         period = Span(question.since_ns, question.until_ns)
         covered = coverage_of(counted, unasked, period, now_ns)
         more = {"coverage": covered.as_json()}

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from amfast.history.batch import Batch, Changes, Row
+from amfast.history.chosen_alerts import AFTERMATH_NS
 from amfast.history.extent import Extent, Progress
 from amfast.history.extent_table import read_extent, store_extent
 from amfast.history.files import Files, Room
@@ -20,6 +21,7 @@ from amfast.history.known_mutes import cause_of, known_mutes
 from amfast.history.last_process import LastProcess, last_firings, with_begun
 from amfast.history.packing import hash_bytes, numbers
 from amfast.history.pruning import Pruner
+from amfast.history.query import LAST_NS
 from amfast.history.reading import AlertsRow, EntriesRow, Reader, RowName
 from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, ends_by_cause, group_json
 from amfast.history.schema import (
@@ -199,10 +201,16 @@ class Database:
                 for alert in numbers(found.began) if mutes else ():
                     mutes.pop(alert, None)
         self._store_block()
+        for item in batch if self._pruner.unlabelled else ():
+            if isinstance(item, Changes):
+                self._pruner.unlabelled.difference_update(numbers(item.ended))
 
     def _note(self, progress: Progress) -> None:
         """Move the extent on. A write notes its beginning and its end apart, as it may be committed in parts."""
-        store_extent(self.connection, read_extent(self._reader).after(progress))
+        extent = read_extent(self._reader).after(progress)
+        if extent.unlabelled_until_ns == LAST_NS and not self._pruner.unlabelled:
+            extent = extent._replace(unlabelled_until_ns=progress.until_ns + AFTERMATH_NS)
+        store_extent(self.connection, extent)
 
     def extent(self) -> Extent:
         """Return of which times the file has all that happened."""

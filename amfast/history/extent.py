@@ -20,6 +20,7 @@ from amfast.model.timestamp import NS
 NOT_WRITTEN: Final = "the node was killed, or could not write before it stopped"
 GAPS_MAX: Final = 100
 """Beyond this many gaps the oldest two become one."""
+_UNLABELLED: Final = "there was no room for the labels of some alerts, which a filter does not find"
 _REASON_MAX: Final = 100
 _STARTED_TOGETHER_NS: Final = 60 * NS
 
@@ -43,6 +44,8 @@ class Extent(NamedTuple):
     gaps: tuple[Gap, ...] = ()
     end_reason: str = NOT_WRITTEN
     """The gap after ``until_ns`` gets this reason if another process writes next."""
+    unlabelled_until_ns: int = 0
+    """Before this time entries may be of alerts whose labels were removed while they fired. No filter finds those."""
 
     def after(self, progress: Progress) -> Extent:
         """Return the extent once the events of some more time are written."""
@@ -56,7 +59,16 @@ class Extent(NamedTuple):
             max(self.until_ns, progress.since_ns, progress.until_ns),
             gaps,
             NOT_RUNNING if progress.is_last else NOT_WRITTEN,
+            self.unlabelled_until_ns,
         )
+
+    def for_filter(self) -> Extent:
+        """Return the extent for a query that selects alerts by their labels or groups."""
+        if self.unlabelled_until_ns <= self.since_ns:
+            return self
+        # The record keeps its first instant, or an answer would name a later beginning instead of the reason.
+        gap = Gap(self.since_ns + 1, self.unlabelled_until_ns, _UNLABELLED)
+        return self._replace(gaps=tuple(sorted((gap, *self.gaps))))
 
     def without_before(self, since_ns: int) -> Extent:
         """Return the extent once all before a time is forgotten."""
@@ -99,9 +111,10 @@ def extent_in(text: bytes) -> Extent:
     fields = json.loads(text)
     if fields is None:
         return Extent()
-    since_ns, until_ns, listed, end_reason = fields
+    since_ns, until_ns, listed, end_reason, *unlabelled_until_ns = fields
     gaps = [Gap(_time(since), _time(until), str(why)[:_REASON_MAX]) for since, until, why in listed]
-    return Extent(_time(since_ns), _time(until_ns), tuple(sorted(gaps)), str(end_reason)[:_REASON_MAX])
+    extent = Extent(_time(since_ns), _time(until_ns), tuple(sorted(gaps)), str(end_reason)[:_REASON_MAX])
+    return extent._replace(unlabelled_until_ns=_time(max(unlabelled_until_ns, default=0)))
 
 
 def _time(number: int) -> int:

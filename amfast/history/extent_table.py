@@ -7,6 +7,7 @@ import sqlite3
 from typing import Final
 
 from amfast.history.extent import Extent, Progress, extent_in
+from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import members_of
 from amfast.history.schema import EXTENT_TABLE, checksum
@@ -38,6 +39,12 @@ def forget_before(reader: Reader, since_ns: int) -> None:
     """Note that entries before a time are removed. This adds no table, for which a full disk has no room."""
     if _has_table(reader.connection):
         store_extent(reader.connection, read_extent(reader).without_before(since_ns))
+
+
+def note_unlabelled(reader: Reader) -> None:
+    """Note that the labels of firing alerts are removed. A later write notes when the last of them has ended."""
+    if _has_table(reader.connection):
+        store_extent(reader.connection, read_extent(reader)._replace(unlabelled_until_ns=LAST_NS))
 
 
 def _has_table(connection: sqlite3.Connection) -> bool:

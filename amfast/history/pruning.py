@@ -7,7 +7,8 @@ from collections.abc import Callable
 from itertools import takewhile
 from typing import Final
 
-from amfast.history.extent_table import forget_before
+from amfast.history.extent_table import forget_before, note_unlabelled
+from amfast.history.last_process import last_firings
 from amfast.history.packing import number_bytes, numbers, pack, unpack
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
@@ -36,6 +37,8 @@ class Pruner:
         self._reader = reader
         self._ask = connection.execute
         self._may_commit = may_commit
+        self.unlabelled: set[int] = set()
+        """The alerts whose labels were removed while they fired. The writer takes out those that end."""
 
     def forget_old(self, keep_from_ns: int) -> int:
         """Remove the entries before ``keep_from_ns``. Returns the time that has to expire before more can go."""
@@ -113,7 +116,13 @@ class Pruner:
         if not (last := self._end_of_share(table, 1)):
             return False
         if table == "alerts":
+            note_unlabelled(self._reader)
+            firing, _ = last_firings(self._reader)
             self._delete_up_to("alerts", last)
+            for row in self._reader.alerts_rows():
+                for alert in row.hashes():
+                    firing.pop(alert, None)
+            self.unlabelled.update(firing)
         self._forget(last)
         return True
 

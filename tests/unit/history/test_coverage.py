@@ -168,3 +168,23 @@ def test_a_member_that_has_left_for_good_takes_nothing_from_the_coverage():
     left, lost = Unasked("a", "it left", is_retired=True), Unasked("b", "it is lost", is_lost=True)
     assert coverage_of({"c": Extent(0, 10)}, [left], Span(0, 10), 10).is_complete
     assert coverage_of({"c": Extent(0, 10)}, [left, lost], Span(0, 10), 10).unasked == ("b",)
+
+
+@pytest.mark.parametrize("route", ["history", "history/counts"])
+def test_a_filter_has_a_gap_until_the_alerts_that_have_lost_their_labels_are_over(
+    single: Nodes, route: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("amfast.history.database.ALERTS_MAX", 50)
+    filtered = f"{route}?since=60s&filter=alertname=Down"
+    single.post(DOWN)
+    single.pass_s(60)
+    single.post(*({"alertname": "Storm", "host": str(host)} for host in range(100)), ends_in_s=60)
+    single.pass_s(3600)
+    (gap,) = coverage(single, filtered).gaps
+    assert "no room for the labels" in gap.reason
+    assert coverage(single, f"{route}?since=60s").is_complete
+    single.post(DOWN, ends_in_s=0)
+    single.pass_s(600)
+    assert not coverage(single, filtered).is_complete
+    single.pass_s(600)
+    assert coverage(single, filtered).is_complete
