@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import Attempt
 from amfast.explain.sentences import attempt_elsewhere
-from amfast.explain.wording import UNANSWERED, denial_of, doubt_of
+from amfast.explain.wording import UNANSWERED, denial_of, doubt_of, moment
 from amfast.matching.matcher import Matcher
-from amfast.model.timestamp import parse_rfc3339
+from amfast.model.timestamp import NS, parse_rfc3339
+
+_EARLIER_NS: Final = 15 * NS
+"""Another node's time of an escalation is named if it is earlier by more than this."""
 
 
 class View(NamedTuple):
@@ -74,6 +77,23 @@ def _differences(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: 
     if (theirs["state"] == "firing") != (alert["state"] == "firing"):
         yield f"At {node} it {'still fires' if theirs['state'] == 'firing' else 'has ended'}."
     yield from _attempts(alert, node, theirs)
+    yield from _earlier_escalations(alert, node, theirs)
+
+
+def _earlier_escalations(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
+    """People take the time of an escalation for their deadline, and another node's group may flush first."""
+    own_ns = dict(_escalations(alert))
+    for key, at_ns in _escalations(theirs):
+        if at_ns < own_ns.get(key, 0) - _EARLIER_NS:
+            yield f"{node} expects to notify {key[0]} earlier, at {moment(at_ns)}."
+
+
+def _escalations(alert: Any) -> Iterator[tuple[tuple[str, ...], int]]:  # noqa: ANN401 - JSON
+    """Yield when each integration of a receiver with ``min_age`` is first notified of an alert."""
+    leads = {group["receiver"]["name"] for group in alert["groups"] if group.get("minAge")}
+    for key, one in _integrations(alert):
+        if key[0] in leads and one["nextTold"] and not one["lastTold"]:
+            yield key, parse_rfc3339(one["nextTold"]["at"]).ns
 
 
 def _attempts(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON

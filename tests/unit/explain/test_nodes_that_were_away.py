@@ -213,3 +213,22 @@ def test_a_firing_that_was_no_news_is_not_denied_while_a_member_cannot_be_asked(
         fire(nodes, PAGE, 600)
         nodes.pass_s(90)
         assert "node1 could not be asked" in text(nodes)
+
+
+def test_a_replaced_node_names_the_earlier_escalation_of_its_peer(tmp_path: Path) -> None:
+    routes = "receiver: pager, continue: true}\n  - {matchers: [severity=page], receiver: lead}"
+    config, extra = CONFIG.replace("receiver: pager}", routes), "receivers: {lead: {min_age: 10m}}"
+    with Nodes(config, 2, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.post(PAGE | {"instance": "older"})
+        nodes.pass_s(20)
+        nodes.post(PAGE)
+        nodes.pass_s(47)
+        nodes.replace(0)
+        nodes.pass_s(12)
+        nodes.post(PAGE, began_s=60)
+        nodes.pass_s(20)
+        assert "lead is notified at 08:11:38Z unless" in text(nodes)
+        assert "node1 expects to notify lead earlier, at 08:11:00Z." in text(nodes)
+        assert "earlier" not in str(nodes.get("explain?filter=instance=a", 1)["alerts"][0]["sentences"])
+        nodes.until(11 * 60 + 20)
+        assert [len(one.firing) for one in nodes.notified if one.receiver == "lead"] == [1, 2]
