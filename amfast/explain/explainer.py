@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from heapq import nsmallest
-from typing import NamedTuple, Protocol, Self
+from typing import Final, NamedTuple, Protocol, Self
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
@@ -52,6 +52,10 @@ from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WAS_CUT, listed_
 from amfast.notify.writer import Writer
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
+
+FORECAST_ALERTS_MAX: Final = 30_000
+"""An alert with silences of its own needs another forecast of its whole group. Once such further forecasts have gone
+through this many alerts, a request explains no more."""
 
 
 class Routing(Protocol):
@@ -113,7 +117,9 @@ async def explain(
         inquiry = Inquiry(parts.history, lack, matchers, parts.silences.get, parts.inhibitor().rules)
         gone = [] if found else [of_alert for of_alert, _ in (await inquiry.of_all()).alerts.values()]
         explainer = _Explainer(parts, inquiry, at_ns)
-        explanations = [await explainer.explanation(alert.labels, alert) for alert in found]
+        explanations = [
+            await explainer.explanation(alert.labels, alert) for alert in found if explainer.has_room
+        ]
         explanations += [
             await explainer.explanation(of_alert, None)
             for of_alert in ([labels] if labels and labels in gone else gone[:limit])
@@ -187,8 +193,15 @@ class _Explainer:
         """The time at the start of the request, for all alerts."""
         self._forecasts: dict[tuple[Group, tuple[str, ...]], Forecast] = {}
         """Forecasts by group and matching silences, because the alerts of a group share them."""
+        self._forecast_again = 0
+        """The sum of the sizes of the groups, for each forecast after a group's first."""
         self._intervals = NamedIntervals(parts.intervals)
         self._log: dict[LogKey, _Logged] = {}
+
+    @property
+    def has_room(self) -> bool:
+        """Whether the request may explain another alert."""
+        return self._forecast_again < FORECAST_ALERTS_MAX
 
     async def explanation(self, labels: Labels, alert: StoredAlert | None) -> ex.Explanation:
         """Explain an alert, or what would happen to one with these labels."""
@@ -428,6 +441,8 @@ class _Explainer:
     def _forecast(self, about: _About, group: Group, pipeline: Pipeline) -> Forecast:
         key = group, tuple(silence.id for silence in about.silences)
         if key not in self._forecasts:
+            if any(group is known for known, _ in self._forecasts):
+                self._forecast_again += len(group.members)
             self._forecasts[key] = Forecast(group, pipeline, self._parts.clock, self._now_ns, about.hash)
         return self._forecasts[key]
 

@@ -26,10 +26,12 @@ import pytest
 from amfast._ext.codec.pb import encode_full_state
 from amfast._ext.gossip import lzw
 from amfast.cluster import streams
+from amfast.explain import explainer
 from amfast.matching import regex
 from amfast.runtime import dns
 from amfast.web import management
 from amfast.web.server import CHECK_INTERVAL_S
+from tests.support.limits_page import limits_on_page
 from tests.support.mail_server import mail_server
 from tests.support.message_bodies import encode_body
 from tests.support.running_node import NOBODY, RunningNode, Wire
@@ -37,25 +39,8 @@ from tests.support.searches import HeldSearches
 from tests.support.waiting import until
 from tests.support.web import Answer, request_bytes
 
-PAGE = Path(__file__).parents[2] / "docs" / "limits.md"
-UNITS = {"": 1, "s": 1, "minutes": 60, "hours": 3600, "KiB": 1 << 10, "MiB": 1 << 20}
-NUMBER = re.compile(rf"(\d+(?:,\d{{3}})*)(?: ({'|'.join(filter(None, UNITS))})\b)?")
 Check = Callable[..., Awaitable[None]]
 CHECKS: dict[str, Check] = {}
-
-
-def limits_on_page() -> dict[str, list[int]]:
-    """The numbers of each row, by its name. Only the table of pauses names no limits."""
-    limits = {}
-    for table in re.findall(r"(?m)(?:^\|.*\n)+", PAGE.read_text()):
-        head, _, *rows = ([cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines())
-        for row in rows if head != ["step", "when"] else ():
-            text = re.sub("`.*?`", "", row[head.index("limit")])
-            assert row[0] not in limits
-            limits[row[0]] = [
-                int(digits.replace(",", "")) * UNITS[unit] for digits, unit in NUMBER.findall(text)
-            ]
-    return limits
 
 
 def holds(row: str) -> Callable[[Check], Check]:
@@ -259,6 +244,30 @@ async def _(node: RunningNode, product: int, always: int) -> None:
                 f"up to {most} matchers while the node has {alerts} alerts",
             )
     assert (await node.ask("GET", f"/api/v2/silences?{filters(4 * always)}")).status == 200
+
+
+@holds("explained alerts with silences of their own, times the alerts of their groups")
+async def _(node: RunningNode, product: int) -> None:
+    await node.start(
+        "route: {receiver: r, group_wait: 1h}\nreceivers: [{name: r, webhook_configs: [{url: 'http://127.0.0.1/'}]}]"
+    )
+    size = 100
+    lower(node, explainer, "FORECAST_ALERTS_MAX", product, 10 * size)
+    await node.fire(*({"alertname": "A", "number": str(number)} for number in range(size)))
+
+    async def explained() -> tuple[int, int]:
+        answer = json.loads(
+            (await node.ask("GET", "/api/v2/explain?filter=number=~%22%5B1-9%5D.%22&limit=100")).text
+        )
+        return len(answer["alerts"]), answer["total"]
+
+    assert await explained() == (90, 90)
+    for number in range(10, 100):
+        silence = {"matchers": [{"name": "number", "value": str(number), "isRegex": False}]}
+        silence |= {"startsAt": "2020-01-01T00:00:00Z", "endsAt": "2200-01-01T00:00:00Z"}
+        body = json.dumps(silence | {"createdBy": "a", "comment": "b"}).encode()
+        assert (await node.ask("POST", "/api/v2/silences", body)).status == 200
+    assert await explained() == (1 + 10, 90)
 
 
 @holds("matchers of `receiver_matchers`")
