@@ -119,9 +119,11 @@ def _attempts(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN
 
 def _doubt(alert: Any, integration: Any, name: str) -> None:  # noqa: ANN401 - JSON
     """Take back that an integration has not been notified, as another node waits for its answer."""
-    if integration["lastTold"] or integration["attempt"] or integration.get("notKnown"):
+    denial, attempt = integration["sentence"], integration["attempt"]
+    # An attempt of this node may be of a message that was made before the alert came.
+    is_denied = not attempt or (attempt["underWay"] and "been notified yet" in denial)
+    if integration["lastTold"] or integration.get("notKnown") or not is_denied:
         return
-    denial = integration["sentence"]
     integration["notKnown"] = UNANSWERED
     integration["sentence"] = f"It is not known whether {name} has been notified: {UNANSWERED}."
     alert["sentences"] = [integration["sentence"] if text == denial else text for text in alert["sentences"]]

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Generator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
@@ -25,6 +25,7 @@ from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
+from amfast.runtime.slices import in_steps
 
 FindSilence = Callable[[str], Silence | None]
 
@@ -102,7 +103,9 @@ class Inquiry:
         matchers: Sequence[Matcher],
         find_silence: FindSilence,
         rules: Sequence[InhibitRule],
+        pause: Callable[[], Awaitable[None]],
     ) -> None:
+        self._pause = pause
         self._find_silence = find_silence
         self._ask = ask
         self._lack = lack
@@ -142,7 +145,7 @@ class Inquiry:
             page = json.loads(await self._ask(query))
             if matchers:
                 await self._sources.look_up(page["entries"])
-            return _evidence_in(page, self._find_silence, self._sources)
+            return await in_steps(_evidence_in(page, self._find_silence, self._sources), self._pause)
         except NoHistory as error:
             why = str(error)
         except TooMuch:
@@ -156,7 +159,7 @@ def _evidence_in(
     page: Any,  # noqa: ANN401 - JSON
     find_silence: FindSilence,
     sources: Sources,
-) -> Evidence:
+) -> Generator[None, None, Evidence]:
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)
     at_ns, reloads_ns = 0, []
@@ -175,6 +178,7 @@ def _evidence_in(
         source = sources.course_of(entry["by"]["fingerprint"]) if entry["event"] == "inhibited" else ()
         for alert in entry["alerts"]:
             mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence, source))
+        yield
     if page["next"]:
         evidence.unread_ns = max(evidence.unread_ns, at_ns or LAST_NS)
     for fingerprint, of_alert in mentions.items():
@@ -186,6 +190,7 @@ def _evidence_in(
             (at_ns for at_ns in reloads_ns if past.arrived_ns < at_ns < (past.ends_at_ns or 0)), default=0
         )
         evidence.alerts[fingerprint] = make_labels(of_alert[0].alert["labels"]), past
+        yield
     return evidence
 
 

@@ -21,6 +21,7 @@ from amfast.dispatch.route import Route
 from amfast.explain import explanation as ex
 from amfast.explain.dry_run import key_of
 from amfast.explain.evidence import Evidence, Inquiry
+from amfast.explain.expired_silences import ExpiredSilences
 from amfast.explain.explanation_json import as_json
 from amfast.explain.fallback import failure_of, fallback_of
 from amfast.explain.forecast import Forecast, due_us
@@ -28,7 +29,7 @@ from amfast.explain.inhibition_times import AskHistory
 from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
-from amfast.explain.past import add_taking_over, may_have_fired_ns
+from amfast.explain.past import add_unrecorded_silences, may_have_fired_ns
 from amfast.explain.wording import ARRIVAL_NS, ON_TIME_NS, UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
@@ -114,7 +115,9 @@ async def explain(
             if parts.has_history
             else "the history is switched off"
         )
-        inquiry = Inquiry(parts.history, lack, matchers, parts.silences.get, parts.inhibitor().rules)
+        inquiry = Inquiry(
+            parts.history, lack, matchers, parts.silences.get, parts.inhibitor().rules, parts.clock.pause
+        )
         gone = [] if found else [of_alert for of_alert, _ in (await inquiry.of_all()).alerts.values()]
         explainer = _Explainer(parts, inquiry, at_ns)
         explanations = [
@@ -197,6 +200,7 @@ class _Explainer:
         """The sum of the sizes of the groups, for each forecast after a group's first."""
         self._intervals = NamedIntervals(parts.intervals)
         self._log: dict[LogKey, _Logged] = {}
+        self._expired = ExpiredSilences(parts.silences, parts.thread, parts.clock)
 
     @property
     def has_room(self) -> bool:
@@ -234,7 +238,11 @@ class _Explainer:
         if about.is_over:
             about = await self._with_past(about, fingerprint, alert)
             ends_at_ns = ends_at_ns and _end_ns(alert, about.past)
-            add_taking_over(about.past or ex.Past(), filter(None, map(self._parts.silences.get, silence_ids)))
+            if (past := about.past) is not None and past.mutes:
+                expired = await self._expired.matching(
+                    labels, Span(past.arrived_ns, past.ends_at_ns or now_ns)
+                )
+                add_unrecorded_silences(past, [*expired, *stored])
         groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
         if about.evidence is None and self._needs_history(about, alert, groups):
             about = await self._with_past(about, fingerprint, alert)
@@ -268,7 +276,7 @@ class _Explainer:
         """The notification log mostly suffices for an alert that fires, which spares the history a search.
 
         But the log forgets an alert that expires. If its sender was only cut off, it comes back with its old start.
-        Nor does the log say what has held up a page.
+        Nor does the log say what has held up a page, or where an earlier configuration has sent it.
         """
         integrations = [integration for group in groups for integration in group.integrations]
         if any(integration.doubt for integration in integrations) or any(
@@ -281,7 +289,10 @@ class _Explainer:
             return False
         if any(_may_have_been_late(group, alert.starts_at_ns) for group in groups):
             return True
-        return not about.silences and any(
+        if alert.starts_at_ns < self._parts.loaded_ns:
+            return True
+        is_muted_throughout = any(one.starts_at_ns <= alert.starts_at_ns for one in about.silences)
+        return not is_muted_throughout and any(
             integration.last is None or not integration.last.fires for integration in integrations
         )
 
@@ -475,7 +486,9 @@ class _Explainer:
             )
         if is_unrecorded and about.is_over and _is_of_earlier_firing(about, last) and _has_unasked(about):
             doubt = about.doubt  # The member that could not be asked may have a later entry.
-        is_unrecorded &= not (last and last.fires)
+        is_unrecorded &= not (last and last.fires) or (
+            integration.send_resolved and _is_of_earlier_incident(about, name, last)
+        )
         if is_unrecorded:
             is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
             is_followed = (
@@ -670,6 +683,13 @@ def _may_have_moved(name: tuple[str, str], past: ex.Past, changed_ns: int) -> bo
 
 def _is_of_earlier_firing(about: _About, last: ex.LastNotification | None) -> bool:
     return last is not None and last.fires and (last.at_ns or 0) < _last_arrival_ns(about)
+
+
+def _is_of_earlier_incident(about: _About, name: tuple[str, str], last: ex.LastNotification) -> bool:
+    """Whether the log has an alert that is over as firing only because an old resolution was not delivered."""
+    if not about.is_over or about.past is None or name in about.past.notified_earlier:
+        return False
+    return (last.at_ns or 0) < (about.since_ns or 0)
 
 
 def _has_unasked(about: _About) -> bool:

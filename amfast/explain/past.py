@@ -298,15 +298,23 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
                 past.acknowledged_earlier = [mute]
 
 
-def add_taking_over(past: Past, silences: Iterable[Silence]) -> None:
-    """Add the silences that have taken over from a mute of the last firing. No flush need have found them."""
-    for silence in sorted(silences, key=lambda silence: silence.starts_at_ns) if past.mutes else ():
+def add_unrecorded_silences(past: Past, silences: Iterable[Silence]) -> None:
+    """Add the silences that held from the start of the last firing beside its mutes, or have taken over from one.
+
+    A flush records only one cause, and may not have come at all.
+    """
+    for silence in sorted(silences, key=lambda silence: silence.starts_at_ns):
         ended_ns = max(mute.known_end_ns for mute in past.mutes.values())
+        began_ns = silence.acknowledged_at_ns if silence.is_acknowledgement else silence.starts_at_ns
+        times = PastMute(ended_ns, began_ns, silence.ends_at_ns, is_end_known=True)
+        words = _silenced(silence.created_by, silence.comment, is_acknowledged=silence.is_acknowledgement)
         if silence.starts_at_ns <= ended_ns < min(silence.ends_at_ns, past.ends_at_ns or 0):
-            began_ns = silence.acknowledged_at_ns if silence.is_acknowledgement else silence.starts_at_ns
-            times = PastMute(ended_ns, began_ns, silence.ends_at_ns, is_end_known=True)
-            words = _silenced(silence.created_by, silence.comment, is_acknowledged=silence.is_acknowledgement)
             past.mutes[words] = _joined(past.mutes.get(words, times), times)
+        elif (
+            silence.starts_at_ns - NS <= past.arrived_ns < silence.ends_at_ns
+            and not silence.is_acknowledgement
+        ):
+            past.mutes.setdefault(words, times._replace(found_ns=past.arrived_ns))
 
 
 def _joined(first: PastMute, second: PastMute) -> PastMute:

@@ -127,13 +127,37 @@ def _gap_before_page(about: Explanation, past: Past) -> Iterator[str]:
 
 
 def late_pages(about: Explanation) -> Iterator[str]:
-    """What came before the first notifications of an alert that still fires, if those were late."""
+    """What the history adds for an alert that still fires: why its pages were or are late, and where else it went."""
     past = about.past or Past()
     yield from _earlier_expiry(past)
     yield from _gap_before_page(about, past)
     for name, first in past.notified_first.items():
         if _was_late(past, name[0], first) and (facts := _delays(past, name, first)):
             yield f"Before {'/'.join(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."
+    yield from _delays_so_far(about, past)
+    present = {(group.receiver, one.name) for group in about.groups for one in group.integrations}
+    fallbacks = {group.fallback.receiver for group in about.groups if group.fallback}
+    for name, page in past.notified.items():
+        if name not in present and name[0] not in fallbacks:
+            yield f"Under another configuration, {'/'.join(name)} was notified{notified_at(page)}."
+
+
+def _delays_so_far(about: Explanation, past: Past) -> Iterator[str]:
+    """The mutes that are over and the failures that have passed, while an integration has not been notified."""
+    waiting = {
+        (group.receiver, one.name): one
+        for group in about.groups
+        for one in group.integrations
+        if not (one.last and one.last.fires) and (group.receiver, one.name) not in past.notified
+    }
+    over = [
+        f"{words}{_period(mute)}" for words, mute in past.mutes.items() if mute.known_end_ns <= about.now_ns
+    ]
+    if waiting and over and not past.notified:
+        yield f"While it has fired, it was {listed(over[-LISTED_MAX:])}."
+    for name, integration in waiting.items():
+        if name in past.errors and not (integration.attempt or integration.failure):
+            yield f"While it has fired, {'/'.join(name)} failed ({past.errors[name]})."
 
 
 def _earlier_expiry(past: Past) -> Iterator[str]:

@@ -247,33 +247,41 @@ def _firing(about: Explanation, group: Group, one: Integration, name: str) -> st
     if last is not None and one.doubt:
         then = "" if coming is None else f" Its next notification is at {_when(coming)}."
         return f"It is not known whether {name} has been notified: {one.doubt}.{then}"
+    notified = (
+        "" if last is None else f"{name} was notified{notified_at(last)}{_of_which_firing(about, last)}"
+    )
     if coming is None and group.foreseen_until_ns is not None and about.inhibited is None:
-        was = name if last is None else f"{name} was notified{notified_at(last)}, and"
+        was = f"{notified}, and" if notified else name
         return (
             f"{was} gets nothing of it by {moment(group.foreseen_until_ns)}; the node has not looked further."
         )
     if coming is None:
-        return "" if last is None else f"{name} was notified{notified_at(last)}."
+        return notified and f"{notified}."
     trouble = _trouble(about, group, one)
     if last is None:
         return _not_yet(about, group, one, coming, trouble)
-    return f"{name} was notified{notified_at(last)}{_since(about, one, last, coming, trouble)}."
+    return f"{notified}{_since(about, one, last, coming, trouble)}."
+
+
+def _of_which_firing(about: Explanation, last: LastNotification) -> str:
+    """The log has an alert as firing until its resolution is sent, also if it has ended and begun again."""
+    is_earlier = (last.at_ns or about.now_ns) + ARRIVAL_NS < (about.starts_at_ns or 0) <= about.now_ns
+    return " of an earlier firing" if is_earlier else ""
 
 
 def _since(
     about: Explanation, one: Integration, last: LastNotification, coming: NextNotification, trouble: str
 ) -> str:
     """What follows the last notification of an alert that fires."""
-    is_of_earlier_firing = (
-        (last.at_ns or about.now_ns) + ARRIVAL_NS < (about.starts_at_ns or 0) <= about.now_ns
-    )
+    is_of_earlier_firing = bool(_of_which_firing(about, last))
     if trouble:
-        return f"; the next notification has not arrived yet: {trouble}"
+        which = "that of this firing" if is_of_earlier_firing else "the next notification"
+        return f"; {which} has not arrived yet: {trouble}"
     is_no_news = is_of_earlier_firing and not (one.send_resolved or coming.is_news)
-    of_which = f" of an earlier firing ({NO_NEWS})" if is_no_news else ""
+    why = f" ({NO_NEWS})" if is_no_news else ""
     if one.only_changes and coming.fires and not coming.is_news and coming.reason != REPEAT:
-        return f"{of_which}; the message at {_when(coming)} lists only what has changed in its group"
-    return of_which + _again(coming)
+        return f"{why}; the message at {_when(coming)} lists only what has changed in its group"
+    return why + _again(coming)
 
 
 def _not_yet(

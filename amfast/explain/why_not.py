@@ -25,14 +25,15 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
         return former
     if was_no_news(about, past, group, integration) and name not in past.errors:
         return f"{NO_NEWS}; besides, {reason}" if reason else NO_NEWS
-    if integration.send_resolved or (reason and not _is_only_a_late_mute(past, group, name)):
+    if integration.send_resolved or (reason and not _is_only_a_partial_mute(past, group, name)):
         return reason
     # Once the log has forgotten it, that is the usual way left in which a long firing can go without a message.
     was_paged = any(
         name in (*told.notified, *told.notified_earlier) for told in (past, past.previous or past)
     )
     is_long = _length_ns(about) > group.group_interval_ns + group.group_wait_ns
-    is_all_known = bool(past.routes) and not (integration.doubt or past.was_muted_otherwise)
+    may_have_been_muted = past.was_muted_otherwise and not _has_outlasted_mutes(past, group)
+    is_all_known = bool(past.routes) and not (integration.doubt or may_have_been_muted)
     if was_paged and is_long and is_all_known:
         return f"most likely, {NO_NEWS}" + (f"; besides, {reason}" if reason else "")
     return reason
@@ -53,11 +54,19 @@ def _of_former_integrations(about: Explanation, past: Past, group: Group, integr
     return listed(facts[:LISTED_MAX]) if facts else ""
 
 
-def _is_only_a_late_mute(past: Past, group: Group, name: tuple[str, str]) -> bool:
-    """Whether an alert was muted only after flushes that could have notified it."""
+def _is_only_a_partial_mute(past: Past, group: Group, name: tuple[str, str]) -> bool:
+    """Whether an alert was muted only after or before flushes that could have notified it."""
     due_ns = past.arrived_ns + max(group.group_wait_ns, group.min_age_ns) + group.group_interval_ns
     starts_ns = [mute.began_ns or mute.found_ns for mute in past.mutes.values()]
-    return name not in past.errors and min(starts_ns, default=0) > due_ns
+    return name not in past.errors and (
+        min(starts_ns, default=0) > due_ns or _has_outlasted_mutes(past, group)
+    )
+
+
+def _has_outlasted_mutes(past: Past, group: Group) -> bool:
+    """Whether an alert is known to have fired through a flush after its last mute."""
+    mutes = [*past.mutes_earlier.values(), *past.mutes.values()]
+    return bool(mutes) and _time_beside(past, mutes)[1] > group.min_age_ns + group.group_interval_ns
 
 
 def was_no_news(about: Explanation, past: Past, group: Group, integration: Integration) -> bool:

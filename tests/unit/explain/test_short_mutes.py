@@ -149,3 +149,30 @@ def test_a_short_relapse_is_still_under_the_inhibition_of_the_firing_before(node
     nodes.pass_s(20)
     fire(nodes, PAGE, 60)
     assert "Nobody was notified that it fired: it was still inhibited by RackDown." in text(nodes)
+
+
+def test_an_expired_silence_is_named_although_every_flush_has_found_an_inhibition_first(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=7200)
+    nodes.silence("instance=b", for_s=7100)
+    nodes.post(PAGE, {"alertname": "RackDown"})
+    nodes.pass_s(3600)
+    nodes.post(PAGE, began_s=3600, ends_in_s=0)
+    nodes.pass_s(3 * 3600)
+    assert "it was inhibited by RackDown and silenced by ops@example.org (node drain)." in text(nodes)
+
+
+def test_a_short_silence_is_not_the_reason_for_a_long_relapse_without_send_resolved(nodes: Nodes) -> None:
+    chatter = {"alertname": "Slow", "instance": "a"}
+    nodes.post(chatter, chatter | {"instance": "b"})
+    nodes.pass_s(570)
+    nodes.silence("instance=a", for_s=600)
+    nodes.pass_s(30)
+    nodes.post(chatter, began_s=600, ends_in_s=0)
+    nodes.pass_s(60)
+    nodes.post(chatter)
+    nodes.pass_s(6000)
+    nodes.post(chatter, began_s=6000, ends_in_s=0)
+    nodes.pass_s(600)
+    nodes.post(chatter | {"instance": "c"})
+    nodes.pass_s(3000)
+    assert "the node still took the alert for notified; besides, it was silenced" in text(nodes)

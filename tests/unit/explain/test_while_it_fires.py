@@ -1,0 +1,75 @@
+"""Explain tells the whole story of an alert that still fires, and does not take an old page for a new one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.explain.test_changed_since import text
+from tests.unit.explain.test_explain_past import CONFIG, PAGE
+
+
+@pytest.fixture
+def nodes(tmp_path: Path) -> Iterator[Nodes]:
+    with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        yield nodes
+
+
+def test_the_page_of_an_incident_whose_resolution_has_failed_is_not_that_of_the_next(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(600)
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE, began_s=600, ends_in_s=0)
+    nodes.pass_s(3600)
+    nodes.post(PAGE)
+    nodes.pass_s(900)
+    assert "at 08:01:00Z of an earlier firing; that of this firing has not arrived yet: it fails" in text(
+        nodes
+    )
+    nodes.post(PAGE, began_s=900, ends_in_s=0)
+    nodes.pass_s(600)
+    assert "Nobody was notified that it fired: webhook[0] failed" in text(nodes)
+
+
+def test_a_silence_that_has_just_ended_is_named_beside_the_wait_for_the_flush(nodes: Nodes) -> None:
+    nodes.silence("instance=a", for_s=7300)
+    nodes.post(PAGE)
+    nodes.pass_s(7200)
+    assert "While it has fired" not in text(nodes)
+    nodes.pass_s(200)
+    assert "While it has fired, it was silenced by ops@example.org (node drain) from 08:00:30Z" in text(nodes)
+
+
+def test_a_failure_that_has_passed_is_named_for_an_alert_that_was_silenced_since(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    nodes.post(PAGE)
+    nodes.pass_s(900)
+    assert "While it has fired" not in text(nodes)
+    nodes.silence("instance=a", for_s=3600)
+    nodes.pass_s(300)
+    nodes.receivers["pager"].mode = "well"
+    nodes.post(PAGE | {"instance": "b"})
+    nodes.pass_s(300)
+    assert "While it has fired, pager/webhook[0] failed (unexpected status code 503)." in text(nodes)
+
+
+def test_a_page_is_still_named_when_a_reload_has_routed_the_alert_elsewhere(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(600)
+    nodes.config = CONFIG.replace("[severity=page], receiver: pager", "[severity=page], receiver: chat")
+    nodes.reload()
+    nodes.pass_s(5)
+    assert "Under another configuration, pager/webhook[0] was notified at 08:01:00Z." in text(nodes)
+
+
+def test_an_alert_that_only_the_hanging_attempt_of_a_peer_has_is_not_denied(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "hangs"
+        nodes.post(PAGE | {"instance": "b"})
+        nodes.pass_s(35)
+        nodes.post(PAGE)
+        nodes.pass_s(30)
+        assert "It is not known whether pager/webhook[0] has been notified" in text(nodes)
