@@ -26,7 +26,7 @@ LINES_MAX: Final = 2_000_000
 ALERTS_MAX: Final = 300_000
 """A query may select at most this many alerts, as each takes a hundred bytes."""
 LABEL_BYTES_MAX: Final = 2 << 20
-"""Silences are matched against this much of the labels of the selected alerts, those that fired last."""
+"""Up to so much of the labels of the selected alerts are held in memory, to try silences one by one."""
 AFTERMATH_NS: Final = 900 * NS
 """What happens this long after an alert has ended may still decide about the notification of its resolution."""
 MISSES_MAX: Final = 50_000
@@ -37,6 +37,7 @@ _LINES_A_SILENCE: Final = 20
 _UNESCAPED: Final = re.compile(r"[A-Za-z0-9_./:@ -]+")
 """This matches a text that JSON writes without escapes."""
 _ANNOTATIONS: Final = b'},"annotations":{'
+_ByPair = dict[tuple[str, str], list[int]]
 
 
 class ChosenAlerts:
@@ -170,12 +171,14 @@ class ChosenAlerts:
         """Return the alerts that a silence matches, given the texts of its sets of matchers."""
         alerts: set[int] = set()
         for text in matcher_sets:
-            alerts.update(self._tried(text) if self._misses <= MISSES_MAX else self._by_silence.get(text, ()))
+            if self._misses <= MISSES_MAX and self._held is not None:
+                alerts.update(self._tried(text, *self._held))
+            else:
+                alerts.update(self._by_silence.get(text, ()))
         return sorted(alerts)
 
-    def _tried(self, text: str) -> list[int]:
+    def _tried(self, text: str, labels: dict[int, Labels], by_pair: _ByPair) -> list[int]:
         """Try the alerts that a set of matchers may match. That is quickest while there are few silences."""
-        labels, by_pair = self._labels
         if (matchers := _parsed(text)) is None:
             return []
         pairs = [
@@ -207,7 +210,8 @@ class ChosenAlerts:
                         index.add(matcher_set, matchers)
         self._reader.current = blamed
         by_silence: dict[str, list[int]] = defaultdict(list)
-        for alert, labels in self._labels[0].items():
+        for alert, line in self._lines():
+            labels = labels_in(line)
             candidates = index.candidates(labels)
             self.read(1 + len(candidates) // _MATCHES_A_LINE)
             for matcher_set in index.select(candidates, labels):
@@ -215,23 +219,30 @@ class ChosenAlerts:
         return by_silence
 
     @cached_property
-    def _labels(self) -> tuple[dict[int, Labels], dict[tuple[str, str], list[int]]]:
-        """The labels of the alerts, and the alerts that have each label."""
+    def _held(self) -> tuple[dict[int, Labels], _ByPair] | None:
+        """The labels of the alerts, and the alerts that have each label; None if they are too many to hold."""
         found: dict[int, Labels] = {}
-        by_pair: dict[tuple[str, str], list[int]] = defaultdict(list)
-        left, size, blamed = set(self.all or ()), 0, self._reader.current
+        by_pair: _ByPair = defaultdict(list)
+        size = 0
+        for alert, line in self._lines():
+            size += line.index(_ANNOTATIONS) + 100
+            if size <= LABEL_BYTES_MAX:
+                found[alert] = labels_in(line)
+                for pair in found[alert].items():
+                    by_pair[pair].append(alert)
+        return (found, by_pair) if size <= LABEL_BYTES_MAX else None
+
+    def _lines(self) -> Iterator[tuple[int, bytes]]:
+        """Yield each of the alerts with its latest line."""
+        left, blamed = set(self.all or ()), self._reader.current
         for row in self._reader.alerts_rows():
-            if not left or size > LABEL_BYTES_MAX:
+            if not left:
                 break
             for alert, line in () if left.isdisjoint(row.hashes()) else row.alerts():
                 if alert in left:
                     left.remove(alert)
-                    size += line.index(_ANNOTATIONS) + 100
-                    found[alert] = labels_in(line)
-                    for pair in found[alert].items():
-                        by_pair[pair].append(alert)
+                    yield alert, line
         self._reader.current = blamed
-        return found, by_pair
 
 
 def _parsed(text: str) -> Sequence[Matcher] | None:

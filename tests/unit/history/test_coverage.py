@@ -188,3 +188,17 @@ def test_a_filter_has_a_gap_until_the_alerts_that_have_lost_their_labels_are_ove
     assert not coverage(single, filtered).is_complete
     single.pass_s(600)
     assert coverage(single, filtered).is_complete
+
+
+def test_a_filter_finds_the_silence_of_an_alert_however_many_others_have_fired_since(
+    single: Nodes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("amfast.history.chosen_alerts.LABEL_BYTES_MAX", 1000)
+    single.post(DOWN | {"site": "a"})
+    single.pass_s(10)
+    single.silence("alertname=Down", for_s=600)
+    for wave in range(3):
+        single.pass_s(10)
+        single.post(*({"alertname": "Pod", "site": "a", "pod": f"{wave}-{pod}"} for pod in range(300)))
+    single.pass_s(10)
+    assert len(single.get("history?filter=site=a&event=silence")["entries"]) == 1
