@@ -30,9 +30,9 @@ class Limits:
         self._timeout_s = timeout_s
         self._timeout_text = timeout_text
         self._clock = clock
-        self._gets = 0
+        self.gets = 0
         self._queue: dict[asyncio.Future[bool], None] = {}
-        self._refused = 0
+        self.refused = 0
 
     def wrap(self, handler: Handler, *, is_shared: bool = False) -> Handler:
         """Wrap a handler in the limits. A request needs no slot while it waits for a response that ``is_shared``."""
@@ -44,9 +44,9 @@ class Limits:
             if is_shared:
                 result = handler(request)
                 return result if isinstance(result, Response) else self._shared(result)
-            if self._gets >= self._gets_max:
+            if self.gets >= self._gets_max:
                 return self._queued(handler, request)
-            self._gets += 1
+            self.gets += 1
             return self._in_slot(handler, request)
 
         return limited
@@ -91,8 +91,8 @@ class Limits:
 
     async def _enter(self) -> bool:
         """Wait for a slot, and return whether one became free in time."""
-        if self._gets < self._gets_max:
-            self._gets += 1
+        if self.gets < self._gets_max:
+            self.gets += 1
             return True
         if len(self._queue) >= WAITING_MAX:
             return False
@@ -117,10 +117,10 @@ class Limits:
             del self._queue[waiter]
             if _answer(waiter, has_slot=True):
                 return
-        self._gets -= 1
+        self.gets -= 1
 
     def _refuse(self) -> Response:
-        self._refused += 1
+        self.refused += 1
         text = f"Limit of concurrent GET requests reached ({self._gets_max}), try again later.\n"
         return text_error(503, text)
 
@@ -145,19 +145,22 @@ class Limits:
             return Response(503, f"{self._timeout_text}\n".encode(), _HTML)
         return self._bounded(task.result(), used_s + (self._clock.monotonic_us() - start_us) / 1e6)
 
-    def metrics(self) -> Iterator[Family]:
+    def metrics(self, *others: Limits) -> Iterator[Family]:
+        """Yield the sums of these limits and the others."""
+        gets = sum(limits.gets for limits in (self, *others))
+        refused = sum(limits.refused for limits in (self, *others))
         yield Family(
             "alertmanager_http_requests_in_flight",
             "gauge",
             "GET requests being answered.",
-            [(("get",), float(self._gets))],
+            [(("get",), float(gets))],
             ("method",),
         )
         yield Family(
             "alertmanager_http_concurrency_limit_exceeded_total",
             "counter",
             "GET requests refused because too many were being answered.",
-            [(("get",), float(self._refused))],
+            [(("get",), float(refused))],
             ("method",),
         )
 

@@ -31,7 +31,7 @@ from amfast.web.origins import AllowedOrigins, OriginCheck
 from amfast.web.ports import BuildInfo, Ports
 from amfast.web.router import Match, Router, clean_path, redirect
 from amfast.web.traces import traced
-from amfast.web.v2 import API_PATH, V2, Operation, filters_alerts, is_endless, is_summary
+from amfast.web.v2 import API_PATH, V2, Operation, filters_alerts, is_endless, is_summary, waits_for_peers
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,12 +105,16 @@ class Site:
             options.origins,
         )
         self._origin_check = OriginCheck(options.origins, options.external_url, clock=clock, log=log)
-        self._limits = Limits(
+        make_limits = partial(
+            Limits,
             gets_max=options.gets_max,
             timeout_s=options.timeout_ns / 1e9 if options.timeout_ns > 0 else None,
             timeout_text=f"Exceeded configured timeout of {format_go_duration(options.timeout_ns)}.",
             clock=clock,
         )
+        self._limits = make_limits()
+        self._limits_of_cluster = make_limits()
+        """Requests that may wait seconds for a frozen peer have slots of their own, so that they delay no list."""
         self._http = HttpMetrics(stopwatch_ns or (lambda: clock.monotonic_us() * 1000))
         pause = clock.pause
         self.metrics_page = MetricsPage([self, *parts], options.build, ports.reader.count, pause)
@@ -139,7 +143,8 @@ class Site:
             limited = answer_v2
             if request.method == "GET":
                 counted = self._large_queries.wrap(answer_v2, filters_alerts=filters_alerts(api_path))
-                limited = self._limits.wrap(counted, is_shared=is_summary(api_path))
+                limits = self._limits_of_cluster if waits_for_peers(api_path) else self._limits
+                limited = limits.wrap(counted, is_shared=is_summary(api_path))
             return self._http.wrap(limited, request.method, label, sized=False)
         if raw_path == "*":
             return _answer_asterisk
@@ -150,7 +155,7 @@ class Site:
 
     def metrics(self) -> Iterator[Family]:
         yield from self._alerts.metrics()
-        yield from self._limits.metrics()
+        yield from self._limits.metrics(self._limits_of_cluster)
         yield from self._http.metrics()
 
     def _redirected(self, request: Request) -> Response | None:

@@ -134,6 +134,11 @@ def is_summary(raw_path: str) -> bool:
     return raw_path.rstrip("/") == _SUMMARY_PATH
 
 
+def waits_for_peers(raw_path: str) -> bool:
+    """Return whether the answer for this path may wait seconds for another member."""
+    return raw_path.startswith(("/api/v2/cluster", "/api/v2/explain", "/api/v2/history"))
+
+
 def filters_alerts(raw_path: str) -> bool:
     """Return whether the matchers of a query for this path are tried on alerts."""
     return raw_path.rstrip("/") not in ("/api/v2/silences", "/api/v2/routes")

@@ -407,7 +407,8 @@ async def _(node: RunningNode, waiting: int, seconds: int) -> None:
     await unread_answer(node)
     wires = [await node.connect(request_bytes("GET", "/api/v2/status")) for _ in range(waiting)]
     assert (await node.ask("GET", "/api/v2/status")).status == 503
-    assert [(await node.ask("GET", probe)).status for probe in ("/-/healthy", "/-/ready")] == [200, 200]
+    for apart in ("/-/healthy", "/-/ready", "/api/v2/cluster", "/api/v2/explain?filter=a=b"):
+        assert (await node.ask("GET", apart)).status == 200
     await node.happens_after(seconds, lambda: any(wire.read() for wire in wires))
     assert {(await wire.answer()).status for wire in wires} == {503}
 

@@ -75,7 +75,7 @@ def test_whoever_finds_no_place_waits_for_one_whatever_others_do(seed: int) -> N
             ZeroDivisionError,
         }
         assert results.count(None) > 30
-        assert guard._refused == 0
+        assert guard.refused == 0
 
     run_virtual(main)
 

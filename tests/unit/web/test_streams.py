@@ -345,7 +345,7 @@ def test_a_streamed_answer_holds_its_place_among_the_gets_until_it_is_sent(
         connection.recv(1000)
         assert exchange(server.port, ask("/plain", "Connection: close")).startswith(b"HTTP/1.1 503 ")
         read_until(connection, b"\r\n0\r\n\r\n")
-    wait_until(lambda: guard._gets == 0)
+    wait_until(lambda: guard.gets == 0)
     assert exchange(server.port, ask("/plain", "Connection: close")).startswith(b"HTTP/1.1 200 ")
 
 
@@ -412,7 +412,7 @@ def test_a_client_that_leaves_before_the_work_on_its_get_has_begun_takes_no_plac
             connection.connection_lost(None)
             for _ in range(10):
                 await asyncio.sleep(0)
-            assert guard._gets == 0
+            assert guard.gets == 0
             assert shared.bodies_bytes == 0
 
     with asyncio.Runner() as runner:
