@@ -67,7 +67,7 @@ def run(options: ExplainOptions, call: Call) -> int:
     coverage = Coverage(call)
     if len(nodes) == 1:
         answer = coverage.take(_ask(call.api, query))
-        _show(answer, call)
+        _show(answer, options.limit, call)
         if coverage.is_complete and not options.at and call.common.output != "json":
             _mention_ended_alerts(answer, options, call)
         return int(options.all_nodes and coverage.has_lost)
@@ -84,7 +84,7 @@ def run(options: ExplainOptions, call: Call) -> int:
         return int(has_failed)
     for name, answer in answers.items():
         call.write(formats.lines([name, ""]))
-        _show(answer, call)
+        _show(answer, options.limit, call)
     return int(has_failed)
 
 
@@ -128,7 +128,7 @@ def url_of(url: str, address: str) -> str:
     return known._replace(netloc=host if known.port is None else f"{host}:{known.port}").geturl()
 
 
-def _show(answer: Any, call: Call) -> None:  # noqa: ANN401 - JSON
+def _show(answer: Any, limit: int, call: Call) -> None:  # noqa: ANN401 - JSON
     if call.common.output == "json":
         call.write(formats.json_line(answer))
         return
@@ -138,8 +138,9 @@ def _show(answer: Any, call: Call) -> None:  # noqa: ANN401 - JSON
         if not answer["alerts"]:
             lines += ["No alert matches.", _what_was_searched(call)]
         elif answer["total"] > len(answer["alerts"]):
+            other_way = ", or use --limit" if len(answer["alerts"]) >= limit else ""
             lines.append(
-                f"{answer['total'] - len(answer['alerts'])} more match; name more labels, or use --limit."
+                f"{answer['total'] - len(answer['alerts'])} more match; name more labels{other_way}."
             )
         call.write(in_local_time(formats.lines(lines), answer["time"], layout))
 
