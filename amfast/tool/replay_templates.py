@@ -5,7 +5,7 @@ The tool often runs where only the configuration file is, so a file that is not 
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from os.path import realpath
@@ -25,6 +25,7 @@ class Templates(NamedTuple):
     """What this machine has of the templates of a configuration."""
 
     digest: str
+    patterns: Sequence[str]
     files: list[str]
     flaws: list[str]
     """Why texts of the configuration can never be rendered."""
@@ -56,7 +57,12 @@ def read_templates(path: str, extra_path: str, mode: MatcherMode, present: Confi
         config, placed_templates=tuple(one for one in config.placed_templates if one.text not in known)
     )
     return Templates(
-        templates.digest, files, list(typos(config, templates)), list(typos(added, templates)), absent
+        templates.digest,
+        config.templates,
+        files,
+        list(typos(config, templates)),
+        list(typos(added, templates)),
+        absent,
     )
 
 
@@ -68,7 +74,7 @@ def compare_templates(
         return Comparison(
             [], caveat=f"The templates are not checked, as this machine has no {', '.join(new.absent)}"
         )
-    digest = None
+    digest, is_missing = None, False
     if present_path:
         try:
             present = read_templates(present_path, "", mode)
@@ -78,9 +84,19 @@ def compare_templates(
             digest = present.digest
         elif not new.files:
             return Comparison(new.new_flaws)
+        is_missing = not present.files and bool(present.patterns)
     if (digest := digest or ask_node()) is None:
-        caveat = "The template files are not compared, as those of the present configuration are not known"
-        return Comparison(new.flaws, caveat=caveat) if new.files else Comparison(new.new_flaws)
+        return _without_comparison(new, present_path if is_missing else "")
     if digest != new.digest and (new.absent or not new.files):
         return Comparison([f"no template file is found for {', '.join(new.absent) or 'it'} on this machine"])
     return Comparison(new.new_flaws) if digest == new.digest else Comparison(new.flaws, is_changed=True)
+
+
+def _without_comparison(new: Templates, lone_path: str) -> Comparison:
+    """What can be said without the present templates. ``lone_path`` is a present file that lacks those it names."""
+    if lone_path:
+        return Comparison(
+            [*new.flaws, f"no template file of {lone_path} is found; check its folder out whole"]
+        )
+    caveat = "The template files are not compared, as those of the present configuration are not known"
+    return Comparison(new.flaws, caveat=caveat) if new.files else Comparison(new.new_flaws)

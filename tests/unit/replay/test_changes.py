@@ -507,9 +507,10 @@ def test_template_files_that_only_one_side_has_are_not_taken_for_other_ones(tool
     Path("before").mkdir()
     Path("before/am.yml").write_text(config)
     Path("a.tmpl").write_text('{{ define "to" }}a@x.example{{ end }}')
-    for present in "before/am.yml", "new.yml":
-        status, out = tool(config, *STORY, flags=(f"--present={present}",), old=None)
-        assert (status, "\nThe template files are not compared" in out) == (0, True), out
+    status, out = tool(config, *STORY, flags=("--present=new.yml",), old=None)
+    assert (status, "\nThe template files are not compared" in out) == (0, True), out
+    status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
+    assert (status, "no template file of before/am.yml is found" in out) == (3, True), out
     Path("a.tmpl").rename("before/a.tmpl")
     status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
     assert (status, "no template file is found" in out) == (3, True), out
