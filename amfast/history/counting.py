@@ -33,6 +33,9 @@ _SERIES: Final = {kind: traits.series for kind, traits in TRAITS.items() if trai
 SERIES: Final = tuple(dict.fromkeys(_SERIES.values()))
 _IN_PARTS: Final = {name: f"{name} in parts" for name in ("fired", "notified")}
 """All nodes record these at the same time. So each part of a step can be taken from the node that has most of it."""
+_SENT: Final = "sent"
+"""A node also counts the notifications that it has sent itself. These add up, and a partition hides none of them."""
+_FROM_LOG: Final = '"fromLog":true'
 
 
 class Noise(NamedTuple):
@@ -181,7 +184,7 @@ class _Tally:
         self._names = names
         self._members = members
         self.groups = [[0] * question.steps for _ in question.groups]
-        self.series = {name: [0] * question.steps for name in SERIES}
+        self.series = {name: [0] * question.steps for name in (*SERIES, _SENT)}
         self.series |= {name: [0] * (question.steps + len(question.turns_ns)) for name in _IN_PARTS.values()}
         self._fired: Counter[int] = Counter()
         self._notifications: Counter[str | None] = Counter()
@@ -202,6 +205,7 @@ class _Tally:
                 for place in places:
                     self.groups[place][step] += fired
         elif entry.kind == "notified":
+            self.series[_SENT][step] += _FROM_LOG not in entry.details
             self._notifications.update(set(map(self._names.get, alerts)))
 
     def noisiest(self) -> list[Noise]:
@@ -223,7 +227,7 @@ def counts_in(question: Counting, reply: bytes) -> Counts:
     steps, parts = range(question.steps), range(question.steps + len(question.turns_ns))
     return Counts(
         min(max(int(since_ns), 0), LAST_NS),
-        {name: [int(series[name][step]) for step in steps] for name in SERIES}
+        {name: [int(series[name][step]) for step in steps] for name in (*SERIES, *series.keys() & {_SENT})}
         | {
             name: [int(series[name][part]) for part in parts] for name in _IN_PARTS.values() if name in series
         },
@@ -264,4 +268,7 @@ def _series(name: str, question: Counting, counts: Sequence[Counts]) -> list[int
     sums = [0] * question.steps
     for step, part in zip(steps, zip(*in_parts, strict=True), strict=False):
         sums[step] += max(part)
+    if name == "notified":
+        sent = [its.series[_SENT] for its in counts if _SENT in its.series]
+        sums = [max(total, sum(own[step] for own in sent)) for step, total in enumerate(sums)]
     return [max(total, *whole) for total, whole in zip(sums, by_step, strict=True)]

@@ -202,3 +202,16 @@ def test_a_filter_finds_the_silence_of_an_alert_however_many_others_have_fired_s
         single.post(*({"alertname": "Pod", "site": "a", "pod": f"{wave}-{pod}"} for pod in range(300)))
     single.pass_s(10)
     assert len(single.get("history?filter=site=a&event=silence")["entries"]) == 1
+
+
+def test_the_notifications_of_both_sides_of_a_partition_are_counted(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        heal = nodes.cut_off(0)
+        nodes.pass_s(60)
+        for _ in range(3):
+            nodes.post(DOWN, ends_in_s=400)
+            nodes.pass_s(900)
+        heal()
+        nodes.pass_s(300)
+        assert len({notification.node for notification in nodes.notified}) == 2
+        assert nodes.get("history/counts?steps=1")["notified"] == [len(nodes.notified)]
