@@ -20,6 +20,9 @@ cdef enum RowState:
     NOTED = 64  # the history knows that it fires
     HEARD = 128  # ``on_heard`` has had the alert, and has not asked for its next report
 
+cdef enum:
+    SHORT_FIRINGS_MAX = 50000  # between two scans of the history
+
 cdef struct Row:
     # One label set. The row lives while the table stores it, a group holds it or a Python object refers to it.
     uint64_t fingerprint
@@ -125,6 +128,7 @@ cdef class Table:
     cdef public object on_heard
     cdef public bint all_are_sources
     cdef list news, crowded, posted
+    cdef dict short_firings  # by row, the alerts that ended before the history saw them fire, and when they came
     cdef bint is_reading  # whether a body is being read, whose alerts may refer to forms of unreferenced rows
     cdef list leaving  # rows that lost their last reference while the body was read
     cdef public bint keeps_posted
@@ -166,6 +170,7 @@ cdef class Table:
     cdef bint has_mark(self, uint32_t row, uint32_t marks) except -1
     cdef int sort_order(self) except -1
     cdef bint _is_behind(self, Ordered* at, uint64_t fingerprint, uint32_t row) noexcept
+    cdef int _note_if_short(self, uint32_t id, Instant* ended, Instant* now) except -1
     cdef int _forget(self, uint32_t id) except -1
     cdef dict _texts(self, const uint32_t* pairs, uint32_t size)
     cdef tuple incident_of(self, uint32_t id)

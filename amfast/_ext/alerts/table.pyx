@@ -19,6 +19,7 @@ from amfast._ext.alerts.pool cimport SOURCE_ANCHOR as POOL_SOURCE_ANCHOR
 from amfast._ext.alerts.pool cimport TARGET_ANCHOR as POOL_TARGET_ANCHOR
 from amfast._ext.alerts.pool cimport Pair, Pool, free_pairs
 from amfast._ext.alerts.recent cimport is_unrepeated_news
+from amfast._ext.alerts.report_times cimport has_ended, is_moment, overlap
 from amfast._ext.alerts.sorting cimport Fingerprinted, sort_into
 from amfast._ext.containers.sections cimport section_of, sections_fit, sections_free, sections_init, sections_used
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove
@@ -31,22 +32,6 @@ cdef enum:
 
 cdef inline uint32_t tag_of(uint64_t hash) noexcept nogil:
     return <uint32_t>(hash ^ (hash >> 32))
-
-
-cdef inline bint has_ended(Row* row, Instant* now) noexcept nogil:
-    return not is_unset(&row.ends) and not is_before(now, &row.ends)
-
-
-cdef inline bint overlap(Row* row, Report* reported) noexcept nogil:
-    """Return whether the new activity begins or ends strictly inside the known one."""
-    return (is_before(&row.starts, &reported.ends) and is_before(&reported.ends, &row.ends)) or (
-        is_before(&row.starts, &reported.starts) and is_before(&reported.starts, &row.ends)
-    )
-
-
-cdef inline bint is_moment(Report* reported) noexcept nogil:
-    """Return whether a report begins when it ends, as those of senders do that know only the end."""
-    return not is_before(&reported.starts, &reported.ends) and not is_before(&reported.ends, &reported.starts)
 
 
 SILENCE_ANCHOR = POOL_SILENCE_ANCHOR
@@ -322,6 +307,9 @@ cdef class Table:
         if is_stored and self.on_shortened is not None and is_before(&row.ends, &ended):
             self.on_shortened(self.look_at(id))
             row = &self.rows[id]
+        if is_stored and not self.states[id] & NOTED and has_ended(row, now):
+            self._note_if_short(id, &ended, now)
+            row = &self.rows[id]
         row.updated = now[0]
         if ((self.states[id] & NOTED) != 0) == has_ended(row, now) or is_unset(&ended) or is_before(&row.ends, &ended):
             self.turns += 1
@@ -551,6 +539,13 @@ cdef class Table:
             return end, gone
         self._compact()
         return 0, gone
+
+    cdef int _note_if_short(self, uint32_t id, Instant* ended, Instant* now) except -1:
+        """Keep an alert for the history that has fired until this report. A flush may have notified it."""
+        cdef bint has_fired = is_unset(ended) or is_before(now, ended)
+        if has_fired and self.short_firings is not None and len(self.short_firings) < SHORT_FIRINGS_MAX:
+            self.short_firings.setdefault(id, (self.look_at(id), micros(&self.rows[id].updated) * 1000))
+        return 0
 
     cdef int _forget(self, uint32_t id) except -1:
         self.states[id] &= ~<int>STORED

@@ -50,6 +50,7 @@ cdef class Changes:
     def __init__(self, Places places not None):
         self.places = places
         self.table = places.table
+        self.table.short_firings = {}
         self.first_look = Instant(ZERO_S, 0, 0)
 
     def __dealloc__(self):
@@ -91,6 +92,15 @@ cdef class Changes:
             if is_unset(&self.first_look):
                 self.first_look = now
             self.next_end = Instant(ZERO_S, 0, 0)
+        while table.short_firings and self.details.size < size and ended < ENDED_MAX:
+            id, (_, arrived_ns) = table.short_firings.popitem()
+            row = &table.rows[id]
+            if not (table.states[id] & NOTED or is_unset(&row.ends) or is_before(&now, &row.ends)):
+                ended += 1
+                if arrived_ns < near_ns(&first):
+                    first = instant_of(arrived_ns, 0)
+                self._write(id, True, identify)
+                self._write(id, False, identify)
         while self.at < table.rows_size and self.details.size < size and ended < ENDED_MAX:
             id = self.at
             self.at += 1

@@ -1,0 +1,20 @@
+# Compares the times of a row with the present and with those of a report.
+
+from amfast._ext.alerts.table cimport Report, Row
+from amfast._ext.codec.instant cimport Instant, is_before, is_unset
+
+
+cdef inline bint has_ended(Row* row, Instant* now) noexcept nogil:
+    return not is_unset(&row.ends) and not is_before(now, &row.ends)
+
+
+cdef inline bint overlap(Row* row, Report* reported) noexcept nogil:
+    # Whether the new activity begins or ends strictly inside the known one.
+    return (is_before(&row.starts, &reported.ends) and is_before(&reported.ends, &row.ends)) or (
+        is_before(&row.starts, &reported.starts) and is_before(&reported.starts, &row.ends)
+    )
+
+
+cdef inline bint is_moment(Report* reported) noexcept nogil:
+    # Whether a report begins when it ends, as those of senders do that know only the end.
+    return not is_before(&reported.starts, &reported.ends) and not is_before(&reported.ends, &reported.starts)
