@@ -736,6 +736,10 @@ def _end_ns(alert: StoredAlert | None, past: ex.Past | None) -> int | None:
     is_earlier = recorded_ns is not None and alert.starts_at_ns < recorded_ns < alert.ends_at_ns - NS
     has_missed_repeats = alert.is_restored and (recorded_ns or 0) > alert.ends_at_ns
     has_fired_since = past is not None and alert.ends_at_ns + NS < past.arrived_ns <= (recorded_ns or 0)
+    is_resolved_later = (
+        past is not None and past.ended_by == "sender" and alert.ends_at_ns + NS < (recorded_ns or 0)
+    )
+    has_fired_since |= is_resolved_later
     return recorded_ns if is_earlier or has_missed_repeats or has_fired_since else alert.ends_at_ns
 
 

@@ -19,6 +19,8 @@ from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED,
 _QUIET_NS: Final = QUIET_S * NS
 _INCIDENTS_MAX: Final = 20
 """So many earlier incidents are searched for one that was more than a blip."""
+_ECHO_NS: Final = 90 * NS
+"""A sender repeats an alert within this time."""
 _BATCH_NS: Final = 6 * NS
 """The mutes of one write share an entry, whose time is that of the first and may be this much too early for others."""
 
@@ -51,7 +53,7 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 
 def past_of(mentions: Sequence[Mention]) -> Past:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
-    past, older = _last_incident(_with_times_of_inhibitions(_with_own_ends(mentions)))
+    past, older = _last_incident(_with_times_of_inhibitions(_without_echoes(_with_own_ends(mentions))))
     for _ in range(_INCIDENTS_MAX):
         if not older or past.was_notified:
             break
@@ -80,6 +82,26 @@ def _with_own_ends(mentions: Sequence[Mention]) -> list[Mention]:
             mention._replace(alert=mention.alert | {"endsAt": mention.entry["at"]}) if is_stale else mention
         )
     return found[::-1]
+
+
+def _without_echoes(mentions: Sequence[Mention]) -> list[Mention]:
+    """Leave out an end that a second sender has at once taken back, unless a message has come in between.
+
+    Of two Prometheus servers, one resolves an alert at 03:00:00. The other lags, repeats it at 03:00:10 with its old
+    start, and resolves it at 03:00:20. That is one firing.
+    """
+    found: list[Mention] = []
+    for mention in mentions:
+        later = found[-1] if found else mention
+        is_taken_back = (
+            mention.kind == "ended" and later.kind == "fired" and later.at_ns - mention.at_ns < _ECHO_NS
+        )
+        is_resolution = is_taken_back and mention.alert.get("endedBy") == "sender"
+        if is_resolution and _ns(later.alert["startsAt"]) < _ns(mention.alert["endsAt"]):
+            found.pop()
+        else:
+            found.append(mention)
+    return found
 
 
 def _with_times_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:

@@ -8,7 +8,7 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from amfast.explain.evidence import hole_in, period_of
-from amfast.explain.explanation import Explanation, LastNotification, Past, PastMute
+from amfast.explain.explanation import Explanation, Integration, LastNotification, Past, PastMute
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import (
     ARRIVAL_NS,
@@ -57,7 +57,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         (group.receiver, one.name) for group, one in integrations if one.send_resolved
     }
     for name in [name for name in past.notified_earlier if name not in past.notified]:
-        yield from _earlier_page(past, name, unrecorded.pop(name, None), is_open=name in still_open)
+        yield from _earlier_page(about, past, name, unrecorded.pop(name, None), is_open=name in still_open)
     is_alike = len(unrecorded) == len(integrations) and len(set(unrecorded.values())) == 1
     reasons = [lack.reason for lack in unrecorded.values()]
     unnamed_mutes = [mute for mute in past.mutes_earlier if any(mute not in reason for reason in reasons)]
@@ -132,7 +132,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
     yield from _earlier_expiry(past)
     yield from _gap_before_page(about, past)
     for name, first in past.notified_first.items():
-        if _was_late(past, name[0], first) and (facts := _delays(past, name, first)):
+        if _was_late(past, name[0], first) and (facts := _delays(about, past, name, first)):
             yield f"Before {'/'.join(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."
     yield from _delays_so_far(about, past)
     present = {(group.receiver, one.name) for group in about.groups for one in group.integrations}
@@ -209,32 +209,37 @@ def _expired(about: Explanation) -> str:
 def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str]:
     """The notification of an integration, and what else it has got or missed since the alert's start."""
     whom, page = "/".join(name), past.notified[name]
-    changes_ns = (
-        integration.changed_ns
-        for group in about.groups
-        for integration in group.integrations
-        if (group.receiver, integration.name) == name
-    )
+    integrations = [
+        one for group in about.groups for one in group.integrations if (group.receiver, one.name) == name
+    ]
+    changes_ns = (integration.changed_ns for integration in integrations)
     page = replace(page, is_of_other_settings=(page.at_ns or 0) < max(changes_ns, default=0))
     yield f"{whom} was notified{notified_at(page, ' that it fired')}."
-    yield from _first_page(past, name, past.notified[name])
+    yield from _first_page(about, past, name, past.notified[name])
     named_error = _error_of_delay(past, name)
     if (error := past.errors_earlier.get(name, named_error)) != named_error:
         yield f"{whom} had failed earlier in its incident ({error})."
     elif (error := past.errors.get(name, named_error)) != named_error:
         yield f"{whom} also failed while it fired ({error})."
-    if about.state == "absent" and name in past.resolution_errors and name not in past.resolved:
-        yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
+    if about.state == "absent" and name not in past.resolved:
+        if name in past.resolution_errors:
+            yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
+        elif past.ends_at_ns is not None and not about.doubt and any(map(_awaits_resolution, integrations)):
+            yield f"No resolution to {whom} is recorded."
+
+
+def _awaits_resolution(integration: Integration) -> bool:
+    return integration.send_resolved and (integration.last is None or integration.last.fires)
 
 
 def _earlier_page(
-    past: Past, name: tuple[str, str], lack: _Unrecorded | None, *, is_open: bool
+    about: Explanation, past: Past, name: tuple[str, str], lack: _Unrecorded | None, *, is_open: bool
 ) -> Iterator[str]:
     """The notification of an integration that has got only earlier firings of the incident."""
     whom, page = "/".join(name), past.notified_earlier[name]
     but = _of_last_firing(lack, is_open=is_open)
     yield f"{whom} was notified{notified_at(page, ' that it fired')}{but}."
-    yield from _first_page(past, name, page)
+    yield from _first_page(about, past, name, page)
     later = _mutes_found(past, name[0], page.at_ns or 0, NEVER_NS)
     later = [mute for mute in later if mute not in but]
     is_said = len(later) == 1 and lack is not None and not is_open and bool(past.mutes)
@@ -252,23 +257,29 @@ def _error_of_delay(past: Past, name: tuple[str, str]) -> str:
     return past.errors_before_page.get(name, "") if first and _was_late(past, name[0], first) else ""
 
 
-def _first_page(past: Past, name: tuple[str, str], named: LastNotification) -> Iterator[str]:
+def _first_page(
+    about: Explanation, past: Past, name: tuple[str, str], named: LastNotification
+) -> Iterator[str]:
     """The first notification of the incident unless it is named already, and what may have made it late."""
     whom, first = "/".join(name), past.notified_first.get(name, named)
     if first.at_ns != named.at_ns:
         # The record may begin within the incident, so this is not called the first.
         yield f"{whom} was notified already{notified_at(first)}, before the alert ended and came back."
     notified_ns = first.at_ns or 0
-    if _was_late(past, name[0], first) and (delays := _delays(past, name, first)):
+    if _was_late(past, name[0], first) and (delays := _delays(about, past, name, first)):
         when = "" if first.at_ns == named.at_ns else " that time"
         yield f"Before {whom} was notified{when}, {listed(delays[-LISTED_MAX:])}."
     if mutes := _mutes_found(past, name[0], notified_ns, (named.at_ns or 0) - NS):
         yield f"Between these notifications of {whom}, {listed(mutes[:LISTED_MAX])}."
 
 
-def _delays(past: Past, name: tuple[str, str], first: LastNotification) -> list[str]:
-    """The mutes before the first notification of an incident, its wait in line, and its last failure."""
+def _delays(about: Explanation, past: Past, name: tuple[str, str], first: LastNotification) -> list[str]:
+    """The mutes before the first notification of an incident, its lack of a route, its wait and its failure."""
     delays = _mutes_found(past, name[0], 0, (first.at_ns or 0) - NS)
+    routed_then = {route.receiver for route in past.routes if route.has_integrations}
+    is_routed_now = any(group.receiver == name[0] and group.integrations for group in about.groups)
+    if past.routes and is_routed_now and name[0] not in routed_then and past.arrived_ns < (first.at_ns or 0):
+        delays.append("the configuration with which it began did not send it there")
     if first.waited_ns:
         delays.append(f"its group waited in line for {format_duration(first.waited_ns)}")
     if error := past.errors_before_page.get(name):

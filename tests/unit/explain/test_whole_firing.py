@@ -1,4 +1,4 @@
-"""Explain tells the whole story of an alert that still fires, and does not take an old page for a new one."""
+"""Explain tells the whole story of a firing, and puts each page to the firing that it belongs to."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.nodes import Nodes
 from tests.unit.explain.test_changed_since import text
-from tests.unit.explain.test_explain_past import CONFIG, PAGE
+from tests.unit.explain.test_explain_past import CONFIG, PAGE, said
 
 
 @pytest.fixture
@@ -73,3 +73,57 @@ def test_an_alert_that_only_the_hanging_attempt_of_a_peer_has_is_not_denied(tmp_
         nodes.post(PAGE)
         nodes.pass_s(30)
         assert "It is not known whether pager/webhook[0] has been notified" in text(nodes)
+
+
+def test_a_page_is_known_of_an_alert_that_was_resolved_before_the_next_scan(nodes: Nodes) -> None:
+    nodes.pass_s(600.1)
+    for number in range(3):  # The scan of each second cannot come between both reports of all.
+        alert = PAGE | {"alertname": f"Job{number}"}
+        nodes.post(alert, began_s=120)
+        nodes.pass_s(0.2)
+        nodes.post(alert, began_s=120.2, ends_in_s=0)
+    nodes.pass_s(3600)
+    for number in range(3):
+        assert "that it fired." in " ".join(said(nodes, f"filter=alertname=Job{number}"))
+    assert nodes.get("history/counts?steps=1")["fired"] == [3]
+
+
+def test_a_page_that_lacked_a_route_is_not_put_down_to_a_short_silence_alone(nodes: Nodes) -> None:
+    nodes.config = CONFIG.replace("[severity=page], receiver: pager", "[severity=pgae], receiver: pager")
+    nodes.reload()
+    nodes.silence("instance=a", for_s=300)
+    nodes.post(PAGE)
+    nodes.pass_s(7200)
+    nodes.config = CONFIG
+    nodes.reload()
+    nodes.pass_s(60)
+    assert "and the configuration with which it began did not send it there." in text(nodes)
+
+
+def test_a_resolution_that_a_reload_has_dropped_is_missed_afterwards(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(400)
+    nodes.post(PAGE, began_s=400, ends_in_s=0)
+    nodes.config = CONFIG.replace("[severity=page]", "['severity=~page|critical']")
+    nodes.reload()
+    nodes.pass_s(3600)
+    assert len(nodes.notified) == 1
+    assert "No resolution to pager/webhook[0] is recorded." in text(nodes)
+
+
+@pytest.mark.parametrize("is_inhibited", [False, True])
+def test_the_last_repeat_of_a_slower_prometheus_is_no_firing_of_its_own(
+    nodes: Nodes, is_inhibited: bool
+) -> None:
+    alert = {"alertname": "HostDown", "instance": "a"}
+    nodes.post(alert, *[{"alertname": "RackDown"}] * is_inhibited)
+    nodes.pass_s(130)
+    nodes.post(alert, began_s=130, ends_in_s=0)
+    nodes.pass_s(12)
+    nodes.post(alert, began_s=120)
+    nodes.pass_s(10)
+    nodes.post(alert, began_s=130, ends_in_s=0)
+    nodes.pass_s(3600)
+    expected = "it was inhibited by RackDown." if is_inhibited else "was notified at 08:01:00Z that it fired."
+    assert "It last fired from 08:00:30Z to 08:03:02Z" in text(nodes)
+    assert expected in text(nodes)
